@@ -9,6 +9,7 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { checkSituations } from "./checks.ts";
 import { groupSituations } from "./groups.ts";
+import { limitSituations } from "./limits.ts";
 import { loginSituations } from "./logins.ts";
 import { messageSituations } from "./messages.ts";
 import { patternSituations } from "./patterns.ts";
@@ -28,6 +29,7 @@ const situations = Object.entries({
   ...patternSituations,
   ...messageSituations,
   ...loginSituations,
+  ...limitSituations,
 }).filter(([name]) =>
   Deno.args.length === 0 || Deno.args.some((text) => name.includes(text))
 );

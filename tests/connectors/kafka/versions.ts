@@ -96,6 +96,21 @@ export const versionSituations: Situations = {
       assertEquals((await mirror.rows()).map(([id]) => id), [1, 2]);
     },
 
+  "works with the requests of Azure Event Hubs": async (server) => {
+    const topic = "hub", group = "hub";
+    await server.createTopic(topic, 2);
+    using old = lower(server, { 0: 7, 1: 6, 3: 5 });
+    const { brokers } = old, values = ["a", "x".repeat(70_000)];
+    assertEquals(await checkSource(server, { brokers, topic, group }), []);
+    await using sink = await sinkOf(server, { brokers, topic });
+    assertEquals(await sink.write(values), ["ok", "ok"]);
+    await using reader = await readerOf(server, { brokers, topic, group });
+    const { payloads, cursor } = await readToEnd(reader);
+    await sink.write(["b"]);
+    const later = await readToEnd(reader, { cursor });
+    assertEquals([payloads, later.payloads, later.gaps], [values, ["b"], []]);
+  },
+
   "notices a new topic with the old name, if a fetch has only names": async (
     server,
   ) => {
@@ -217,14 +232,14 @@ export const versionSituations: Situations = {
   },
 
   "names the request that a broker is too old for": async (server) => {
-    using old = lower(server, { 3: 5 });
+    using old = lower(server, { 3: 4 });
     const { message } = await rejection(
       checkSource(server, { brokers: old.brokers, topic: "any" }),
       Code.FailedPrecondition,
     );
     assertMatch(
       message,
-      /request Metadata in version 12 or .* 7, found 0 to 5/,
+      /request Metadata in version 12 or .* 5, found 0 to 4/,
     );
   },
 };

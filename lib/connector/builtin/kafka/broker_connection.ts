@@ -8,6 +8,7 @@ import {
 } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import { pause } from "../../../base/pause.ts";
 import type { TopicOptions } from "./definition.ts";
 import {
   kafkaConnectTimeoutMs,
@@ -15,6 +16,7 @@ import {
   kafkaRequestTimeoutMs,
   kafkaSessionShare,
 } from "./limits.ts";
+import { type Throttle, throttleMsOf } from "./throttle.ts";
 import { tokenLogin } from "./token_login.ts";
 
 /** The forms of one request, the newest first. */
@@ -28,7 +30,10 @@ export class BrokerConnection {
   #connection: Connection | undefined;
   #ranges: apiVersionsV3.ApiVersionsResponse["apiKeys"] = [];
   #renewAtMs = Infinity;
-  #isClosed = false;
+  readonly #closing = new AbortController();
+  #throttle: Throttle | undefined;
+  /** The broker reads no request before this time. */
+  #mutedUntilMs = 0;
 
   constructor(address: string) {
     this.#address = address;
@@ -46,7 +51,8 @@ export class BrokerConnection {
 
   async open(options: TopicOptions): Promise<void> {
     const { tls } = options, sasl = await this.#login(options);
-    if (this.#isClosed) throw new Error("the client is closed");
+    if (this.#closing.signal.aborted) throw new Error("the client is closed");
+    this.#throttle = options.throttle;
     const connection = this.#connection = new Connection("conveyor", {
       connectTimeout: kafkaConnectTimeoutMs,
       requestTimeout: kafkaRequestTimeoutMs,
@@ -84,16 +90,38 @@ export class BrokerConnection {
     );
   }
 
-  send<Args extends unknown[], Answer>(
+  async send<Args extends unknown[], Answer>(
     api: API<Args, Answer>,
     ...args: Args
   ): Promise<Answer> {
-    return api.async(this.#connection!, ...args);
+    if (this.#mutedUntilMs > 0) await this.unmuted();
+    try {
+      return this.#noted(await api.async(this.#connection!, ...args));
+    } catch (error) {
+      // An answer with error codes can have a time too.
+      this.#noted(Object(error).response);
+      throw error;
+    }
+  }
+
+  /** Resolves when the broker's time of throttling has passed, or the connection is closed. */
+  async unmuted(): Promise<void> {
+    const leftMs = this.#mutedUntilMs - systemClock.monotonicMs();
+    if (leftMs > 0) await pause(leftMs, this.#closing.signal);
+  }
+
+  #noted<Answer>(answer: Answer): Answer {
+    const waitMs = throttleMsOf(answer);
+    if (waitMs > 0) {
+      this.#mutedUntilMs = systemClock.monotonicMs() + waitMs;
+      this.#throttle?.note(this.#address, waitMs);
+    }
+    return answer;
   }
 
   /** The library's `close` alone waits for a silent broker, and for a socket that is already closed. */
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort();
     if (!this.#connection?.socket) return;
     this.#connection.close(() => {});
     this.#connection.socket.destroy();

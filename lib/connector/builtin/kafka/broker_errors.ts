@@ -20,6 +20,8 @@ export function brokerFault(
     ? '. If this lasts, the broker may need "sasl"'
     : /(TOPIC|GROUP)_AUTHORIZATION_FAILED/.test(words)
     ? ". Give the login the right with kafka-acls.sh"
+    : words.includes("CLUSTER_AUTHORIZATION_FAILED")
+    ? '. An idempotent producer needs the right "IdempotentWrite" on the cluster, or with IAM "kafka-cluster:WriteDataIdempotently"'
     : "";
   return new ConveyorError(
     isPermanent ? Code.FailedPrecondition : Code.Unavailable,

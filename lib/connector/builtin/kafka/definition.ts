@@ -52,6 +52,7 @@ import {
   withSchemaUses,
 } from "../../schemas/options.ts";
 import { deleteRule, messageTime } from "./message_options.ts";
+import type { Throttle } from "./throttle.ts";
 import { isTopic, readsTopic, topicNaming, topicRule } from "./topic_names.ts";
 
 const pattern = text(
@@ -262,6 +263,8 @@ export type TopicOptions = ValuesOf<typeof cluster> & {
   readonly topic: string;
   /** Set by `withTokens`. */
   readonly tokens?: Tokens | undefined;
+  /** Set by the driver of a running stage. */
+  readonly throttle?: Throttle | undefined;
 };
 
 /** The tokens of a login. All connections of a stage share them. */

@@ -3,7 +3,8 @@
  * all messages. This request leaves them as the broker stores them.
  *
  * Version 13 names a topic by its id. Version 12 has names, and version 11 also has lengths of a fixed
- * size, no tagged fields, and no check of the position's epoch.
+ * size, no tagged fields, and no check of the position's epoch. Version 6, of Azure Event Hubs, also has
+ * no session, no epoch of the leader, and no rack.
  */
 import {
   createAPI,
@@ -73,9 +74,14 @@ export interface AbortedTransaction {
 /** By the id or the name of the topic, and by partition. */
 type ByTopic<T> = Map<string, Map<number, T>>;
 
+interface FetchAnswer {
+  readonly answers: ByTopic<Fetched>;
+  readonly throttleTimeMs: number;
+}
+
 /**
  * Resolves with the function that finds each answer. If a quota is used up, there is no answer, and the
- * broker delays the next request. Of two reads of a partition, only the first one gets an answer.
+ * next request waits. Of two reads of a partition, only the first one gets an answer.
  */
 export async function fetchPartitions(
   connection: BrokerConnection,
@@ -83,7 +89,7 @@ export async function fetchPartitions(
 ): Promise<(from: FetchFrom) => Fetched | undefined> {
   const { partitions } = request;
   const hasIds = partitions.every(({ topic }) => isBrokerId(topic.id));
-  const api = connection.choose(hasIds ? versions : versionsWithNames);
+  const api = connection.choose(hasIds ? fetchVersions : versionsWithNames);
   const by = api.version >= 13 ? "id" : "name";
   const sent: ByTopic<FetchFrom> = new Map();
   for (const from of partitions) {
@@ -91,7 +97,7 @@ export async function fetchPartitions(
     if (topic.size === 0) sent.set(from.topic[by], topic);
     if (!topic.has(from.partition)) topic.set(from.partition, from);
   }
-  const answers = await connection.send(api, request, sent);
+  const { answers } = await connection.send(api, request, sent);
   const answerFor = (from: FetchFrom): Fetched | undefined =>
     sent.get(from.topic[by])?.get(from.partition) === from
       ? answers.get(from.topic[by])?.get(from.partition)
@@ -121,15 +127,21 @@ async function ofSameTopics(
       : { kind: "failed", error: new ProtocolError("UNKNOWN_TOPIC_ID") };
 }
 
-const versions = { name: "Fetch", apis: [13, 12, 11].map(apiOf) };
-const versionsWithNames = { ...versions, apis: versions.apis.slice(1) };
+export const fetchVersions = {
+  name: "Fetch",
+  apis: [13, 12, 11, 6].map(apiOf),
+};
+const versionsWithNames = {
+  ...fetchVersions,
+  apis: fetchVersions.apis.slice(1),
+};
 
 const notAReplica = -1;
 const offsetOutOfRange = 1;
 const divergingEpochTag = 0;
 
 function apiOf(version: number) {
-  return createAPI<[FetchRequest, ByTopic<FetchFrom>], ByTopic<Fetched>>(
+  return createAPI<[FetchRequest, ByTopic<FetchFrom>], FetchAnswer>(
     fetchV13.api.key,
     version,
     (request, topics) => writeRequest(version, request, topics),
@@ -154,12 +166,15 @@ function writeRequest(
     // A compact length is written as one more than it is.
     if (isCompact) writer.appendUnsignedVarInt(partitions.size + 1);
     else writer.appendInt32(partitions.size);
-    writer.append(bufferOf(entriesOf(partitions, isCompact)));
+    writer.append(bufferOf(entriesOf(partitions, version)));
   };
   const writer = Writer.create().appendInt32(notAReplica)
     .appendInt32(waitMs).appendInt32(1).appendInt32(bytesMax)
-    .appendInt8(FetchIsolationLevels.READ_COMMITTED)
-    .appendInt32(0).appendInt32(-1) // No session.
+    .appendInt8(FetchIsolationLevels.READ_COMMITTED);
+  if (version < 11) {
+    return writer.appendArray([...topics], writeTopic, false, false);
+  }
+  writer.appendInt32(0).appendInt32(-1) // No session.
     .appendArray([...topics], writeTopic, isCompact, isCompact)
     .appendArray([], () => {}, isCompact) // No forgotten topics.
     .appendString("", isCompact); // No rack.
@@ -168,17 +183,20 @@ function writeRequest(
 
 function entriesOf(
   partitions: ReadonlyMap<number, FetchFrom>,
-  isCompact: boolean,
+  version: number,
 ): Uint8Array {
-  const entries = new Uint8Array(partitions.size * (isCompact ? 33 : 28));
+  const isCompact = version >= 12, hasEpoch = version >= 11;
+  const entries = new Uint8Array(
+    partitions.size * (isCompact ? 33 : hasEpoch ? 28 : 24),
+  );
   const view = viewOf(entries);
   let at = 0;
   for (const { partition, leaderEpoch, position } of partitions.values()) {
     view.setInt32(at, partition);
-    view.setInt32(at + 4, leaderEpoch);
-    setInt64(view, at + 8, position.offset);
-    if (isCompact) view.setInt32(at + 16, position.epoch);
-    at += isCompact ? 20 : 16;
+    if (hasEpoch) view.setInt32(at += 4, leaderEpoch);
+    setInt64(view, at + 4, position.offset);
+    if (isCompact) view.setInt32(at + 12, position.epoch);
+    at += isCompact ? 16 : 12;
     setInt64(view, at, notAReplica);
     view.setInt32(at + 8, kafkaPartitionFetchBytes);
     at += isCompact ? 13 : 12;
@@ -186,10 +204,14 @@ function entriesOf(
   return entries;
 }
 
-function readAnswers(version: number, reader: Reader): ByTopic<Fetched> {
+function readAnswers(version: number, reader: Reader): FetchAnswer {
   const isCompact = version >= 12;
-  const errorCode = reader.skip(4).readInt16(); // After the time of throttling.
-  if (errorCode !== 0) throw new ProtocolError(errorCode);
+  const throttleTimeMs = reader.readInt32();
+  if (version >= 11) {
+    const errorCode = reader.readInt16();
+    if (errorCode !== 0) throw new ProtocolError(errorCode);
+    reader.skip(4); // The session.
+  }
   const topics: ByTopic<Fetched> = new Map();
   const readTopic = (): void => {
     const name = version >= 13
@@ -198,25 +220,30 @@ function readAnswers(version: number, reader: Reader): ByTopic<Fetched> {
     const answers = topics.get(name) ?? new Map<number, Fetched>();
     topics.set(name, answers);
     for (let left = readLength(reader, isCompact); left > 0; left--) {
-      answers.set(reader.readInt32(), readPartition(reader, isCompact));
+      answers.set(reader.readInt32(), readPartition(reader, version));
     }
   };
-  reader.skip(4).readArray(readTopic, isCompact, isCompact); // After the session.
-  return topics;
+  reader.readArray(readTopic, isCompact, isCompact);
+  // For version 6, the broker has delayed its answer itself.
+  return {
+    answers: topics,
+    throttleTimeMs: version >= 11 ? throttleTimeMs : 0,
+  };
 }
 
 function readLength(reader: Reader, isCompact: boolean): number {
   return isCompact ? reader.readUnsignedVarInt() - 1 : reader.readInt32();
 }
 
-function readPartition(reader: Reader, isCompact: boolean): Fetched {
-  const errorCode = reader.readInt16();
-  reader.skip(8); // The high watermark.
-  const endOffset = Number(reader.readInt64());
+function readPartition(reader: Reader, version: number): Fetched {
+  const isCompact = version >= 12, errorCode = reader.readInt16();
+  const highWatermark = reader.readInt64(), lastStable = reader.readInt64();
+  // A broker without transactions can leave the second one unset.
+  const endOffset = Number(lastStable < 0n ? highWatermark : lastStable);
   reader.skip(8); // The start of the log.
   const aborted = reader.readNullableArray(readAborted, isCompact, isCompact) ??
     [];
-  reader.skip(4); // The preferred replica.
+  if (version >= 11) reader.skip(4); // The preferred replica.
   const bytes = readBytes(reader, readLength(reader, isCompact));
   const shared = isCompact ? readDivergingEpoch(reader) : undefined;
   if (errorCode === offsetOutOfRange) return { kind: "missing" };

@@ -170,12 +170,8 @@ export class IdempotentProducer implements Session {
   /** A broker that has just started must first get a block of ids. `close` ends the wait. */
   async #newIdentity(): Promise<Identity> {
     for (;;) {
-      const response = await this.#client.askAny((connection) =>
-        initProducerId(connection, null, 0, -1n, -1)
-      );
-      if (response.errorCode === 0) return response;
-      const error = new ProtocolError(response.errorCode);
-      if (!error.canRetry) throw brokerFault(this.#options, error);
+      const identity = await askForIdentity(this.#client, this.#options);
+      if (identity) return identity;
       await pause(kafkaRetryMs, this.#closing.signal);
     }
   }
@@ -201,6 +197,7 @@ export class IdempotentProducer implements Session {
     try {
       if (!address) throw new ProtocolError("LEADER_NOT_AVAILABLE");
       const connection = await this.#client.connectionTo(address);
+      await connection.unmuted();
       if (call.checkLease) await call.checkLease();
       isSent = true;
       answers = await produce(connection, request, out);
@@ -266,6 +263,19 @@ export class IdempotentProducer implements Session {
       refuse(chunk[0]!, new ConveyorError(Code.InvalidArgument, reason));
     }
   }
+}
+
+/** Undefined if the broker has no id yet. Throws if it refuses an idempotent producer. */
+export async function askForIdentity(
+  client: TopicClient,
+  options: SinkOptions,
+): Promise<Identity | undefined> {
+  const response = await client.askAny((connection) =>
+    initProducerId(connection, null, 0, -1n, -1)
+  );
+  if (response.errorCode === 0) return response;
+  const error = new ProtocolError(response.errorCode);
+  if (!error.canRetry) throw brokerFault(options, error);
 }
 
 function backlogsOf(

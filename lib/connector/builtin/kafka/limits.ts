@@ -60,3 +60,9 @@ export const kafkaMirrorHeldBytesMax = 8 * 1024 * 1024;
 export const kafkaMirrorKeyBytesMax = 32 * 1024 * 1024;
 /** Age at which a mirror renews its producer. Kafka forgets an unused transactional id after 7 days. */
 export const kafkaMirrorProducerAgeMs = 3_600_000;
+/** The longest wait that a broker can ask for because of a quota. Then the next request starts. */
+export const kafkaThrottleMsMax = 600_000;
+/** Such a wait from which a stage logs one warning. */
+export const kafkaThrottleWarningMs = 1_000;
+/** Ends of leader epochs that a source remembers for all its partitions. Then it forgets the oldest. */
+export const kafkaEpochEndsMax = 20_000;

@@ -3,6 +3,7 @@
  * log no longer has the position. Any error ends only this read.
  */
 import { abortable } from "../../../base/abortable.ts";
+import { viewOf } from "../../../data/byte_writer.ts";
 import type {
   ReadEvent,
   ReadGap,
@@ -14,6 +15,7 @@ import type { BrokerFetcher, Subscription } from "./broker_fetcher.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
+import type { EpochEnds } from "./epoch_ends.ts";
 import { FetchedRecords } from "./fetched_records.ts";
 import { hasOtherMessage } from "./marks.ts";
 import {
@@ -37,6 +39,7 @@ export interface ReadParts {
   readonly fetcherOf: (address: string) => BrokerFetcher;
   /** For the events that the host has not sent yet, and the unpacked batches behind them. */
   readonly decoded: ByteBudget;
+  readonly epochEnds: EpochEnds;
   readonly running: Set<{ close(): void }>;
 }
 
@@ -104,6 +107,7 @@ export class PartitionRead {
         records.mark = position.mark;
         const missing: Missing | undefined = yield* this.#follow(
           records,
+          origin,
           position,
           (mark) =>
             hasOtherMessage(this.#parts, topic, partition, origin, mark),
@@ -151,10 +155,11 @@ export class PartitionRead {
   /** Yields the events of the subscription, until the read is closed or at its end, or its position is missing. */
   async *#follow(
     records: FetchedRecords,
+    origin: string,
     position: Position,
     isReplaced: (mark: string) => Promise<boolean>,
   ): AsyncGenerator<ReadEvent, Missing | undefined> {
-    const subscription = this.#subscription!;
+    const subscription = this.#subscription!, { epochEnds } = this.#parts;
     while (!this.#isClosed) {
       const answer = subscription.peek();
       const isUsable = answer?.kind === "messages" ||
@@ -175,16 +180,24 @@ export class PartitionRead {
           yield { kind: "idle" };
           break;
         case "messages":
+          if (answer.next.epoch !== position.epoch) {
+            epochEnds.note(
+              origin,
+              position,
+              viewOf(answer.bytes.subarray(0, answer.length)),
+            );
+          }
           records.load(answer, position);
           position = answer.next;
           yield* this.#decoded(records);
           if (position.offset >= this.#endOffset) return;
           break;
         case "missing": {
-          // If the broker has lost the whole epoch, the logs can differ before `shared`.
-          const { shared } = answer, { epoch, offset } = position;
-          const divergesAt = shared?.epoch === epoch ? shared.offset : -1;
-          return { offset, divergesAt };
+          const { shared } = answer;
+          const divergesAt = shared
+            ? epochEnds.divergence(origin, position, shared)
+            : -1;
+          return { offset: position.offset, divergesAt };
         }
         case "failed":
           throw answer.error;

@@ -58,7 +58,7 @@ export async function produce(
   request: ProduceRequest,
   out: ByteWriter,
 ): Promise<readonly ChunkAnswer[]> {
-  const api = connection.choose(versions), isCompact = api.version >= 9;
+  const api = connection.choose(produceVersions), isCompact = api.version >= 9;
   const writeLength = (size: number, length: number): void =>
     isCompact ? void out.varint(length + 1) : writeInteger(out, size, length);
   const topics = Map.groupBy(request.chunks, ({ topic }) => topic);
@@ -93,7 +93,7 @@ export async function produce(
   );
 }
 
-const versions = {
+export const produceVersions = {
   name: "Produce",
   apis: [produceV9, produceV8, produceV7].map((
     { api: { key, version }, parseResponse },

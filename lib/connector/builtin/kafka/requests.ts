@@ -1,6 +1,6 @@
 /**
- * The library's requests, each in the newest version that the broker takes. Kafka 2.4 has the oldest
- * versions here. An answer with error codes is returned, and not thrown.
+ * The library's requests, each in the newest version that the broker takes. Kafka 2.4 and Azure Event
+ * Hubs have the oldest versions here. An answer with error codes is returned, and not thrown.
  */
 import {
   type API,
@@ -18,6 +18,7 @@ import {
   listOffsetsV7,
   metadataV10,
   metadataV12,
+  metadataV5,
   metadataV7,
   metadataV8,
   offsetCommitV6,
@@ -34,6 +35,7 @@ const anyMetadata = request(
   metadataV10,
   metadataV8,
   metadataV7,
+  metadataV5,
 );
 
 /** A broker that has just started lists no broker, and says of each topic that it does not exist. */

@@ -4,26 +4,34 @@ import { sessionWriter } from "../../connection/session_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
 import type { SinkOptions } from "./definition.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
-import { IdempotentProducer } from "./idempotent_producer.ts";
+import { askForIdentity, IdempotentProducer } from "./idempotent_producer.ts";
 import { SinkTopics } from "./sink_topics.ts";
+import { Throttle } from "./throttle.ts";
 import { checkTopic } from "./topic_checks.ts";
 import { TopicClient } from "./topic_client.ts";
 import { withTokens } from "./with_tokens.ts";
 
 export const driver: SinkDriver<SinkOptions> = withTokens({
-  check,
-  open: async (options, { log }) => {
-    await check(options);
+  check: async (options) => {
+    const warnings = await check(options);
+    using client = new TopicClient(options);
+    await askForIdentity(client, options);
+    return warnings;
+  },
+  open: async (given, { log }) => {
+    await check(given);
+    const throttle = new Throttle(log), options = { ...given, throttle };
     const topics = new SinkTopics(options), expiry = new ExpiryWarnings(log);
     const writer = sessionWriter(
       `Kafka at ${options.brokers.join(", ")}`,
       () => new IdempotentProducer(options, topics, expiry),
       Code.DeadlineExceeded,
     );
+    const write = throttle.around(writer.write);
     return {
       ...writer,
       write: (batch, call) =>
-        writer.write(batch, call).catch((error) => {
+        write(batch, call).catch((error) => {
           // Records of other partitions can pass while one broker is silent. That proves nothing.
           const waits = batch.count === 1 &&
             hasCode(error, Code.DeadlineExceeded);

@@ -12,6 +12,7 @@ import { BrokerFetcher } from "./broker_fetcher.ts";
 import { ByteBudget } from "./byte_budget.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
+import { EpochEnds } from "./epoch_ends.ts";
 import { topicLag } from "./lag.ts";
 import {
   kafkaDecodedBytesMax,
@@ -21,6 +22,7 @@ import {
 } from "./limits.ts";
 import { PartitionRead, type ReadParts } from "./partition_read.ts";
 import { PatternRead } from "./pattern_read.ts";
+import { Throttle } from "./throttle.ts";
 import { checkTopic, checkTopics } from "./topic_checks.ts";
 import { TopicClient, topicIn } from "./topic_client.ts";
 import { matchesIn, TopicLookups } from "./topic_lookups.ts";
@@ -29,7 +31,10 @@ import { withTokens } from "./with_tokens.ts";
 
 export const driver: SourceDriver<SourceOptions> = withTokens({
   check: (options, stage) => check(labelled(options), stage),
-  open: (options, stage) => open(labelled(options), stage),
+  open: (given, stage) => {
+    const options = { ...labelled(given), throttle: new Throttle(stage.log) };
+    return open(options, stage);
+  },
 });
 
 /** Errors that concern no single topic name the patterns. */
@@ -77,6 +82,7 @@ function open(options: SourceOptions, stage: StageContext): Reader {
     group,
     fetcherOf: fetchers(options),
     decoded: new ByteBudget(kafkaDecodedBytesMax),
+    epochEnds: new EpochEnds(),
     running: new Set(),
   };
   const patternReads = () =>

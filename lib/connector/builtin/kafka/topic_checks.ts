@@ -3,6 +3,8 @@ import { ConfigResourceTypes } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
+import { fetchVersions } from "./fetch_request.ts";
+import { produceVersions } from "./produce_request.ts";
 import { describeConfigs } from "./requests.ts";
 import { existing, type Topic, TopicClient } from "./topic_client.ts";
 
@@ -34,7 +36,11 @@ export async function checkTopics(
   const warnings = Array.from(
     addresses,
     (address) =>
-      client.connectionTo(address).then(() => [], (error) => {
+      client.connectionTo(address).then((connection) => {
+        if (right === "Read") connection.choose(fetchVersions);
+        else connection.choose(produceVersions);
+        return [];
+      }, (error) => {
         if (error instanceof ConveyorError) throw error;
         return [
           `Cannot reach ${address}, which Kafka advertises for the topic: ${

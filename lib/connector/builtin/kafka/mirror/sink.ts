@@ -7,6 +7,7 @@ import type { Registry } from "../../../schemas/registry.ts";
 import { ValueWarnings } from "../../../sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
+import { Throttle } from "../throttle.ts";
 import { withTokens } from "../with_tokens.ts";
 import { KafkaTarget, type Reports } from "./target.ts";
 
@@ -31,7 +32,8 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
       target.close();
     }
   },
-  open: async (options, stage) => {
+  open: async (given, stage) => {
+    const options = { ...given, throttle: new Throttle(stage.log) };
     const avro = options.registry && await import(modules.avro.href);
     const reports = reportsOf(stage);
     return mirrorWriter(
