@@ -207,7 +207,8 @@ export const nodeLeaseMs = 3_000;
 export const nodeLeaseMsMax = 600_000;
 /** Renewals in the time of a node's lease. A node keeps its lease through a stall of all but one of these intervals. */
 export const nodeRenewalsPerLease = 10;
-/** For this time after it has lost its lease, a node asks for one of twice the length. */
+/** Each loss doubles the lease of a node, up to this factor. After this time without a loss, it has its normal length again. */
+export const nodeLeaseFactorMax = 8;
 export const longNodeLeaseForMs = 300_000;
 /** Time that a leaving node waits until the others know. */
 export const nodeLeaveMs = 1_000;

@@ -12,6 +12,7 @@ import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
 import {
   longNodeLeaseForMs,
+  nodeLeaseFactorMax,
   nodeLeaseMs,
   nodeLeaveMs,
   nodeRenewalsPerLease,
@@ -79,6 +80,7 @@ export class NodeLease {
   #term: Term | undefined;
   /** Until this time the node asks for a longer lease, as it has lost one. */
   #isBusyUntilMs = -Infinity;
+  #longMs = 0;
   #cancelEnd = (): void => {};
   #running: Promise<void> | undefined;
 
@@ -132,7 +134,7 @@ export class NodeLease {
       const abort = (): void => attempt.abort();
       // A lost request must leave time for another one.
       const cancel = isAlone(replicated) ? undefined : scheduler.after(
-        this.held ? this.#term!.ttlMs / 2 : 2 * leaseMs,
+        this.held ? this.#term!.ttlMs / 2 : Math.max(2 * leaseMs, this.#longMs),
         abort,
       );
       signal.addEventListener("abort", abort);
@@ -154,7 +156,9 @@ export class NodeLease {
   async #renew(leaseMs: number, signal: AbortSignal): Promise<void> {
     const { replicated, leases, nodeId, clock } = this.#parts;
     const term = this.#term, sentMs = clock.monotonicMs();
-    const ttlMs = sentMs < this.#isBusyUntilMs ? 2 * leaseMs : leaseMs;
+    const ttlMs = sentMs < this.#isBusyUntilMs
+      ? Math.min(this.#longMs, nodeLeaseFactorMax * leaseMs)
+      : leaseMs;
     if (term === undefined || !this.held) {
       return await this.#register(new Term(this.#parts), ttlMs, signal);
     }
@@ -221,6 +225,7 @@ export class NodeLease {
       "Lease ended: this router writes no pulled records until it reaches the cluster",
       { leaseMs: ttlMs },
     );
+    this.#longMs = 2 * ttlMs;
     this.#isBusyUntilMs = this.#parts.clock.monotonicMs() + longNodeLeaseForMs;
     this.#end();
   }

@@ -78,6 +78,8 @@ export class Tenure {
   readonly #over = Promise.withResolvers<void>();
   /** True from the first attempt to claim the share, as an attempt can succeed without an answer. */
   #mayHold = false;
+  /** True if an attempt to release the share has found this lease in its record. */
+  #wasNamed = false;
   /** True while `ready` is pending. */
   #isBusy = false;
   /** When to read again, by the lease id and the wait of a doubt. */
@@ -223,6 +225,11 @@ export class Tenure {
     const { lateWrite, lease: { id: leaseId } } = this.fence;
     const waitMs = lateWrite === "unanswered" ? unansweredWriteMs : 0;
     await this.#stored.update(async (record) => {
+      // An attempt can succeed without an answer. A takeover would have left a doubt.
+      const isNamed = record.holder === leaseId ||
+        record.doubts.some((doubt) => doubt.leaseId === leaseId);
+      if (this.#wasNamed && !isNamed) return record;
+      this.#wasNamed = isNamed;
       // No other router has written yet if this one still holds the share.
       const isLate = record.holder === leaseId
         ? lateWrite === "unanswered" && (stopping.aborted || !owns(share))

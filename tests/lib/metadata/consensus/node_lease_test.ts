@@ -108,6 +108,9 @@ Deno.test("NodeLease counts from its request, never revives an ended lease, and 
   const [node] = cluster.node(leader).replicated.state.nodes.list();
   assertEquals(node!.registrationId, lease.current!.id);
   assertEquals(node!.leaseTtlMs, 2 * nodeLeaseMs);
+  const second = lease.current!;
+  await cluster.passUntil(() => second.leftMs() <= 0 && lease.held);
+  assert(lease.current!.leftMs() > 2 * nodeLeaseMs);
   await lease.close();
 });
 
