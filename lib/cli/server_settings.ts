@@ -29,11 +29,8 @@ import {
   routerMessageBytesMin,
 } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
-import {
-  type OnLateWrite,
-  onLateWrites,
-  type RouterServerOptions,
-} from "../router/router_options.ts";
+import { type OnLateWrite, onLateWrites } from "../router/on_late_write.ts";
+import type { RouterServerOptions } from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
 import { connectorSettings, grantsOf } from "./connector_settings.ts";
 import { omitUndefined } from "./omit_undefined.ts";

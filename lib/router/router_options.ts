@@ -52,10 +52,9 @@ import type { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
 import { routerMessageBytesMin } from "./limits.ts";
+import { type OnLateWrite, onLateWrites } from "./on_late_write.ts";
 
-/** `reread` reads the records again, or stores a gap if the source cannot. `log` only logs a warning. */
-export type OnLateWrite = "reread" | "log";
-export const onLateWrites: readonly OnLateWrite[] = ["reread", "log"];
+export type { OnLateWrite };
 
 /** Options of a `RouterServer`. */
 export interface RouterServerOptions {
