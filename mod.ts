@@ -72,6 +72,7 @@ export type {
 } from "./clients/checkpoint_client.ts";
 export { DeadLetterClient } from "./clients/dead_letter_client.ts";
 export type {
+  GetLetterOptions,
   ListLettersOptions,
   ReplayOptions,
 } from "./clients/dead_letter_client.ts";
@@ -81,6 +82,9 @@ export type {
   DeadLetterCount,
   DeadLetterFilter,
   DeadLetterStats,
+  ExpiringDeadLetters,
+  LetterHolder,
+  MovedDeadLetters,
   ReplayResult,
 } from "./proto/messages/dead_letters.ts";
 export { RecordState } from "./proto/messages/trace.ts";
@@ -95,6 +99,7 @@ export type {
   StateMetadata,
 } from "./proto/messages/backup.ts";
 export { ClusterClient } from "./clients/cluster_client.ts";
+export type { RemoveNodeOptions } from "./clients/cluster_client.ts";
 export { RouterServer } from "./lib/router/router_server.ts";
 export type {
   OnLateWrite,

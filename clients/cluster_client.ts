@@ -14,6 +14,12 @@ import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = clusterService;
 
+/** Options of `ClusterClient.removeNode`. */
+export interface RemoveNodeOptions extends CallOptions {
+  /** Removes the node even if its dead letters cannot move. Their loss is a gap. @default false */
+  readonly loseDeadLetters?: boolean;
+}
+
 /**
  * Manages the members of a cluster, through one or several of its routers. Calls that need the
  * leader are forwarded to it. Every call may be repeated.
@@ -61,14 +67,16 @@ export class ClusterClient extends Client {
   /**
    * Removes a node for good: its id is never used again. If the node leads, another one becomes the
    * leader first. Rejects with `FailedPrecondition` if too few of the remaining voters answer. The
-   * error names the silent ones: restart one of them, or remove it first. Resolves with the
-   * members.
+   * error names the silent ones: restart one of them, or remove it first. The dead letters of
+   * the node move to other nodes. If that fails, `FailedPrecondition` names their number. Resolves
+   * with the members.
    */
   async removeNode(
     nodeId: bigint,
-    options?: CallOptions,
+    { loseDeadLetters, ...options }: RemoveNodeOptions = {},
   ): Promise<readonly ClusterNode[]> {
-    const { nodes } = await this.call(methods.removeNode, { nodeId }, options);
+    const request = { nodeId, loseDeadLetters };
+    const { nodes } = await this.call(methods.removeNode, request, options);
     return nodes;
   }
 

@@ -7,6 +7,8 @@ import type {
   DeadLetter,
   DeadLetterFilter,
   DeadLetterStats,
+  LetterHolder,
+  MovedDeadLetters,
   ReplayResult,
 } from "../proto/messages/dead_letters.ts";
 import { lettersService } from "../proto/services.ts";
@@ -24,6 +26,12 @@ export interface ListLettersOptions extends CallOptions {
   readonly pageToken?: string;
 }
 
+/** Options of `DeadLetterClient.get`. */
+export interface GetLetterOptions extends CallOptions {
+  /** The router that stores the dead letter. @default the connected router */
+  readonly nodeId?: bigint;
+}
+
 /** Options of `DeadLetterClient.replay`. */
 export interface ReplayOptions extends CallOptions {
   /** Sends the source's record through all stages again, instead of the failed record from its stage. @default false */
@@ -31,8 +39,8 @@ export interface ReplayOptions extends CallOptions {
 }
 
 /**
- * Manages the dead letters of a router. Every router keeps those of its own stages, so ask each
- * router of a cluster. A replayed dead letter keeps its id and its history, and is deleted only
+ * Manages the dead letters of a router. Every router keeps those of its own stages. `holders` lists
+ * the routers of a cluster, and `nodeId` in a filter reaches each of them. A replayed dead letter keeps its id and its history, and is deleted only
  * when its record is settled.
  *
  * Every method rejects with a `ConveyorError`: `NotFound` if there is no such dead letter,
@@ -75,10 +83,13 @@ export class DeadLetterClient extends Client {
   }
 
   /** One dead letter, with the record as it entered the stage that failed. */
-  async get(deadLetterId: string, options?: CallOptions): Promise<DeadLetter> {
+  async get(
+    deadLetterId: string,
+    { nodeId, ...options }: GetLetterOptions = {},
+  ): Promise<DeadLetter> {
     return await this.call(
       methods.get,
-      { deadLetterId: requiredString("deadLetterId", deadLetterId) },
+      { deadLetterId: requiredString("deadLetterId", deadLetterId), nodeId },
       options,
     );
   }
@@ -110,6 +121,22 @@ export class DeadLetterClient extends Client {
     options?: CallOptions,
   ): Promise<void> {
     await this.call(methods.keep, { letters }, options);
+  }
+
+  /** The routers of the cluster. Rejects with Unimplemented if the router is too old to reach the others. */
+  async holders(options?: CallOptions): Promise<readonly LetterHolder[]> {
+    return (await this.call(methods.listHolders, {}, options)).holders;
+  }
+
+  /**
+   * Moves all dead letters of a router to other routers, and yields the progress. The removal of a
+   * router does that too, but within the timeout of its call.
+   */
+  move(
+    nodeId: bigint,
+    options: CallOptions = {},
+  ): AsyncIterable<MovedDeadLetters> {
+    return this.transport.stream(methods.move, onlyItem({ nodeId }), options);
   }
 
   /** The number of dead letters by pipeline, stage and kind of failure. */

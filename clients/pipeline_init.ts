@@ -40,7 +40,8 @@ export async function requireSupport(
 ): Promise<void> {
   const stages: NonNullable<typeof config.stages> =
     Array.isArray(config?.stages) ? config.stages : [];
-  const isHosted = config?.buffer ||
+  const letterSink = config?.deadLetter?.connector;
+  const isHosted = config?.buffer || letterSink ||
     stages.some((stage) =>
       stage?.connector || stage?.function || stage?.dedupe
     );
@@ -52,9 +53,13 @@ export async function requireSupport(
   });
   const { hostsStages, level } = await ask();
   const isPlaced = stages.some((stage) => stage?.routers?.length);
-  if (isPlaced ? level >= 4 : isLater ? level >= 3 : hostsStages) return;
+  if (
+    isPlaced || letterSink ? level >= 4 : isLater ? level >= 3 : hostsStages
+  ) return;
   const what = isPlaced
     ? 'a stage that has "routers"'
+    : letterSink
+    ? "a connector for dead letters"
     : isLater
     ? "dedupe, or a function with hosts, every or secrets"
     : "a connector, a function or a buffer";

@@ -100,7 +100,7 @@ export class RecordIds {
     if (length >= viewRecordsMax) {
       throw new WireError("too_many_records", offset);
     }
-    const capacity = Math.min(Math.max(128, length * 2), viewRecordsMax);
+    const capacity = Math.min(Math.max(8, length * 2), viewRecordsMax);
     this.partitions = grown(this.partitions, capacity);
     this.sequenceLows = grown(this.sequenceLows, capacity);
     this.sequenceHighs = grown(this.sequenceHighs, capacity);

@@ -240,7 +240,12 @@ export const commands: readonly Command[] = [
   {
     name: "nodes remove",
     words: ["NODE"],
-    help: "remove a router for good",
+    help:
+      "move the dead letters of a router to the others, and remove it for good",
+    flags: [{
+      name: "lose-dead-letters",
+      help: "even if its dead letters cannot move; their loss is a gap",
+    }],
     run: cluster.removeNode,
   },
   {

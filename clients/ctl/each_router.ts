@@ -27,8 +27,7 @@ export async function onEachRouter<Client extends AsyncDisposable>(
 }
 
 /**
- * Prints a note if the cluster has more routers than were named: each has its own records and dead
- * letters.
+ * Prints a note if the cluster has more routers than were named: each has its own records.
  */
 export async function noteUnasked({ session, note }: Call): Promise<void> {
   const { length: asked } = session.routers;

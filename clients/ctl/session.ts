@@ -76,8 +76,8 @@ export class Session implements AsyncDisposable {
     return new HistoryClient(transport);
   }
 
-  async cluster(): Promise<ClusterClient> {
-    const transport = await this.#transport();
+  async cluster(routers = this.routers): Promise<ClusterClient> {
+    const transport = await this.#transport(routers);
     const { ClusterClient } = await import("../cluster_client.ts");
     return new ClusterClient(transport);
   }
@@ -118,9 +118,9 @@ export class Session implements AsyncDisposable {
     return new VerifyClient(transport);
   }
 
-  /** A client of one router: each keeps its own dead letters. */
-  async letters(router: string): Promise<DeadLetterClient> {
-    const transport = await this.#transport([router]);
+  /** Without `router`, a client of any router. */
+  async letters(router?: string): Promise<DeadLetterClient> {
+    const transport = await this.#transport(router ? [router] : this.routers);
     const { DeadLetterClient } = await import("../dead_letter_client.ts");
     return new DeadLetterClient(transport);
   }

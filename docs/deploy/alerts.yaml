@@ -76,6 +76,12 @@ groups:
         annotations:
           summary: Stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} could not process some records.
           action: Run "ctl letters" to see the errors; once the cause is gone, run "ctl letters replay --stage {{ $labels.stage }}".
+      - alert: ConveyorDeadLettersExpire
+        expr: conveyor_dead_letters_expiring > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Dead letters of pipeline {{ $labels.pipeline }} will soon be deleted because of their age.
+          action: Run "ctl letters --pipeline {{ $labels.pipeline }}" to see when; replay or discard them before that.
       - alert: ConveyorRecordsRejected
         expr: increase(conveyor_records_rejected_total[5m]) > 0
         for: 10m

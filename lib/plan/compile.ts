@@ -15,7 +15,7 @@ import type { PlannedStage } from "./reading.ts";
 const policyCodec = codecNamed<BatchPolicy>("conveyor.router.BatchPolicy");
 
 export function compileWithFacts(
-  { config, stages }: Plan,
+  { config, stages, reading }: Plan,
   isStored: boolean,
 ): PipelineResult {
   const batched = { ...config, stages: stages.map(withBatch) };
@@ -31,7 +31,11 @@ export function compileWithFacts(
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
     };
   });
-  return { kind: "valid", pipeline };
+  if (!reading.letterSink?.facts.worksBetweenWrites) {
+    return { kind: "valid", pipeline };
+  }
+  const deadLetter = { ...pipeline.deadLetter, worksBetweenWrites: true };
+  return { kind: "valid", pipeline: { ...pipeline, deadLetter } };
 }
 
 /** The graph that a router runs. The stages before and at a mirror stop at a record that fails. */

@@ -2,6 +2,7 @@
 import type { StageName } from "../connector/contract.ts";
 import type { Facts } from "../connector/facts.ts";
 import { hostedCount } from "../metadata/state/pipeline_outline.ts";
+import { withLetterSink } from "../records/pipeline/letter_stage.ts";
 import type {
   ConnectorSettings,
   FunctionSettings,
@@ -17,12 +18,12 @@ export interface Creator {
   readonly created: string;
 }
 
-/** The connectors and functions, with the stages of a buffer. Empty if the graph has a fault. */
+/** The connectors and functions, with those of a buffer and of `dead_letter`. Empty if the graph has a fault. */
 export function hostedStages(
   { config, running }: Plan,
 ): readonly HostedStage[] {
   if (hostedCount(config) === 0) return [];
-  const { stages = [] } = running.pipeline ?? {};
+  const stages = running.pipeline ? withLetterSink(running.pipeline) : [];
   return stages.flatMap(({ id: stageId, selector: { hosted } }) =>
     hosted && hosted.kind !== "dedupe"
       ? [{ ...hosted, pipelineId: config.id, stageId }]
@@ -58,5 +59,5 @@ export function holdsPort(before: Plan, plan: Plan, stage: StageName): boolean {
 }
 
 function factsOf({ running }: Plan, { stageId }: StageName): Facts {
-  return running.stages.find(({ id }) => id === stageId)!.facts;
+  return running.parts.find(({ id }) => id === stageId)!.facts;
 }

@@ -18,9 +18,12 @@ const laterStagesLevel = 3;
 const laterReferencesLevel = 3;
 /** The level from which routers know the `routers` of a stage, and run stages for each other. */
 export const placementLevel = 4;
+/** The level from which routers know `dead_letter.connector`. */
+const letterSinkLevel = 4;
 
 export function pipelineLevel({ running }: Plan): number {
-  return highest(running.stages.map(stageLevel));
+  const own = running.reading.letterSink ? letterSinkLevel : 0;
+  return Math.max(own, highest(running.parts.map(stageLevel)));
 }
 
 function stageLevel({ config: stage, spec }: PlannedStage): number {

@@ -11,6 +11,7 @@ import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
+import { letterSinkFaults } from "./letter_checks.ts";
 import { lookupWarnings } from "./lookup_checks.ts";
 import { repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
@@ -60,6 +61,12 @@ export class Plan {
     return this.reading.stages;
   }
 
+  /** The stages, and the connector for dead letters. */
+  get parts(): readonly PlannedStage[] {
+    const { stages, letterSink } = this.reading;
+    return letterSink ? [...stages, letterSink] : stages;
+  }
+
   /** The graph, without the stages of a buffer. */
   get compiled(): PipelineResult {
     return this.#compiled ??= compileWithFacts(this, !this.#written);
@@ -93,6 +100,7 @@ export class Plan {
       ...withoutRoleFaults(this, [...distinct.values()]),
       ...edgeFaults(this),
       ...replaceFaults(this),
+      ...letterSinkFaults(this),
       ...secretFaults(this),
     ];
   }

@@ -9,11 +9,14 @@ import { checkKeyFields } from "../connector/sql/lookup_checks.ts";
 import { Faults } from "../records/pipeline/faults.ts";
 import { pollingName } from "../records/pipeline/function_settings.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";
+import { letterStageOf } from "../records/pipeline/letter_stage.ts";
 
 export interface Reading {
   /** In the order of the configuration. */
   readonly stages: readonly PlannedStage[];
-  /** The faults in the options of the stages. */
+  /** The connector for dead letters, with the index -1. */
+  readonly letterSink: PlannedStage | undefined;
+  /** The faults in the options of both. */
   readonly faults: Faults;
   /** After a fault of the buffer, its options can lack values. */
   readonly buffer: BufferOptions | undefined;
@@ -34,10 +37,12 @@ export interface PlannedStage {
 
 export function readingOf(config: PipelineConfig, isStored = false): Reading {
   const faults = new Faults(isStored), bufferFaults = new Faults(isStored);
+  const letterStage = letterStageOf(config);
   return {
     stages: config.stages.map((stage, index) =>
       readStage(config.id, stage, index, faults)
     ),
+    letterSink: letterStage && readStage(config.id, letterStage, -1, faults),
     faults,
     buffer: readBuffer(config, bufferFaults),
     bufferFaults,
@@ -50,7 +55,7 @@ function readStage(
   index: number,
   faults: Faults,
 ): PlannedStage {
-  const { id } = config, path = `stages[${index}]`;
+  const { id } = config, path = index < 0 ? "dead_letter" : `stages[${index}]`;
   const connector = connectorOf(config);
   const spec = connector && specOf(connector);
   const plain = { index, id, config, spec, facts: {} };

@@ -16,10 +16,10 @@ export function secretFaults({ stages }: Plan): FieldViolation[] {
   );
 }
 
-export function secretWarnings({ stages }: Plan): string[] {
+export function secretWarnings({ stages, parts }: Plan): string[] {
   return [
     ...stages.filter(({ spec }) => !spec).flatMap(configWarnings),
-    ...stages.filter(hasPassword).map(({ id }) =>
+    ...parts.filter(hasPassword).map(({ id }) =>
       `Stage ${
         quote(id)
       } has a password in a URL, which "ctl get" and backups show: write \${env:NAME} or \${file:PATH} in its place`

@@ -261,8 +261,10 @@ export const refusedBatchesMax = 40;
 /** Time for a service instance to accept a connection. Then it counts as unavailable. */
 export const serviceConnectTimeoutMs = 2_000;
 /** Dead letters on a node, and their bytes. At either limit the stages wait. */
-export const deadLettersMax = 500_000;
-export const deadLetterBytesMax = 1024 * 1024 * 1024;
+export const deadLettersMax = 625_000;
+export const deadLetterBytesMax = 1280 * 1024 * 1024;
+/** The part of that room that a pipeline can use, after the other pipelines have taken theirs. */
+export const pipelineLetterShare = 0.8;
 /** Default limit for the dead letters of one pipeline. */
 export const pipelineLettersMax = 100_000;
 /** Default retention time of dead letters. */
@@ -283,16 +285,29 @@ export const letterReasonCharsMax = 200;
 export const letterReasonsSharedMax = 1_000;
 /** Time between checks for expired dead letters. */
 export const letterSweepMs = 10_000;
+/** The last part of its retention time in which a dead letter counts as expiring, and the least such time. */
+export const letterWarningShare = 0.1;
+export const letterWarningMsMin = 60_000;
+/** Time between log lines about the expiring dead letters of a pipeline. */
+export const letterExpiryLogMs = 60 * 60_000;
+/** Pipelines with a counter of expired dead letters. The counter that has rested longest is removed. */
+export const expiredPipelinesMax = 10_000;
 /** Dead letters that are checked or deleted before other work gets its turn. */
 export const letterSliceMax = 5_000;
 /** Dead letters that are read from the disk at a time, and their bytes. A larger one goes alone. */
 export const letterReadsAtOnce = 64;
 export const letterReadBytesAtOnce = 1024 * 1024;
 /**
- * Dead letters that one call replays at the same time, and the pause if there is no room for one.
+ * Dead letters that one call replays at the same time, their bytes, and the pause if there is no room for
+ * one. With few at a time, a sink that waits for large batches would write small files.
  */
-export const letterReplaysMax = 256;
+export const letterReplaysMax = 20_000;
+export const letterReplayBytesMax = 32 * 1024 * 1024;
 export const letterReplayPauseMs = 20;
+/** Replays that start before other work gets its turn. */
+export const letterReplaysAtOnce = 1_000;
+/** Longest linger of a pipeline during a replay, which has too few records in flight to fill the largest batches. */
+export const replayLingerMsMax = 1_000;
 /** How far the clock of a process that names its own dead letters may be ahead. */
 export const letterClockSkewMsMax = 60 * 60_000;
 /** Ids in a filter of dead letters. */

@@ -21,7 +21,7 @@ import type {
 import { sourceLineage } from "../records/flow/lineage.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
-import { relayTimeoutMs } from "./limits.ts";
+import { relayTimeoutMs, sidecarReplaysMax } from "./limits.ts";
 import {
   isUntransformed,
   type PlacedState,
@@ -98,6 +98,9 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
     },
   ): Promise<ReplayOutcome> {
     const { nodeId } = this.#parts;
+    if (this.#inFlight >= sidecarReplaysMax) {
+      throw refusal(Code.ResourceExhausted, "the sidecars have enough to do");
+    }
     const request = requestOf(replay, stageId, `router ${nodeId}`);
     this.#inFlight++;
     try {

@@ -17,7 +17,6 @@ import { systemScheduler } from "../base/scheduler.ts";
 import type { BackupStore } from "../metadata/backup/backup_store.ts";
 import type { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
 import type { PeerGate } from "../metadata/consensus/peer_gate.ts";
-import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
@@ -31,7 +30,6 @@ import {
   DeadLetterHandler,
   deadLetterService,
 } from "../records/dead_letters/dead_letter_handler.ts";
-import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import type {
   Mend,
   ReplayPort,
@@ -42,7 +40,6 @@ import {
   type PullSupplyPort,
 } from "../records/pull/pull_handler.ts";
 import { AdminHandler } from "./handlers/admin_handler.ts";
-import { audit } from "./handlers/audit.ts";
 import { BackupHandler } from "./handlers/backup_handler.ts";
 import {
   CheckpointHandler,
@@ -85,11 +82,12 @@ import type { SourceLags } from "./hosted/source_lags.ts";
 import { lagWaitMs } from "./limits.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
 import type { RouterPlacement } from "./placement/router_placement.ts";
+import { ClusterLetterHandler } from "./letters/cluster_letter_handler.ts";
+import { LetterMover, type LetterMoverParts } from "./letters/letter_mover.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
 
 /** The parts that the services use. */
-export interface PublicServicesParts {
-  readonly replicated: ReplicatedState;
+export interface PublicServicesParts extends LetterMoverParts {
   readonly leases: LeaseKeeper;
   readonly store: RaftStore;
   readonly flow:
@@ -98,7 +96,6 @@ export interface PublicServicesParts {
     & OffsetsPort;
   /** Stages whose records consumers pull. */
   readonly supply: PullSupplyPort;
-  readonly letters: KvDeadLetters;
   readonly tails: TailHandler;
   readonly replays: ReplayPort;
   readonly menders?: ReadonlyMap<string, Mend>;
@@ -129,7 +126,8 @@ export class PublicServices {
   /** Health of the server for clients. */
   readonly health: Health = new Health(names);
   readonly admin: AdminHandler;
-  readonly #letters: DeadLetterHandler;
+  readonly #letters: ClusterLetterHandler;
+  readonly #mover: LetterMover;
   #raft: RaftHandler | undefined;
 
   constructor(parts: PublicServicesParts) {
@@ -143,8 +141,7 @@ export class PublicServices {
       hosted,
       leader,
     );
-    this.#letters = new DeadLetterHandler({
-      audit,
+    const own = new DeadLetterHandler({
       letters,
       flow: replays,
       mend: (each) => parts.menders?.get(each.pipelineId)?.(each) ?? each,
@@ -153,6 +150,8 @@ export class PublicServices {
         letterBoundsOf(replicated.state, pipelineId),
       messageBytesMax,
     });
+    const mover = this.#mover = new LetterMover(parts);
+    this.#letters = new ClusterLetterHandler({ ...parts, own, mover });
   }
 
   /** The services as the dashboard of this router calls them. */
@@ -253,6 +252,7 @@ export class PublicServices {
       gate,
       leases,
       reachable,
+      this.#mover,
     );
   }
 }

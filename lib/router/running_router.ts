@@ -151,6 +151,7 @@ export class RunningRouter {
 
     if (options.local) return services.addPublic(options.local.server);
     await records.placement?.start();
+    started.add(records.counts).start();
     const server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
@@ -197,6 +198,7 @@ export class RunningRouter {
       traces: new ClusterTraces({ ...node, flow, letters, dial }),
       sidecars: holdingSidecars(state, dial),
       reachable,
+      dial,
       backups: await FileBackups.open(`${dataDir}/backups`),
       messageBytesMax: this.#options.local ? Infinity : dial.messageBytesMax,
       caughtUp: () => supervisor.caughtUp(),

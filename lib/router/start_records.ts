@@ -37,6 +37,8 @@ import { functionSecrets } from "./hosted/secrets.ts";
 import { DisabledSources } from "./hosted/disabled_sources.ts";
 import { SourceLags } from "./hosted/source_lags.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
+import { LetterCounts } from "./letters/letter_counts.ts";
+import { letterEnvelopes } from "./letters/letter_envelopes.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
@@ -53,6 +55,8 @@ export interface StartedRecords {
   readonly pulls: PullSupervisor;
   readonly supply: PullRelay;
   readonly letters: KvDeadLetters;
+  /** Not started yet, like `supervisor`. */
+  readonly counts: LetterCounts;
   readonly producers: DistantProducers;
   readonly hosted: HostedLifecycle;
   /** Absent for a router without ports. */
@@ -158,6 +162,12 @@ export async function startRecords(
     pulls,
     supply,
     letters,
+    counts: new LetterCounts({
+      identity,
+      replicated,
+      letters,
+      gaps: targets.host.gaps,
+    }),
     producers,
     lags,
     hosted: targets.lifecycle,
@@ -180,6 +190,7 @@ export async function startRecords(
       () => spans?.metrics() ?? [],
       () => [gapMetric(state)],
       () => guard.metrics(),
+      () => letters.expiry.metrics(),
       () => nodeMetrics(nodeId, metadata, letters),
     ]),
     supervisor: new PipelineSupervisor(
@@ -251,7 +262,10 @@ async function openTargets(
     hosted,
     systemRandom,
   );
-  const sinks = new SinkLetters(directory);
+  const sinks = new SinkLetters(
+    directory,
+    letterEnvelopes(nodeId, systemClock),
+  );
   const letters = started.add(
     await openKvDeadLetters({ directory: dataDir, identity, sinks }),
   );

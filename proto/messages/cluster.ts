@@ -473,6 +473,12 @@ export interface AddNodeResponse {
 export interface RemoveNodeRequest {
   /** Its id. NotFound if it was never a member. */
   nodeId: bigint;
+  /**
+   * Whether to remove the node even if its dead letters cannot be moved to
+   * another node. Their loss is then a gap of their pipelines. Otherwise
+   * FailedPrecondition names their number.
+   */
+  loseDeadLetters?: boolean | undefined;
 }
 
 /** The node is no longer a member. */

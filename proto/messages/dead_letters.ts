@@ -3,7 +3,11 @@
 import type { Record } from "./common.ts";
 import type { Timestamp } from "./google.ts";
 
-/** Lists, replays and discards dead letters. Served by the router. */
+/**
+ * Lists, replays and discards dead letters. Served by the router. A call
+ * concerns the dead letters of one router: the called one, or the one in
+ * node_id.
+ */
 export interface DeadLettersMethods {
   /** Dead letters in ascending order of dead_letter_id. */
   list: {
@@ -59,6 +63,27 @@ export interface DeadLettersMethods {
     request: KeepDeadLettersRequest;
     response: KeepDeadLettersResponse;
     kind: "unary";
+  };
+  /**
+   * The routers of the cluster, with the number of dead letters that each has
+   * last reported. A router that does not implement this method ignores node_id
+   * in the other requests.
+   */
+  listHolders: {
+    request: ListLetterHoldersRequest;
+    response: LetterHolders;
+    kind: "unary";
+  };
+  /**
+   * Moves all dead letters of a router to other routers, before its removal. A
+   * dead letter is deleted only after another router has stored it. The router
+   * stores no new ones for the next 15 seconds. FAILED_PRECONDITION names the
+   * number of dead letters that stay.
+   */
+  move: {
+    request: MoveDeadLettersRequest;
+    response: MovedDeadLetters;
+    kind: "server_stream";
   };
 }
 
@@ -129,6 +154,11 @@ export interface DeadLetterFilter {
   failedBefore?: Timestamp | undefined;
   /** Only these ids, at most 1,000; empty: all. */
   deadLetterIds: string[];
+  /**
+   * The router that stores them; absent: the called one. It does not count as a
+   * selection. UNAVAILABLE if that router does not answer.
+   */
+  nodeId?: bigint | undefined;
 }
 
 /** Requests dead letters. */
@@ -148,6 +178,8 @@ export interface ListDeadLettersRequest {
 export interface GetDeadLetterRequest {
   /** Its id. Never empty. */
   deadLetterId: string;
+  /** As in DeadLetterFilter. */
+  nodeId?: bigint | undefined;
 }
 
 /** Dead letters to replay. */
@@ -221,6 +253,19 @@ export interface DeadLetterStats {
   newest?: Timestamp | undefined;
   /** Numbers by pipeline, stage and kind of failure, the largest first. */
   counts: DeadLetterCount[];
+  /**
+   * The dead letters in the last tenth of their retention time; absent if there
+   * are none.
+   */
+  expiring?: ExpiringDeadLetters | undefined;
+}
+
+/** Dead letters that will soon be deleted because of their age. */
+export interface ExpiringDeadLetters {
+  /** Their number. */
+  count: bigint;
+  /** When the first of them expires. */
+  first?: Timestamp | undefined;
 }
 
 /** Number of dead letters with the same pipeline, stage and kind of failure. */
@@ -279,7 +324,47 @@ export interface KeepDeadLettersRequest {
    * the router makes one.
    */
   letters: DeadLetter[];
+  /**
+   * Only for dead letters that a router moves: when each of them expires. They
+   * are stored on the disk, whatever limit or sink their pipeline has. If they
+   * do not all fit, none is stored.
+   */
+  expiries: Timestamp[];
 }
 
 /** Confirms that the dead letters are stored. */
 export type KeepDeadLettersResponse = object;
+
+/** Requests the routers of the cluster. */
+export type ListLetterHoldersRequest = object;
+
+/** The routers of a cluster. */
+export interface LetterHolders {
+  /** All members, sorted by node_id. */
+  holders: LetterHolder[];
+}
+
+/** A router, which stores dead letters. */
+export interface LetterHolder {
+  /** Id of the node. */
+  nodeId: bigint;
+  /**
+   * The number of dead letters that it has last reported; absent if it has
+   * never reported any.
+   */
+  count?: bigint | undefined;
+}
+
+/** Names the router whose dead letters move. */
+export interface MoveDeadLettersRequest {
+  /** Id of the node. */
+  nodeId: bigint;
+}
+
+/** Some dead letters that have moved. */
+export interface MovedDeadLetters {
+  /** The router that stores them now. */
+  nodeId: bigint;
+  /** Their number. */
+  count: bigint;
+}

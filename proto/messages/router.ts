@@ -498,6 +498,10 @@ export interface DeadLetterPolicy {
   maxRecords: bigint;
   /** How long dead letters are kept; absent: the router's default. */
   maxAge?: Duration | undefined;
+  /**
+   * A sink connector that stores them, each as one JSON object; absent: none.
+   */
+  connector?: ConnectorConfig | undefined;
 }
 
 /** A pipeline to add. */

@@ -67,6 +67,8 @@ tests:
         values: 9000x60
       - series: conveyor_stage_records_total{pipeline="p", stage="slow"}
         values: 0+10x60
+      - series: conveyor_dead_letters_expiring{instance="a", pipeline="p"}
+        values: 3x60
       - series: conveyor_stage_dead_letters_total{pipeline="p", stage="bad"}
         values: 0+1x60
       - series: conveyor_stage_condition_failures_total{pipeline="p", stage="bad"}
@@ -127,6 +129,10 @@ tests:
             }
           - {
               labels: '{alertname="ConveyorDeadLetters", stage="bad"}',
+              value: 1,
+            }
+          - {
+              labels: '{alertname="ConveyorDeadLettersExpire", instance="a"}',
               value: 1,
             }
           - {

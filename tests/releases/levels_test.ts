@@ -34,9 +34,9 @@ const stageTypes = {
   lookup: StageType.Lookup,
 };
 
-function levelOfStage(stage: object): number {
-  return new Plan(configCodec.decode(configCodec.encode({ stages: [stage] })))
-    .level;
+function levelOfStage(stage: object, pipeline: object = {}): number {
+  const config = configCodec.encode({ ...pipeline, stages: [stage] });
+  return new Plan(configCodec.decode(config)).level;
 }
 
 function levelOf({ name, role, options }: NamedConnector): number {
@@ -113,6 +113,10 @@ const laterFields: Readonly<Record<string, object>> = {
   "FunctionConfig.every": { function: { every: { seconds: 1n } } },
   "FunctionConfig.secrets": { function: { secrets: { a: "${env:A}" } } },
 };
+/** The same for the fields outside of stages. */
+const laterOfPipeline: Readonly<Record<string, object>> = {
+  "DeadLetterPolicy.connector": { deadLetter: { connector: { name: "log" } } },
+};
 
 let sampled: readonly NamedConnector[] | undefined;
 
@@ -143,7 +147,8 @@ for (const { commit, level, folder } of releases) {
         );
         assertEquals(
           [...fieldsOf(schema).difference(known)].filter((field) =>
-            levelOfStage(laterFields[field] ?? {}) <= level
+            levelOfStage(laterFields[field] ?? {}, laterOfPipeline[field]) <=
+              level
           ),
           [],
         );

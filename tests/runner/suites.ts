@@ -18,6 +18,7 @@ export const slowFiles: readonly string[] = [
   "connectors/replace/once",
   "contract/connectors/file",
   "integration/certificates",
+  "integration/cluster_letters",
   "integration/cluster_removal",
   "integration/compile",
   "integration/control_kills",

@@ -1,6 +1,10 @@
 /** The commands for the services and nodes of a cluster. */
 import { routerUrl } from "../../../lib/base/address_forms.ts";
-import { invalidArgument } from "../../../lib/base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  invalidArgument,
+} from "../../../lib/base/errors.ts";
 import { schema } from "../../../proto/schema.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
@@ -66,11 +70,42 @@ export async function promoteNode(
   say(`node ${nodeId} has a vote`);
 }
 
-export async function removeNode({ session, say, words }: Call): Promise<void> {
+export async function removeNode(call: Call): Promise<void> {
+  const { session, say, words, flags } = call;
   const nodeId = nodeIdOf(words[0]!);
+  const loseDeadLetters = flags.isSet("lose-dead-letters");
   await using cluster = await session.cluster();
-  await cluster.removeNode(nodeId);
+  await moveLetters(call, nodeId, loseDeadLetters);
+  await cluster.removeNode(nodeId, { loseDeadLetters });
   say(`node ${nodeId} removed`);
+}
+
+/** The leader moves them too, but this call has no timeout, and works under a leader of an earlier version. */
+async function moveLetters(
+  { session, say, note }: Call,
+  nodeId: bigint,
+  mayLose: boolean,
+): Promise<void> {
+  const moved = new Map<bigint, bigint>();
+  await using letters = await session.letters();
+  try {
+    for await (const { nodeId: to, count } of letters.move(nodeId)) {
+      moved.set(to, (moved.get(to) ?? 0n) + count);
+    }
+  } catch (error) {
+    const { code, message } = asConveyorError(error);
+    if (code === Code.FailedPrecondition && mayLose) {
+      note(`Warning: dead letters are lost; "ctl gaps" lists them. ${message}`);
+    } else if (code === Code.Unimplemented) {
+      note(
+        "Warning: the router is too old to move dead letters; an old leader removes a node with them",
+      );
+    } else if (code !== Code.NotFound) throw error;
+  } finally {
+    for (const [to, count] of moved) {
+      say(`${count} dead letters moved to node ${to}`);
+    }
+  }
 }
 
 export async function transferLead(

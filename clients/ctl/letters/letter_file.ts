@@ -13,8 +13,7 @@ import type { Makers } from "../../../lib/plan/replay_start.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import { schema } from "../../../proto/schema.ts";
-import { decodeUtf8 } from "../../../proto/utf8.ts";
-import { writeForm } from "../../forms/write_form.ts";
+import { filedForm, formText } from "../../forms/letter_form.ts";
 import { letterFileBytesAtOnce } from "../../limits.ts";
 import { readBytes } from "../files.ts";
 import { readForm } from "../pipeline_file/read_form.ts";
@@ -107,26 +106,9 @@ export async function* lettersIn(
 }
 
 function lineOf({ letter, makers, type }: FiledLetter): string {
-  const { payload = new Uint8Array(0) } = letter.record ?? {};
-  const text = decodeUtf8(payload, 0, payload.length);
-  const form = writeForm(letterType, { ...letter, nodeId: 0n }) as object;
-  const { record } = form as { record?: { [name: string]: unknown } };
-  if (record && text) {
-    delete record.payload;
-    record.payload_text = text;
-  }
-  const digests = [
-    crc32c(payload),
-    ...makers ? [makers.sources, makers.stages] : [],
-  ];
-  return JSON.stringify(
-    {
-      ...form,
-      made_by: digests.map((each) => each.toString(16)).join("-"),
-      source_types: type && typeText(type),
-    },
-    (_, value) => typeof value === "bigint" ? `${value}` : value,
-  ) + "\n";
+  const digests = makers ? [makers.sources, makers.stages] : [];
+  const types = type && { source_types: typeText(type) };
+  return formText({ ...filedForm(letter, digests), ...types }) + "\n";
 }
 
 function letterIn(line: string, pipelineId: string): FiledLetter & LetterPast {

@@ -1,7 +1,4 @@
-/**
- * The commands for dead letters. Every router keeps those of its own stages, so all routers named
- * by `--router` are asked.
- */
+/** The commands for the dead letters of a whole cluster. */
 import {
   Code,
   ConveyorError,
@@ -10,26 +7,28 @@ import {
   messageOf,
   notAccepted,
 } from "../../../lib/base/errors.ts";
+import { msOf } from "../../../lib/base/wire_time.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
 import { Plan } from "../../../lib/plan/plan.ts";
 import { warningsBehind } from "../../../lib/plan/replay_checks.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {
+  type DeadLetter,
   type DeadLetterCount,
   type DeadLetterFilter,
+  type DeadLetterStats,
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
 import { schema } from "../../../proto/schema.ts";
 import { readTimestamp } from "../../../proto/time_text.ts";
-import type { DeadLetterClient } from "../../dead_letter_client.ts";
 import { letterForm } from "../../forms/letter_form.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
-import { noteUnasked, onEachRouter } from "../each_router.ts";
 import { flagWords } from "../once/next_steps.ts";
 import { type Column, rowsOf } from "../output.ts";
 import { momentRule } from "../pipeline_file/read_form.ts";
+import { onEachHolder } from "./holders.ts";
 
 const countType = schema.lookupType("conveyor.router.DeadLetterCount");
 /** Default of `--limit`. */
@@ -51,69 +50,74 @@ const countColumns: readonly Column[] = [
   ["LETTERS", "count"],
 ];
 
-type Work = (letters: DeadLetterClient) => Promise<void>;
-
-function onEach(call: Call, work: Work): Promise<number> {
-  return onEachRouter(call, (router) => call.session.letters(router), work);
-}
-
 /** Counts dead letters by pipeline, stage and kind of failure. */
 export async function count(call: Call): Promise<void> {
   const filter = filterOf(call);
-  const forms: Form[] = [];
-  const answered = await onEach(call, async (letters) => {
-    const { counts } = await letters.stats(filter);
-    forms.push(...counts.map((each) => writeForm(countType, each, true)));
+  const all: DeadLetterStats[] = [];
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
+    all.push(await letters.stats({ ...filter, ...at }));
   });
-  if (answered > 0) {
-    call.show({
-      forms,
-      table: () => rowsOf(countColumns, forms),
-    });
-    await noteUnasked(call);
-  }
+  if (answered === "none") return;
+  const kinds = Map.groupBy(
+    all.flatMap(({ counts }) => counts),
+    (each) => JSON.stringify([each.pipelineId, each.stageId, each.errorCode]),
+  );
+  const forms = Array.from(
+    kinds.values(),
+    (same) => ({ ...same[0]!, count: sumOf(same) }),
+  ).sort((a, b) => Number(b.count - a.count))
+    .map((each) => writeForm(countType, each, true));
+  call.show({ forms, table: () => rowsOf(countColumns, forms) });
+  const expiring = all.flatMap(({ expiring }) => expiring ?? []);
+  if (expiring.length === 0) return;
+  const first = new Date(
+    Math.min(...expiring.map((each) => msOf(each.first)!)),
+  );
+  call.note(
+    `Warning: ${
+      sumOf(expiring)
+    } dead letters expire soon, the first at ${first.toISOString()}`,
+  );
+}
+
+function sumOf(some: readonly { readonly count: bigint }[]): bigint {
+  return some.reduce((sum, { count }) => sum + count, 0n);
 }
 
 export async function list(call: Call): Promise<void> {
   const filter = filterOf(call);
   const limit = limitOf(call.flags);
-  const forms: Form[] = [];
-  const answered = await onEach(call, async (letters) => {
-    if (forms.length > limit) return;
-    // Asks for one more, to learn whether there are more.
-    const pageSize = limit - forms.length + 1;
-    for await (const letter of letters.list(filter, { pageSize })) {
-      forms.push(letterForm(letter));
-    }
+  // One more shows whether there are more.
+  const pageSize = limit + 1;
+  let found: DeadLetter[] = [];
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
+    const own = letters.list({ ...filter, ...at }, { pageSize });
+    for await (const letter of own) found.push(letter);
+    found = found.sort((a, b) => a.deadLetterId < b.deadLetterId ? -1 : 1)
+      .slice(0, pageSize);
   });
-  if (answered === 0) return;
-  const shown = forms.slice(0, limit);
-  call.show({ forms: shown, table: () => rowsOf(letterColumns, shown) });
-  if (forms.length > limit) {
+  if (answered === "none") return;
+  const forms = found.slice(0, limit).map(letterForm);
+  call.show({ forms, table: () => rowsOf(letterColumns, forms) });
+  if (found.length > limit) {
     call.note(`There are more than these ${limit}; use --limit to see more`);
   }
-  await noteUnasked(call);
 }
 
 export async function get(call: Call): Promise<void> {
   const id = call.words[0]!;
   const found: Form[] = [];
-  const answered = await onEach(call, async (letters) => {
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
     if (found.length > 0) return;
     try {
-      found.push(letterForm(await letters.get(id)));
+      found.push(letterForm(await letters.get(id, at)));
     } catch (error) {
       if (!hasCode(error, Code.NotFound)) throw error;
     }
   });
-  if (answered === 0) return;
-  if (found.length === 0) {
-    // A router that did not answer may have it.
-    if (answered < call.session.routers.length) return;
-    await noteUnasked(call);
-    throw noLetter(id);
-  }
-  call.show({ forms: found[0]!, table: () => rowsOf(letterColumns, found) });
+  if (found.length > 0) {
+    call.show({ forms: found[0]!, table: () => rowsOf(letterColumns, found) });
+  } else if (answered === "all") throw noLetter(id);
 }
 
 /** Prints the result of each dead letter. Fails unless all are settled. */
@@ -134,19 +138,25 @@ async function replayEach(
 ): Promise<void> {
   const fromSource = call.flags.isSet("from-source");
   const missing = new Set(filter.deadLetterIds);
+  const warned = new Set<string>();
   let settled = 0;
   let others = 0;
-  const answered = await onEach(call, async (letters) => {
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
     // A replay needs neither a leader nor the right to read pipelines, so it goes on without them.
-    const warnings = await letters.stats(filter)
+    const warnings = await letters.stats({ ...filter, ...at })
       .then(({ counts }) => replayWarnings(call.session, counts, fromSource))
       .catch((error) => [
         `Warning: cannot tell whether the replay overwrites newer data: ${
           messageOf(error)
         }`,
       ]);
-    for (const warning of warnings) call.note(warning);
-    for await (const result of letters.replay(filter, { fromSource })) {
+    for (const warning of new Set(warnings).difference(warned)) {
+      warned.add(warning);
+      call.note(warning);
+    }
+    for await (
+      const result of letters.replay({ ...filter, ...at }, { fromSource })
+    ) {
       const { deadLetterId: id, status, errorCode, errorMessage } = result;
       // Another router may have it.
       if (status === ReplayStatus.NotFound) continue;
@@ -158,12 +168,11 @@ async function replayEach(
       call.say(`dead letter "${id}" ${word}${why}`);
     }
   });
-  if (answered === 0) return;
-  if (answered === call.session.routers.length) {
+  if (answered === "none") return;
+  if (answered === "all") {
     for (const id of missing) call.fail(noLetter(id));
   }
   call.say(`${settled} settled, ${others} kept`);
-  await noteUnasked(call);
   if (others > 0) {
     const place = flagWords("data-dir", call.flags.text("data-dir"));
     const command = ["letters list", ...place].join(" ");
@@ -180,12 +189,11 @@ async function replayEach(
 export async function discard(call: Call): Promise<void> {
   const filter = selective("discard", call);
   let discarded = 0n;
-  const answered = await onEach(call, async (letters) => {
-    discarded += await letters.discard(filter);
+  const answered = await onEachHolder(call, async ({ letters, at }) => {
+    discarded += await letters.discard({ ...filter, ...at });
   });
-  if (answered === 0) return;
+  if (answered === "none") return;
   call.say(`${discarded} dead letters discarded`);
-  await noteUnasked(call);
 }
 
 function filterOf({ words, flags }: Call): MessageInit<DeadLetterFilter> {

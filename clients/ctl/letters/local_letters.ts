@@ -55,7 +55,9 @@ export class LocalLetters {
   ): Promise<{ readonly loaded: number; readonly skipped: number }> {
     const { letters, state } = this.#records,
       counts = { loaded: 0, skipped: 0 };
-    const bounds = letterBoundsOf(state, this.#id), some: FailedRecord[] = [];
+    // A replay needs them on the disk, not in the pipeline's connector for dead letters.
+    const { connector: _, ...bounds } = letterBoundsOf(state, this.#id);
+    const some: FailedRecord[] = [];
     const store = async (): Promise<void> => {
       while (some.length > 0) some.splice(0, await letters.put(some, bounds));
     };

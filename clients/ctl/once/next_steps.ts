@@ -73,7 +73,10 @@ export function surroundings({ config }: Plan, folder: string): string {
     ...Object.values(stage.function?.secrets ?? {}),
   ]);
   const names = new Set(
-    referencesOf([...texts, config.buffer?.options].join("\n"))
+    referencesOf(
+      [...texts, config.buffer?.options, config.deadLetter?.connector?.options]
+        .join("\n"),
+    )
       .filter(({ kind }) => kind === "env").map(({ name }) => name),
   );
   return `Run these commands in the folder ${shellWord(folder)}${

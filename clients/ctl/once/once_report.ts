@@ -104,6 +104,11 @@ export async function reportRun(call: Call, result: RunResult): Promise<void> {
       : letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
     ...readsAll && failure && !replaces ? [rerunNote] : [],
   ];
+  const { connector } = plan.config.deadLetter ?? {};
+  if (connector && counts.refused > reasons.count) {
+    const sent = lettersText(counts.refused - reasons.count);
+    lines.push(`${sent}, written to "${connector.name}" of "dead_letter"`);
+  }
   for (const { stage, what, way_out } of gaps) {
     lines.push(
       [`Gap at "${stage}": ${what}`, way_out].filter(Boolean).join(". "),

@@ -137,6 +137,12 @@ function withPlainOptions(config: PipelineConfig): PipelineConfig {
   return {
     ...config,
     ...config.buffer && { buffer: plain(config.buffer) },
+    ...config.deadLetter?.connector && {
+      deadLetter: {
+        ...config.deadLetter,
+        connector: plain(config.deadLetter.connector),
+      },
+    },
     stages: config.stages.map((stage) =>
       stage.connector ? { ...stage, connector: plain(stage.connector) } : stage
     ),

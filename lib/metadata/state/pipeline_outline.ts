@@ -41,12 +41,15 @@ export function hostedName(pipelineId: string, stageId: string): string {
 }
 
 /** The number of connectors and functions that routers run for a pipeline. */
-export function hostedCount({ stages, buffer }: PipelineConfig): number {
+export function hostedCount(
+  { stages, buffer, deadLetter }: PipelineConfig,
+): number {
   const sources = stages.filter(({ stageType }) =>
     stageType === StageType.Source
   );
   // A buffer has a sink and a source for each source stage.
-  return stages.filter(isHosted).length + (buffer ? 2 * sources.length : 0);
+  return stages.filter(isHosted).length + (buffer ? 2 * sources.length : 0) +
+    (deadLetter?.connector ? 1 : 0);
 }
 
 /** The same for a stored configuration. 0 if it cannot be read. */

@@ -80,12 +80,14 @@ export const methodRoles: Readonly<
   },
   "conveyor.router.DeadLetters": {
     Stats: viewers,
-    // The dashboard of one router shows, replays and discards the dead letters of all.
+    ListHolders: viewers,
+    // One router shows, replays and discards the dead letters of all.
     List: nodes,
     Search: nodes,
     Replay: nodes,
     Discard: nodes,
     Keep: nodes,
+    Move: nodes,
     Get: operators,
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },

@@ -3,19 +3,22 @@
  * those of its own stages, and those that sidecars send to it.
  */
 import type { MessageInit } from "../../../proto/codec.ts";
-import {
-  type DeadLetter,
-  type DeadLetterFilter,
-  type DeadLettersMethods,
-  type DiscardDeadLettersRequest,
-  type DiscardResult,
-  type FoundDeadLetters,
-  type GetDeadLetterRequest,
-  type ListDeadLettersRequest,
-  type ReplayDeadLettersRequest,
-  type ReplayResult,
-  ReplayStatus,
-  type SearchDeadLettersRequest,
+import type {
+  DeadLetter,
+  DeadLetterFilter,
+  DeadLettersMethods,
+  DeadLetterStats,
+  DeadLetterStatsRequest,
+  DiscardDeadLettersRequest,
+  DiscardResult,
+  FoundDeadLetters,
+  GetDeadLetterRequest,
+  KeepDeadLettersRequest,
+  KeepDeadLettersResponse,
+  ListDeadLettersRequest,
+  ReplayDeadLettersRequest,
+  ReplayResult,
+  SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
 import { rawCodec, type Service } from "../../../proto/service.ts";
@@ -29,12 +32,12 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
-import type { LogFields } from "../../base/log.ts";
 import { integerOption, requiredString } from "../../base/options.ts";
 import { msOf, timestampOf } from "../../base/wire_time.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { FailedRecord, LetterBounds } from "../flow/ports.ts";
 import {
+  deadLetterAgeMsMax,
   letterClockSkewMsMax,
   letterIdsMax,
   lettersAtOnceMax,
@@ -51,7 +54,8 @@ import {
 } from "./letter_replay.ts";
 
 /** The methods. Dead letters in answers stay bytes. */
-interface ServedMethods extends Omit<DeadLettersMethods, "list" | "get"> {
+export interface ServedMethods
+  extends Omit<DeadLettersMethods, "list" | "get"> {
   readonly list: {
     readonly request: ListDeadLettersRequest;
     readonly response: Uint8Array;
@@ -77,24 +81,19 @@ export const deadLetterService: Service<ServedMethods> = {
 };
 
 export interface DeadLetterParts extends LetterReplayParts {
-  /** Logs who has made a change. */
-  readonly audit?: (
-    context: CallContext,
-    action: string,
-    fields: LogFields,
-  ) => void;
   readonly letters:
     & ReplayedLetters
-    & Pick<KvDeadLetters, "discard" | "list" | "put" | "slices" | "stats">;
+    & Pick<
+      KvDeadLetters,
+      "adopt" | "discard" | "list" | "put" | "slices" | "stats"
+    >;
   /** Stores the dead letters of a pipeline. */
   readonly boundsOf: (pipelineId: string) => LetterBounds;
   /** Largest message that may be sent. */
   readonly messageBytesMax: number;
 }
 
-type DeadLetterHandlers = Required<Handlers<ServedMethods>>;
-
-export class DeadLetterHandler implements DeadLetterHandlers {
+export class DeadLetterHandler implements Handlers<ServedMethods> {
   readonly #parts: DeadLetterParts;
   /** Senders repeat a call that gets no answer. The mutex keeps it from storing twice. */
   readonly #puts = new KeyedMutex();
@@ -116,44 +115,20 @@ export class DeadLetterHandler implements DeadLetterHandlers {
     }
   }
 
-  get: DeadLetterHandlers["get"] = async ({ deadLetterId }) => {
+  get = async ({ deadLetterId }: GetDeadLetterRequest): Promise<Uint8Array> => {
     requiredString("dead_letter_id", deadLetterId);
     const { letters, messageBytesMax } = this.#parts;
     const letter = await letters.get(deadLetterId);
     if (letter) return encodeLetter(letter, messageBytesMax);
-    throw new ConveyorError(
-      Code.NotFound,
-      `Cannot get dead letter ${
-        quote(deadLetterId)
-      }: this node does not have it`,
-    );
+    throw notStored(deadLetterId);
   };
 
   replay(
     { filter, fromSource }: ReplayDeadLettersRequest,
-    context: CallContext | Pick<CallContext, "signal">,
+    { signal }: Pick<CallContext, "signal">,
   ): AsyncIterable<MessageInit<ReplayResult>> {
     const selected = selective("replay", filterOf(filter));
-    const results = new LetterReplay(this.#parts, fromSource, context.signal)
-      .run(selected);
-    return "peer" in context ? this.#audited(results, context) : results;
-  }
-
-  /** A replay that is cancelled has changed something too. */
-  async *#audited(
-    results: AsyncIterable<MessageInit<ReplayResult>>,
-    context: CallContext,
-  ): AsyncGenerator<MessageInit<ReplayResult>, void, void> {
-    const counts = { settled: 0, failed: 0 };
-    try {
-      for await (const result of results) {
-        if (result.status === ReplayStatus.Settled) counts.settled++;
-        else if (result.status !== ReplayStatus.NotFound) counts.failed++;
-        yield result;
-      }
-    } finally {
-      this.#parts.audit?.(context, "letters replay", counts);
-    }
+    return new LetterReplay(this.#parts, fromSource, signal).run(selected);
   }
 
   async *search(
@@ -170,16 +145,17 @@ export class DeadLetterHandler implements DeadLetterHandlers {
 
   discard = async (
     { filter }: DiscardDeadLettersRequest,
-    context?: CallContext,
   ): Promise<DiscardResult> => {
     const selected = selective("discard", filterOf(filter));
     const discarded = await this.#parts.letters.discard(selected);
-    if (context) this.#parts.audit?.(context, "letters discard", { discarded });
     return { discarded: BigInt(discarded) };
   };
 
-  stats: DeadLetterHandlers["stats"] = async ({ filter }) => {
-    const { count, bytes, oldestMs, newestMs, counts } = await this.#parts
+  stats = async (
+    { filter }: DeadLetterStatsRequest,
+  ): Promise<MessageInit<DeadLetterStats>> => {
+    const { count, bytes, oldestMs, newestMs, counts, expiring } = await this
+      .#parts
       .letters.stats(filterOf(filter));
     return {
       count: BigInt(count),
@@ -187,10 +163,19 @@ export class DeadLetterHandler implements DeadLetterHandlers {
       ...oldestMs === undefined ? {} : { oldest: timestampOf(oldestMs) },
       ...newestMs === undefined ? {} : { newest: timestampOf(newestMs) },
       counts: counts.map((each) => ({ ...each, count: BigInt(each.count) })),
+      ...expiring &&
+        {
+          expiring: {
+            count: BigInt(expiring.count),
+            first: timestampOf(expiring.firstMs),
+          },
+        },
     };
   };
 
-  keep: DeadLetterHandlers["keep"] = async ({ letters }) => {
+  keep = async (
+    { letters, expiries }: KeepDeadLettersRequest,
+  ): Promise<KeepDeadLettersResponse> => {
     if (letters.length > lettersAtOnceMax) {
       throw invalidArgument(
         "letters",
@@ -198,11 +183,19 @@ export class DeadLetterHandler implements DeadLetterHandlers {
         letters.length,
       );
     }
-    const kept = letters.map(letterOf);
+    if (expiries.length > 0 && expiries.length !== letters.length) {
+      const rule = `must be none, or ${letters.length} as the letters`;
+      throw invalidArgument("expiries", rule, expiries.length);
+    }
+    const kept = letters.map((letter, at) => ({
+      ...letterOf(letter),
+      ...expiries[at] && { expiresAtMs: expiryOf(expiries[at]) },
+    }));
     const pipelines = Map.groupBy(kept, ({ pipelineId }) => pipelineId);
     await this.#puts.run(
       kept.flatMap(({ keptAs }) => keptAs ?? []),
       async () => {
+        if (expiries.length > 0) return await this.#parts.letters.adopt(kept);
         for (const [pipelineId, some] of pipelines) {
           const bounds = this.#parts.boundsOf(pipelineId);
           for (let kept = 0; kept < some.length;) {
@@ -213,6 +206,13 @@ export class DeadLetterHandler implements DeadLetterHandlers {
     );
     return {};
   };
+}
+
+export function notStored(id: string): ConveyorError {
+  return new ConveyorError(
+    Code.NotFound,
+    `Cannot get dead letter ${quote(id)}: this node does not have it`,
+  );
 }
 
 /** Reads a dead letter of another process. InvalidArgument if data for a replay is missing. */
@@ -255,6 +255,12 @@ function isNamed(id: string, nowMs: number): boolean {
     "must be empty, or an id as routers make it",
     id,
   );
+}
+
+/** Keeps the expiry of a moved dead letter within the times that a router can have set. */
+function expiryOf(time: Timestamp): number {
+  const latestMs = systemClock.nowMs() + deadLetterAgeMsMax;
+  return Math.min(Math.max(0, timeOf(time)), latestMs);
 }
 
 /** Limits the number of ids in a filter. */

@@ -12,105 +12,71 @@
  *
  * `openKvDeadLetters` opens the store.
  */
-import type { Clock } from "../../base/clock.ts";
 import type {
   DeadLetterPort,
   FailedRecord,
   LetterBounds,
 } from "../flow/ports.ts";
-import { letterSliceMax, letterSweepMs } from "../limits.ts";
-import { log } from "../../base/log.ts";
+import { letterSliceMax } from "../limits.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { SteadyClock } from "../../base/steady_clock.ts";
 import type { Kv } from "../../metadata/store/kv.ts";
-import {
-  headOf,
-  type KeptLetter,
-  type LetterFilter,
-  type LetterHead,
-  type LetterSinkPort,
-  type LetterStats,
+import type {
+  KeptLetter,
+  LetterFilter,
+  LetterSinkPort,
+  LetterStats,
 } from "./letter.ts";
-import type { LetterIds } from "./letter_id.ts";
-import type { IndexedLetter, LetterIndex } from "./letter_index.ts";
+import type { IndexedLetter } from "./letter_index.ts";
 import { LetterReader, portions } from "./letter_reader.ts";
-import {
-  bodyOf,
-  keepWrites,
-  type LetterBody,
-  removeWrites,
-  storedBytes,
-} from "./letter_record.ts";
-import {
-  LetterRoom,
-  type LetterRoomBounds,
-  type Refusal,
-} from "./letter_room.ts";
-import { joinRecords } from "./letter_source.ts";
+import { LetterIntake, type LetterIntakeParts } from "./letter_intake.ts";
+import { removeWrites } from "./letter_record.ts";
+import { putIntoSink } from "./sink_letters.ts";
+import { LetterExpiry } from "./letter_expiry.ts";
+import type { LetterUsage } from "./letter_usage.ts";
 import { LetterTally } from "./letter_tally.ts";
 import type { LetterWriter } from "./letter_writer.ts";
 import { checkOpen } from "../../metadata/store/store_refusals.ts";
-import { numberHashOf } from "./letter_search.ts";
 
 /** The parts of a store. */
-export interface KvDeadLettersParts {
+export interface KvDeadLettersParts extends LetterIntakeParts {
   readonly kv: Kv;
-  readonly writer: LetterWriter;
   /** Name of the store in messages. */
   readonly place: string;
   readonly nodeId: number;
-  readonly clock: Clock;
+  /** Tells the store from an earlier one of the same node. */
+  readonly storeId: string;
   readonly scheduler: Scheduler;
-  /** The contents of the KV. */
-  readonly index: LetterIndex;
-  readonly ids: LetterIds;
-  /** Higher than every number in the KV. */
-  readonly generation: number;
-  readonly bounds: LetterRoomBounds;
-  /** Retention time if the pipeline sets none. */
-  readonly ageMs: number;
   readonly sinks: LetterSinkPort;
 }
 
-/** The id of a dead letter, kept for repeated puts. */
-interface Place {
-  readonly id: string;
-  readonly generation: number;
-  kept: boolean;
-}
-
-/** A dead letter that is being written. */
-interface Draft {
-  readonly place: Place;
-  readonly head: LetterHead;
-  readonly body: LetterBody;
-  readonly record: Uint8Array;
-  /** The old body that this one replaces. */
-  readonly old: LetterBody | undefined;
-}
-
 export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
+  readonly storeId: string;
+  readonly usage: Pick<LetterUsage, "changes" | "counts">;
+  readonly expiry: LetterExpiry;
   readonly #parts: KvDeadLettersParts;
   readonly #writer: LetterWriter;
   readonly #reader: LetterReader;
-  readonly #room: LetterRoom;
-  readonly #places: WeakMap<FailedRecord, Place> = new WeakMap();
+  readonly #intake: LetterIntake;
   readonly #clock: SteadyClock;
   readonly #stopping: AbortController = new AbortController();
-  #generation: number;
-  #cancelSweep: () => void;
-  #sweeping: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(parts: KvDeadLettersParts) {
-    const { kv, place, index, bounds, clock, scheduler } = parts;
+    const { kv, place, index, clock, scheduler } = parts;
     this.#parts = parts;
     this.#clock = new SteadyClock(clock);
     this.#writer = parts.writer;
     this.#reader = new LetterReader(kv, place, index, scheduler);
-    this.#room = new LetterRoom(index, bounds);
-    this.#generation = parts.generation;
-    this.#cancelSweep = this.#sweepLater();
+    this.#intake = new LetterIntake(parts);
+    this.storeId = parts.storeId;
+    this.usage = index.usage;
+    this.expiry = new LetterExpiry({
+      clock: this.#clock,
+      scheduler,
+      slices: () => this.slices(),
+      removeExpired: () => this.#removeExpired(),
+    });
   }
 
   /** Number of stored dead letters. */
@@ -132,27 +98,24 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     letters: readonly FailedRecord[],
     bounds: LetterBounds,
   ): Promise<number> {
-    const { sinkService } = bounds;
-    if (sinkService === "") return await this.#keep(letters, bounds);
-    // A replayed dead letter that failed again stays here, with its history.
-    const returned = letters.filter(({ replayOf }) => replayOf !== undefined);
-    const others = letters.filter(({ replayOf }) => replayOf === undefined);
-    const { sinks } = this.#parts;
-    // The sink refused these for good, so they are stored here.
-    const refused = others.length === 0
-      ? []
-      : await sinks.put(sinkService, others, this.#stopping.signal);
-    if (refused.length > 0) {
-      log.warn("A sink refused dead letters; they are stored here instead", {
-        sinkService,
-        letters: refused.length,
-      });
-    }
-    const here = [...returned, ...refused];
+    const sink = bounds.connector ?? bounds.sinkService;
+    if (sink === "") return await this.#keep(letters, bounds);
+    const { signal } = this.#stopping;
+    const here = await putIntoSink(this.#parts.sinks, sink, letters, signal);
     for (let kept = 0; kept < here.length;) {
       kept += await this.#keep(here.slice(kept), bounds);
     }
     return letters.length;
+  }
+
+  /** Stores dead letters that another router moves here: all of them, or none. */
+  async adopt(letters: readonly FailedRecord[]): Promise<void> {
+    await this.#keep(letters, undefined);
+  }
+
+  /** Stores no new dead letters for this time. Resolves when the running writes are done. */
+  shut(ms: number): Promise<void> {
+    return this.#intake.shut(ms);
   }
 
   /** Reads a dead letter; undefined if it is not stored. */
@@ -212,7 +175,9 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   /** Number of dead letters that `filter` selects. */
   async stats(filter: LetterFilter = {}): Promise<LetterStats> {
     const tally = new LetterTally();
-    for await (const letters of this.slices(filter)) tally.add(letters);
+    for await (const letters of this.slices(filter)) {
+      tally.add(letters, this.#clock.nowMs());
+    }
     return tally.stats();
   }
 
@@ -226,11 +191,10 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     this.#parts.index.release(id);
   }
 
-  /** Deletes a held dead letter, and releases it. */
-  async settle(id: string): Promise<void> {
+  /** Deletes held dead letters, and releases them. */
+  async settle(...ids: readonly string[]): Promise<void> {
     checkOpen(this.#closing !== undefined);
-    const letter = this.#parts.index.get(id);
-    if (letter) await this.#remove([letter]);
+    await this.#remove(ids.flatMap((id) => this.#parts.index.get(id) ?? []));
   }
 
   /**
@@ -257,89 +221,19 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    this.#cancelSweep();
     this.#stopping.abort();
-    await this.#sweeping;
+    await this.expiry.close();
     await this.#reader.idle();
     await this.#writer.idle();
     this.#parts.kv.close();
   }
 
-  /**
-   * Stores as many of the dead letters as there is room for. Resolves with their number, at least
-   * one.
-   */
-  async #keep(
+  #keep(
     letters: readonly FailedRecord[],
-    bounds: LetterBounds,
+    bounds: LetterBounds | undefined,
   ): Promise<number> {
     checkOpen(this.#closing !== undefined);
-    const { index } = this.#parts;
-    const { drafts, count, refusal } = this.#admit(letters, bounds);
-    try {
-      await this.#writer.write(writesOf(drafts));
-      for (const { head, body, record, place } of drafts) {
-        index.add(head, body, numberHashOf(record));
-        place.kept = true;
-      }
-    } finally {
-      for (const { head, body, old } of drafts) {
-        if (!old) this.#room.give(head.pipelineId, storedBytes(head, body));
-      }
-    }
-    if (refusal && count === 0) throw refusal;
-    return count;
-  }
-
-  /** Assigns places to the dead letters, up to the first one without room. */
-  #admit(
-    letters: readonly FailedRecord[],
-    bounds: LetterBounds,
-  ): {
-    readonly drafts: readonly Draft[];
-    readonly count: number;
-    readonly refusal: Refusal;
-  } {
-    const { index, ageMs, clock } = this.#parts;
-    const drafts: Draft[] = [];
-    for (const [count, letter] of letters.entries()) {
-      if (letter.keptAs && index.get(letter.keptAs)) continue;
-      const place = this.#placeOf(letter);
-      if (place.kept) continue;
-      const expiresAtMs = Math.max(letter.lastFailureMs, clock.nowMs()) +
-        (bounds.ageMsMax ?? ageMs);
-      const head = headOf(letter, place.id, expiresAtMs);
-      const record = joinRecords(letter);
-      const body = bodyOf(record.length, place.generation);
-      const old = index.get(place.id)?.body;
-      // One that is stored already stays, even if the limits are lower now.
-      if (!old) {
-        const { pipelineId } = head;
-        const bytes = storedBytes(head, body);
-        const refusal = this.#room.take(pipelineId, bytes, bounds.recordsMax);
-        if (refusal) {
-          // It was not written before, so it gets its id now.
-          this.#places.delete(letter);
-          return { drafts, count, refusal };
-        }
-      }
-      drafts.push({ place, head, body, record, old });
-    }
-    return { drafts, count: letters.length, refusal: undefined };
-  }
-
-  #placeOf(letter: FailedRecord): Place {
-    let place = this.#places.get(letter);
-    if (place === undefined) {
-      const { index, ids, clock } = this.#parts;
-      const { replayOf, keptAs } = letter;
-      const id = replayOf !== undefined && index.returnsTo(replayOf)
-        ? replayOf
-        : keptAs ?? ids.next(clock.nowMs());
-      place = { id, generation: this.#generation++, kept: false };
-      this.#places.set(letter, place);
-    }
-    return place;
+    return this.#intake.keep(letters, bounds);
   }
 
   /** Deletes dead letters that are held for this. */
@@ -353,38 +247,12 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     }
   }
 
-  #sweepLater(): () => void {
-    return this.#parts.scheduler.after(letterSweepMs, () => {
-      this.#sweeping = this.#sweep().catch((error) => {
-        log.warn("Cannot delete expired dead letters, trying again later", {
-          error,
-        });
-      }).finally(() => {
-        if (!this.#closing) this.#cancelSweep = this.#sweepLater();
-      });
-    });
-  }
-
-  async #sweep(): Promise<void> {
+  async #removeExpired(): Promise<readonly IndexedLetter[]> {
     const { index } = this.#parts;
-    let removed = 0;
-    while (!this.#closing) {
-      const over = index.expired(this.#clock.expiryMs(), letterSliceMax);
-      if (over.length === 0) break;
-      await this.#remove(over.filter(({ id }) => index.hold(id)));
-      removed += over.length;
-    }
-    if (removed > 0) {
-      log.info("Expired dead letters deleted", { removed });
-    }
-  }
-}
-
-function* writesOf(
-  drafts: readonly Draft[],
-): ReturnType<typeof keepWrites> {
-  for (const { head, body, record, old } of drafts) {
-    yield* keepWrites(head, body, record, old);
+    const over = index.expired(this.#clock.expiryMs(), letterSliceMax)
+      .filter(({ id }) => index.hold(id));
+    if (over.length > 0) await this.#remove(over);
+    return over;
   }
 }
 

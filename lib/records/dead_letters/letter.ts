@@ -1,5 +1,6 @@
 /** Dead letters as the store returns them, and filters to select them. */
 import type { FailedRecord } from "../flow/ports.ts";
+import type { ServiceSelection } from "../pipeline/types.ts";
 import { letterMessageCharsMax } from "../limits.ts";
 
 /** A dead letter without its record. */
@@ -60,16 +61,28 @@ export interface LetterStats {
   readonly newestMs: number | undefined;
   /** The most frequent one first. */
   readonly counts: readonly LetterCount[];
+  /** Absent if none expires soon. */
+  readonly expiring?: ExpiringLetters;
 }
 
-/** Sends dead letters to a sink service, for pipelines that name one. */
+/** Dead letters near the end of their retention time. */
+export interface ExpiringLetters {
+  readonly count: number;
+  /** When the first of them expires. */
+  readonly firstMs: number;
+}
+
+/** The name of a sink service, or a sink connector. */
+export type LetterSink = string | ServiceSelection;
+
+/** Sends dead letters to a sink, for pipelines that name one. */
 export interface LetterSinkPort {
   /**
-   * Resolves when the service has answered, with the dead letters that it refuses for good. Rejects
+   * Resolves when the sink has answered, with the dead letters that it refuses for good. Rejects
    * if the outcome is unknown, and is then called again.
    */
   put(
-    serviceName: string,
+    sink: LetterSink,
     letters: readonly FailedRecord[],
     signal: AbortSignal,
   ): Promise<readonly FailedRecord[]>;

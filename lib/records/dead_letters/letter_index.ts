@@ -8,6 +8,7 @@ import { letterReasonsSharedMax } from "../limits.ts";
 import type { LetterCount, LetterFilter, LetterHead } from "./letter.ts";
 import { reasonOf } from "./letter_reason.ts";
 import { type LetterBody, storedBytes } from "./letter_record.ts";
+import { LetterUsage } from "./letter_usage.ts";
 
 /** Data that many dead letters share, stored once. */
 export interface LetterKind {
@@ -42,13 +43,12 @@ interface Kind extends LetterKind {
 }
 
 export class LetterIndex {
+  readonly usage: LetterUsage = new LetterUsage();
   readonly #letters: OrderedTable<IndexedLetter> = new OrderedTable();
   readonly #kinds: Map<string, Kind> = new Map();
-  readonly #pipelines: Map<string, number> = new Map();
   readonly #reasons: Map<string, string> = new Map();
   /** Held dead letters, and whether they were stored again meanwhile. */
   readonly #held: Map<string, boolean> = new Map();
-  #bytes = 0;
   /** No dead letter expires before this time. */
   #nextExpiryMs = Infinity;
 
@@ -57,7 +57,7 @@ export class LetterIndex {
   }
 
   get bytes(): number {
-    return this.#bytes;
+    return this.usage.of().bytes;
   }
 
   /** Numbers by kind. Expired dead letters count until they are deleted. */
@@ -71,11 +71,6 @@ export class LetterIndex {
   /** The highest id; empty if there is none. */
   get lastId(): string {
     return this.#letters.lastKey ?? "";
-  }
-
-  /** Number of dead letters of one pipeline. */
-  countOf(pipelineId: string): number {
-    return this.#pipelines.get(pipelineId) ?? 0;
   }
 
   get(id: string): IndexedLetter | undefined {
@@ -100,8 +95,7 @@ export class LetterIndex {
       numberHash,
     };
     this.#letters.set(id, letter);
-    this.#bytes += bytes;
-    this.#pipelines.set(kind.pipelineId, this.countOf(kind.pipelineId) + 1);
+    this.usage.add(kind.pipelineId, bytes);
     this.#nextExpiryMs = Math.min(this.#nextExpiryMs, expiresAtMs);
   }
 
@@ -110,12 +104,9 @@ export class LetterIndex {
     const letter = this.#letters.get(id);
     if (letter === undefined) return false;
     this.#letters.delete(id);
-    this.#bytes -= letter.bytes;
     const kind = letter.kind as Kind;
     if (--kind.letters === 0) this.#kinds.delete(kindKey(kind));
-    const left = this.countOf(kind.pipelineId) - 1;
-    if (left > 0) this.#pipelines.set(kind.pipelineId, left);
-    else this.#pipelines.delete(kind.pipelineId);
+    this.usage.remove(kind.pipelineId, letter.bytes);
     return true;
   }
 

@@ -111,11 +111,12 @@ export class LetterReader {
 /** Groups dead letters that are read at once. */
 export function* portions(
   letters: readonly IndexedLetter[],
+  most = letterReadsAtOnce,
 ): Generator<readonly IndexedLetter[], void, void> {
   let from = 0;
   let bytes = 0;
   for (const [at, letter] of letters.entries()) {
-    const full = at - from === letterReadsAtOnce ||
+    const full = at - from === most ||
       bytes + letter.bytes > letterReadBytesAtOnce;
     if (at > from && full) {
       yield letters.slice(from, at);

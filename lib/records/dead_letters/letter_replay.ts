@@ -19,12 +19,16 @@ import { codeName, isUnrouted } from "../flow/failure.ts";
 import type { Flow } from "../flow/flow.ts";
 import { sourceLineage } from "../flow/lineage.ts";
 import {
+  letterReplayBytesMax,
   letterReplayPauseMs,
+  letterReplaysAtOnce,
   letterReplaysMax,
   replayedSourcesMax,
 } from "../limits.ts";
 import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { KeptLetter, LetterFilter } from "./letter.ts";
+import type { IndexedLetter } from "./letter_index.ts";
+import { portions } from "./letter_reader.ts";
 
 /** The store of the dead letters. */
 export type ReplayedLetters = Pick<
@@ -48,6 +52,12 @@ type MendedLetter = KeptLetter & Pick<Replay, "goal">;
 
 type Result = MessageInit<ReplayResult>;
 
+/** A held dead letter, and its bytes in the store. */
+interface Read {
+  readonly letter: KeptLetter;
+  readonly bytes: number;
+}
+
 /** One call for a replay. */
 export class LetterReplay {
   readonly #parts: LetterReplayParts;
@@ -58,6 +68,8 @@ export class LetterReplay {
   #results: Result[] = [];
   #failed: { readonly reason: unknown } | undefined;
   #inFlight = 0;
+  #bytes = 0;
+  #waitingForRoom = 0;
   #wake: (() => void) | undefined;
 
   constructor(
@@ -77,13 +89,20 @@ export class LetterReplay {
     // replay.
     const { lastId } = letters;
     const missing = new Set(filter.ids);
-    for await (const slice of letters.slices(filter)) {
-      for (const { id } of slice) {
-        missing.delete(id);
-        if (id > lastId || this.#isOver) continue;
-        this.#begin(id);
-        while (this.#inFlight >= letterReplaysMax) yield* await this.#next();
+    const wave: Read[] = [];
+    try {
+      for await (const slice of letters.slices(filter)) {
+        for (const { id } of slice) missing.delete(id);
+        for (const some of portions(slice.filter(({ id }) => id <= lastId))) {
+          if (this.#isOver) break;
+          await this.#readInto(wave, some);
+          if (!this.#fills(1)) continue;
+          await this.#begin(wave.splice(0));
+          while (this.#fills(0.5)) yield* await this.#next();
+        }
       }
+    } finally {
+      await this.#begin(wave);
     }
     while (this.#inFlight > 0 || this.#results.length > 0) {
       yield* await this.#next();
@@ -98,15 +117,64 @@ export class LetterReplay {
     return this.#signal.aborted || this.#failed !== undefined;
   }
 
-  #begin(id: string): void {
-    this.#inFlight++;
-    this.#send(id).then(
-      (result) => this.#results.push(result),
-      (reason) => this.#failed ??= { reason },
-    ).finally(() => {
-      this.#inFlight--;
-      this.#wake?.();
-    });
+  /** True if the held dead letters take this share of their limit. */
+  #fills(share: number): boolean {
+    return this.#inFlight >= share * letterReplaysMax ||
+      this.#bytes >= share * letterReplayBytesMax;
+  }
+
+  /** Holds and reads dead letters. One that cannot be read gets its result at once. */
+  async #readInto(wave: Read[], some: readonly IndexedLetter[]): Promise<void> {
+    const { letters } = this.#parts;
+    const read = await Promise.all(some.map(async ({ id, bytes }) => {
+      if (!letters.hold(id)) {
+        this.#results.push(refused(id, "it is in use by another call"));
+        return [];
+      }
+      try {
+        const letter = await letters.get(id);
+        if (letter) return [{ letter, bytes }];
+        this.#results.push({ deadLetterId: id, status: ReplayStatus.NotFound });
+      } catch (reason) {
+        if (reason instanceof ConveyorError) {
+          this.#results.push(refused(id, reason.message, reason.code));
+        } else this.#failed ??= { reason };
+      }
+      letters.release(id);
+      return [];
+    }));
+    for (const each of read.flat()) {
+      wave.push(each);
+      this.#inFlight++;
+      this.#bytes += each.bytes;
+    }
+  }
+
+  /** Starts the dead letters in order, and without reads in between, so that the stages get large batches. */
+  async #begin(wave: readonly Read[]): Promise<void> {
+    const { letters, scheduler } = this.#parts;
+    for (const [at, { letter, bytes }] of wave.entries()) {
+      if (at > 0 && at % letterReplaysAtOnce === 0) {
+        await new Promise<void>((resolve) => scheduler.soon(resolve));
+        while (this.#waitingForRoom > 0 && !this.#isOver) {
+          await pause(letterReplayPauseMs, this.#signal, scheduler);
+        }
+      }
+      const ended = (): void => {
+        this.#inFlight--;
+        this.#bytes -= bytes;
+        this.#wake?.();
+      };
+      if (this.#isOver) {
+        letters.release(letter.id);
+        ended();
+        continue;
+      }
+      this.#send(letter).then(
+        (result) => this.#results.push(result),
+        (reason) => this.#failed ??= { reason },
+      ).finally(ended);
+    }
   }
 
   /** The results since the last call. Waits for at least one. */
@@ -117,15 +185,10 @@ export class LetterReplay {
     return this.#results.splice(0);
   }
 
-  async #send(id: string): Promise<Result> {
-    const { letters, mend } = this.#parts;
-    if (!letters.hold(id)) return refused(id, "it is in use by another call");
+  async #send(letter: KeptLetter): Promise<Result> {
+    const { letters, mend } = this.#parts, { id } = letter;
     let settled = false;
     try {
-      const letter = await letters.get(id);
-      if (letter === undefined) {
-        return { deadLetterId: id, status: ReplayStatus.NotFound };
-      }
       const { sending, isShared } = this.#start(
         replayOf(mend?.(letter) ?? letter, this.#fromSource),
       );
@@ -171,7 +234,9 @@ export class LetterReplay {
       } catch (error) {
         const full = hasCode(error, Code.ResourceExhausted);
         if (!full || this.#signal.aborted) throw error;
+        this.#waitingForRoom++;
         await pause(letterReplayPauseMs, this.#signal, scheduler);
+        this.#waitingForRoom--;
       }
     }
   }

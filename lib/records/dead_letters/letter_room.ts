@@ -1,10 +1,14 @@
 /**
  * Limits the number and the bytes of dead letters. Room is reserved before a dead letter is
- * written, so that parallel writes cannot exceed a limit together.
+ * written, so that parallel writes cannot exceed a limit together. A pipeline gets only a share of
+ * the room that the other pipelines have left, so it cannot stop them.
  */
+import type { Clock } from "../../base/clock.ts";
 import { Code, type ConveyorError, quote } from "../../base/errors.ts";
 import { ObstacleError } from "../flow/failure.ts";
+import { pipelineLetterShare } from "../limits.ts";
 import type { LetterIndex } from "./letter_index.ts";
+import { LetterUsage } from "./letter_usage.ts";
 
 /** The limits of a store. */
 export interface LetterRoomBounds {
@@ -16,68 +20,84 @@ export interface LetterRoomBounds {
   readonly pipelineLettersMax: number;
 }
 
-/** Why there is no room; undefined if room was reserved. */
+/** Why there is no room; undefined if there is room. */
 export type Refusal = ConveyorError | undefined;
 
 export class LetterRoom {
-  readonly #index: LetterIndex;
-  readonly #bounds: LetterRoomBounds;
   /** Dead letters that are being written. */
-  #letters = 0;
-  #bytes = 0;
-  readonly #pipelines: Map<string, number> = new Map();
+  readonly reserved: LetterUsage = new LetterUsage();
+  readonly #stored: LetterUsage;
+  readonly #bounds: LetterRoomBounds;
+  readonly #clock: Clock;
+  #shutUntilMs = -Infinity;
 
-  constructor(index: LetterIndex, bounds: LetterRoomBounds) {
-    this.#index = index;
+  constructor(index: LetterIndex, bounds: LetterRoomBounds, clock: Clock) {
+    this.#stored = index.usage;
     this.#bounds = bounds;
+    this.#clock = clock;
   }
 
-  /** Reserves room for one dead letter. `pipelineMax` is the limit of its pipeline. */
-  take(
+  /** Refuses all new dead letters for this time. */
+  shut(ms: number): void {
+    this.#shutUntilMs = this.#clock.monotonicMs() + ms;
+  }
+
+  /** For one dead letter. `pipelineMax` is the limit of its pipeline. */
+  refusalOfOne(
     pipelineId: string,
     bytes: number,
     pipelineMax: bigint | undefined,
   ): Refusal {
     const { lettersMax, bytesMax, pipelineLettersMax } = this.#bounds;
-    const reserved = this.#pipelines.get(pipelineId) ?? 0;
+    const own = this.#used(pipelineId), all = this.#used();
+    const full = (reason: string) =>
+      noRoom(`pipeline ${quote(pipelineId)}`, reason);
     const most = Number(pipelineMax ?? pipelineLettersMax);
-    if (this.#index.countOf(pipelineId) + reserved >= most) {
-      return refusal(
-        `pipeline ${quote(pipelineId)}`,
-        `it has ${most}, which is its limit`,
-      );
+    if (own.count >= most) return full(`it has ${most}, which is its limit`);
+    const refusal = this.refusalOfStore(bytes);
+    if (refusal) return refusal;
+    const isOverShare = (used: number, free: number) =>
+      used >= pipelineLetterShare * (used + free);
+    const kept = "and the rest of the room is kept for other pipelines";
+    if (isOverShare(own.count, lettersMax - all.count)) {
+      return full(`it has ${own.count}, ${kept}`);
     }
-    if (this.#index.count + this.#letters >= lettersMax) {
-      return refusal(
-        "any pipeline",
-        `there are ${lettersMax}, which is the limit`,
-      );
-    }
-    if (this.#index.bytes + this.#bytes + bytes > bytesMax) {
-      const what = `its ${bytes} bytes would exceed the limit of ${bytesMax}`;
-      return refusal("any pipeline", what);
-    }
-    this.#letters++;
-    this.#bytes += bytes;
-    this.#pipelines.set(pipelineId, reserved + 1);
-    return undefined;
+    // A large dead letter must not take the rest, unless it is the first of its pipeline.
+    const needed = own.count === 0 ? 0 : bytes;
+    return isOverShare(own.bytes + needed, bytesMax - all.bytes - needed)
+      ? full(`its dead letters have ${own.bytes} bytes, ${kept}`)
+      : undefined;
   }
 
-  /** Releases reserved room: the dead letter is in the index now, or was not written. */
-  give(pipelineId: string, bytes: number): void {
-    this.#letters--;
-    this.#bytes -= bytes;
-    const left = this.#pipelines.get(pipelineId)! - 1;
-    if (left > 0) this.#pipelines.set(pipelineId, left);
-    else this.#pipelines.delete(pipelineId);
+  /** By the limits of the whole store alone. */
+  refusalOfStore(bytes: number): Refusal {
+    const { lettersMax, bytesMax } = this.#bounds;
+    const all = this.#used();
+    if (this.#clock.monotonicMs() < this.#shutUntilMs) {
+      return noRoom("any pipeline", "the router is being removed", "");
+    }
+    const reason = all.count >= lettersMax
+      ? `there are ${lettersMax}, which is the limit`
+      : all.bytes + bytes > bytesMax
+      ? `its ${bytes} bytes would exceed the limit of ${bytesMax}`
+      : undefined;
+    return reason === undefined ? undefined : noRoom("any pipeline", reason);
+  }
+
+  #used(pipelineId?: string): { count: number; bytes: number } {
+    const a = this.#stored.of(pipelineId), b = this.reserved.of(pipelineId);
+    return { count: a.count + b.count, bytes: a.bytes + b.bytes };
   }
 }
 
-function refusal(whose: string, reason: string): ConveyorError {
+function noRoom(
+  whose: string,
+  reason: string,
+  advice = "; replay or discard some",
+): ConveyorError {
   const what = `Cannot store another dead letter of ${whose}: ${reason}`;
-  return new ObstacleError(
-    Code.ResourceExhausted,
-    `${what}; replay or discard some`,
-    { kind: "full of dead letters", what },
-  );
+  return new ObstacleError(Code.ResourceExhausted, what + advice, {
+    kind: "full of dead letters",
+    what,
+  });
 }

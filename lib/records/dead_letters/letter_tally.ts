@@ -1,5 +1,6 @@
 /** Counts dead letters, in slices. */
-import type { LetterCount, LetterStats } from "./letter.ts";
+import { letterWarningMsMin, letterWarningShare } from "../limits.ts";
+import type { ExpiringLetters, LetterCount, LetterStats } from "./letter.ts";
 import {
   type IndexedLetter,
   kindKey,
@@ -8,6 +9,7 @@ import {
 
 /** A running count. */
 export class LetterTally {
+  #expiring: ExpiringLetters | undefined;
   #count = 0;
   #bytes = 0;
   #oldestMs: number | undefined;
@@ -18,8 +20,10 @@ export class LetterTally {
    */
   readonly #kinds: Map<LetterKind, number> = new Map();
 
-  add(letters: readonly IndexedLetter[]): void {
-    for (const { bytes, kind, lastFailureMs: ms } of letters) {
+  add(letters: readonly IndexedLetter[], nowMs: number): void {
+    for (const letter of letters) {
+      const { bytes, kind, lastFailureMs: ms } = letter;
+      this.#expiring = withExpiring(this.#expiring, letter, nowMs);
       this.#count++;
       this.#bytes += bytes;
       if (this.#oldestMs === undefined || ms < this.#oldestMs) {
@@ -50,6 +54,19 @@ export class LetterTally {
       oldestMs: this.#oldestMs,
       newestMs: this.#newestMs,
       counts: [...counts.values()].sort((a, b) => b.count - a.count),
+      ...this.#expiring && { expiring: this.#expiring },
     };
   }
+}
+
+/** Adds the dead letter to the sum if it expires soon. */
+export function withExpiring(
+  sum: ExpiringLetters | undefined,
+  { lastFailureMs, expiresAtMs }: IndexedLetter,
+  nowMs: number,
+): ExpiringLetters | undefined {
+  const share = (expiresAtMs - lastFailureMs) * letterWarningShare;
+  if (expiresAtMs - nowMs > Math.max(share, letterWarningMsMin)) return sum;
+  const { count = 0, firstMs = Infinity } = sum ?? {};
+  return { count: count + 1, firstMs: Math.min(firstMs, expiresAtMs) };
 }

@@ -55,9 +55,9 @@ export interface OpenKvDeadLettersOptions {
   readonly identity: NodeIdentity;
   /** Sends dead letters to a sink service, for pipelines that name one. */
   readonly sinks: LetterSinkPort;
-  /** Largest number of dead letters. @default 500000 */
+  /** Largest number of dead letters. @default 625000 */
   readonly lettersMax?: number;
-  /** Largest size of all dead letters, in bytes. @default 1 GiB */
+  /** Largest size of all dead letters, in bytes. @default 1.25 GiB */
   readonly bytesMax?: number;
   /** Largest number for a pipeline that sets no limit. @default 100000 */
   readonly pipelineLettersMax?: number;
@@ -174,6 +174,7 @@ interface Intent {
 
 /** The contents of a KV. */
 interface FoundLetters {
+  readonly storeId: string;
   readonly writer: LetterWriter;
   readonly index: LetterIndex;
   readonly lastId: string | undefined;
@@ -208,9 +209,10 @@ async function recover(
       intents.push({ id, generation: number, parts });
       generation = Math.max(generation, number);
     }
-    const writer = await claim(kv, identity, owner);
+    const storeId = owner?.storeId || crypto.randomUUID();
+    const writer = await claim(kv, identity, storeId, owner);
     await clearUp(writer, index, intents);
-    return { writer, index, lastId, generation: generation + 1 };
+    return { storeId, writer, index, lastId, generation: generation + 1 };
   } catch (error) {
     if (!(error instanceof RecordError)) throw error;
     throw lost(place, `${at} ${error.message}`, error);
@@ -249,9 +251,9 @@ async function ownerOf(
 async function claim(
   { mark, ...kv }: MarkedKv,
   identity: NodeIdentity,
+  storeId: string,
   before: IdentityRecord | undefined,
 ): Promise<LetterWriter> {
-  const storeId = before?.storeId || crypto.randomUUID();
   const incarnation = (before?.incarnation ?? 0) + 1;
   const format = storeFormat;
   const writer = new LetterWriter(kv, {

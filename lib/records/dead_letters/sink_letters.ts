@@ -1,7 +1,7 @@
 /**
- * Sends dead letters to a sink service, if a pipeline names one instead of the store of the node.
- * Each is sent as the failed record, with the failure in its metadata. The router deletes its copy
- * when the sink has confirmed the record.
+ * Sends dead letters to a sink, if a pipeline names one instead of the store of the node. A service gets
+ * the failed record, with the failure in its metadata. A connector gets it in an envelope. The record is
+ * settled when the sink has confirmed its dead letter.
  */
 import type { Record } from "../../../proto/messages/common.ts";
 import {
@@ -17,6 +17,7 @@ import {
   ConveyorError,
   quote,
 } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
 import { blame } from "../../base/retry.ts";
 import type {
   FailedRecord,
@@ -25,31 +26,59 @@ import type {
 } from "../flow/ports.ts";
 import { attemptTimeoutMs } from "../limits.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
-import type { LetterSinkPort } from "./letter.ts";
+import { letterStageId } from "../pipeline/letter_stage.ts";
+import type { LetterHead, LetterSink, LetterSinkPort } from "./letter.ts";
 
 const writeRequest = sinkService.methods.writeBatch.request;
 const writeResponse = sinkService.methods.writeBatch.response;
 
+/** Makes the record that a connector gets for a dead letter. */
+export type Envelope = (letter: FailedRecord) => Record;
+
+/** Resolves with the dead letters that must be stored on the node all the same. */
+export async function putIntoSink(
+  port: LetterSinkPort,
+  sink: LetterSink,
+  letters: readonly FailedRecord[],
+  signal: AbortSignal,
+): Promise<readonly FailedRecord[]> {
+  // A replayed dead letter that failed again stays here, with its history.
+  const returned = letters.filter(({ replayOf }) => replayOf !== undefined);
+  const others = letters.filter(({ replayOf }) => replayOf === undefined);
+  const refused = others.length === 0
+    ? []
+    : await port.put(sink, others, signal);
+  if (refused.length > 0) {
+    log.warn("A sink refused dead letters; they are stored here instead", {
+      sinkService: nameOf(sink),
+      letters: refused.length,
+    });
+  }
+  return [...returned, ...refused];
+}
+
 export class SinkLetters implements LetterSinkPort {
   readonly #services: ServiceDirectory;
+  readonly #envelope: Envelope;
   /** Dead letters of a batch that the sink accepted, though not the whole batch. */
   readonly #taken: WeakSet<FailedRecord> = new WeakSet();
   /** By the name of the sink. */
   readonly #selections: Map<string, ServiceSelection> = new Map();
 
-  constructor(services: ServiceDirectory) {
+  constructor(services: ServiceDirectory, envelope: Envelope) {
+    this.#envelope = envelope;
     this.#services = services;
   }
 
   async put(
-    serviceName: string,
+    sink: LetterSink,
     letters: readonly FailedRecord[],
     signal: AbortSignal,
   ): Promise<readonly FailedRecord[]> {
     const left = letters.filter((letter) => !this.#taken.has(letter));
     if (left.length === 0) return [];
     try {
-      return await this.#send(serviceName, left, signal);
+      return await this.#send(sink, left, signal);
     } catch (error) {
       const { code } = asConveyorError(error);
       if (blame(code) !== "record") throw error;
@@ -57,21 +86,24 @@ export class SinkLetters implements LetterSinkPort {
       // The sink does not say which record is bad. Halving the batch finds it.
       const half = left.length >> 1;
       return [
-        ...await this.put(serviceName, left.slice(0, half), signal),
-        ...await this.put(serviceName, left.slice(half), signal),
+        ...await this.put(sink, left.slice(0, half), signal),
+        ...await this.put(sink, left.slice(half), signal),
       ];
     }
   }
 
   async #send(
-    serviceName: string,
+    sink: LetterSink,
     letters: readonly FailedRecord[],
     signal: AbortSignal,
   ): Promise<readonly FailedRecord[]> {
-    const { port } = this.#pick(serviceName);
+    const { port } = this.#pick(sink, letters[0]!.pipelineId);
+    const records = letters.map(
+      typeof sink === "string" ? withReason : this.#envelope,
+    );
     const request = writeRequest.encode({
-      sinkId: serviceName,
-      batch: { records: letters.map(withReason) },
+      sinkId: nameOf(sink),
+      batch: { records },
       options: {
         requireAck: true,
         timeoutMs: attemptTimeoutMs,
@@ -80,39 +112,44 @@ export class SinkLetters implements LetterSinkPort {
     });
     const limits = { timeoutMs: attemptTimeoutMs, signal };
     const answer = writeResponse.decode(
-      await port.call(request, { ...limits, records: letters.length }),
+      await Promise.resolve(
+        port.call(request, { ...limits, records: letters.length }),
+      ).catch((error) => {
+        const { code, message } = asConveyorError(error);
+        throw typeof sink === "string" ? error : refusal(sink, message, code);
+      }),
     );
-    const { taken, refused, reason } = outcomesOf(letters, answer);
+    const { taken, refused, reason } = outcomesOf(letters, records, answer);
     if (
       answer.status === WriteStatus.Pending && taken.length > 0 &&
-      !await port.flush(serviceName, { ...limits, records: 0 })
-    ) throw refusal(serviceName, "it did not flush the dead letters");
+      !await port.flush(nameOf(sink), { ...limits, records: 0 })
+    ) throw refusal(sink, "it did not flush the dead letters");
     for (const letter of taken) this.#taken.add(letter);
     const known = taken.length + refused.length;
     if (known === letters.length) return refused;
     throw refusal(
-      serviceName,
+      sink,
       `it accepted ${taken.length} of ${letters.length}${
         reason && `: ${reason}`
       }`,
     );
   }
 
-  #pick(serviceName: string): ServiceInstance<"sink"> {
-    const sink = this.#services.pick({
+  #pick(sink: LetterSink, pipelineId: string): ServiceInstance<"sink"> {
+    const instance = this.#services.pick({
       kind: "sink",
-      pipelineId: "",
-      stageId: serviceName,
-      selector: this.#selectionOf(serviceName),
+      ...typeof sink === "string"
+        ? { pipelineId: "", stageId: sink, selector: this.#selectionOf(sink) }
+        : { pipelineId, stageId: letterStageId, selector: sink },
       pulled: false,
       keyHash: 0,
       leaveOut: () => false,
     });
-    if (sink === undefined) {
-      throw refusal(serviceName, "no healthy instance is registered");
+    if (instance === undefined) {
+      throw refusal(sink, "no healthy instance is registered");
     }
-    if (sink === "busy") throw refusal(serviceName, "all instances are busy");
-    return sink;
+    if (instance === "busy") throw refusal(sink, "all instances are busy");
+    return instance;
   }
 
   #selectionOf(serviceName: string): ServiceSelection {
@@ -136,6 +173,7 @@ export class SinkLetters implements LetterSinkPort {
  */
 function outcomesOf(
   letters: readonly FailedRecord[],
+  records: readonly Record[],
   { status, results }: WriteBatchResponse,
 ): {
   readonly taken: readonly FailedRecord[];
@@ -150,7 +188,7 @@ function outcomesOf(
   }
   const owed = Map.groupBy(
     letters,
-    (letter) => keyOf(recordCodec.decode(letter.record).id),
+    (_, at) => keyOf(records[at]!.id),
   );
   const taken: FailedRecord[] = [];
   const refused: FailedRecord[] = [];
@@ -170,14 +208,19 @@ function withReason(letter: FailedRecord): Record {
   const decoded = recordCodec.decode(letter.record);
   return {
     ...decoded,
-    metadata: {
-      ...decoded.metadata,
-      "conveyor/dead-letter-pipeline": letter.pipelineId,
-      "conveyor/dead-letter-stage": letter.stageId,
-      "conveyor/dead-letter-code": letter.errorCode,
-      "conveyor/dead-letter-message": letter.errorMessage,
-      "conveyor/dead-letter-attempts": `${letter.attempts}`,
-    },
+    metadata: { ...decoded.metadata, ...reasonMetadata(letter) },
+  };
+}
+
+export function reasonMetadata(
+  letter: FailedRecord | LetterHead,
+): Record["metadata"] {
+  return {
+    "conveyor/dead-letter-pipeline": letter.pipelineId,
+    "conveyor/dead-letter-stage": letter.stageId,
+    "conveyor/dead-letter-code": letter.errorCode,
+    "conveyor/dead-letter-message": letter.errorMessage,
+    "conveyor/dead-letter-attempts": `${letter.attempts}`,
   };
 }
 
@@ -189,9 +232,18 @@ function keyOf(id: Record["id"]): string {
   ]);
 }
 
-function refusal(serviceName: string, reason: string): ConveyorError {
+function nameOf(sink: LetterSink): string {
+  return typeof sink === "string" ? sink : sink.serviceName;
+}
+
+function refusal(
+  sink: LetterSink,
+  reason: string,
+  code = Code.Unavailable,
+): ConveyorError {
+  const kind = typeof sink === "string" ? "sink service" : "connector";
   return new ConveyorError(
-    Code.Unavailable,
-    `Cannot send dead letters to sink service ${quote(serviceName)}: ${reason}`,
+    code,
+    `Cannot send dead letters to ${kind} ${quote(nameOf(sink))}: ${reason}`,
   );
 }

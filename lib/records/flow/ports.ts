@@ -131,12 +131,16 @@ export interface FailedRecord {
   readonly replayOf: string | undefined;
   /** Id for a dead letter of another process. It is stored once, however often it is put. */
   readonly keptAs?: string;
+  /** Set for a dead letter that moves here from another router. */
+  readonly expiresAtMs?: number;
 }
 
 /** Where a pipeline's dead letters are stored, and how many. */
 export interface LetterBounds {
   /** Name of a sink service. Empty for the built-in store. */
   readonly sinkService: string;
+  /** A sink connector in place of the service. */
+  readonly connector?: ServiceSelection;
   readonly recordsMax: bigint | undefined;
   readonly ageMsMax: number | undefined;
 }

@@ -66,7 +66,7 @@ export function sourceIdsOf({ stages }: PipelineConfig): ReadonlySet<string> {
   );
 }
 
-function hostedStage(
+export function hostedStage(
   id: string,
   stageType: StageType,
   connector: ConnectorConfig,

@@ -18,6 +18,7 @@ import {
   reversed,
   topologicalOrder,
 } from "./graph.ts";
+import { letterSelection } from "./letter_stage.ts";
 import { SettingReader } from "./setting_reader.ts";
 import { RouteCompiler } from "./stage_routes.ts";
 import { stageSettings, type UnroutedStage } from "./stage_settings.ts";
@@ -48,7 +49,7 @@ export function compilePipeline(
   if (tooLarge(config, faults)) return invalid(faults);
   const read = new SettingReader(faults);
   read.name("id", config.id, false);
-  const deadLetter = deadLetterSettings(config, read);
+  const deadLetter = deadLetterSettings(config, read, faults);
   const unrouted = read.choice("unrouted", config.unrouted, unroutedPolicies);
 
   const indexes = stageIndexes(config, faults);
@@ -137,10 +138,14 @@ function tooLarge(config: PipelineConfig, faults: Faults): boolean {
 }
 
 function deadLetterSettings(
-  { deadLetter: policy }: PipelineConfig,
+  config: PipelineConfig,
   read: SettingReader,
+  faults: Faults,
 ): DeadLetterSettings {
+  const { deadLetter: policy } = config;
+  const connector = letterSelection(config, faults);
   return {
+    ...connector && { connector },
     sinkService: read.name(
       "dead_letter.sink_service",
       policy?.sinkService ?? "",

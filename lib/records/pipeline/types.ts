@@ -198,6 +198,10 @@ export interface LookupSettings {
 export interface DeadLetterSettings {
   /** Name of a sink service. Empty for the built-in store. */
   readonly sinkService: string;
+  /** A sink connector in place of the service. */
+  readonly connector?: ServiceSelection;
+  /** As for a stage. */
+  readonly worksBetweenWrites?: boolean;
   /** Maximum number of stored dead letters. Undefined for the router's default. */
   readonly recordsMax: bigint | undefined;
   /** Maximum age of a stored dead letter. Undefined for the router's default. */

@@ -1,5 +1,5 @@
 /** Lists, replays, discards and downloads the dead letters of all routers. Each router stores its own. */
-import { letterForm } from "../../../clients/forms/letter_form.ts";
+import { formText, letterForm } from "../../../clients/forms/letter_form.ts";
 import {
   type DeadLetter,
   ReplayStatus,
@@ -102,10 +102,7 @@ export async function* letterLines(
 ): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
   const line = (value: unknown): Uint8Array =>
-    encoder.encode(
-      JSON.stringify(value, (_, v) => typeof v === "bigint" ? `${v}` : v) +
-        "\n",
-    );
+    encoder.encode(formText(value) + "\n");
   for (const error of warnings) yield line({ error });
   for (const [nodeId, own] of ids) {
     try {

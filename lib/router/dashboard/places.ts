@@ -2,6 +2,7 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   DeadLetter,
+  DeadLetterFilter,
   DiscardDeadLettersRequest,
   DiscardResult,
   FoundDeadLetters,
@@ -27,15 +28,11 @@ import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { warningsBehind } from "../../plan/replay_checks.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import type { DeadLetterHandler } from "../../records/dead_letters/dead_letter_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
-import {
-  heartbeatsAskedMax,
-  lettersTimeoutMs,
-  surveyTimeoutMs,
-} from "./limits.ts";
+import type { ClusterLetterHandler } from "../letters/cluster_letter_handler.ts";
+import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
 
-const { discard, list, replay, search } = lettersService.methods;
+const { list } = lettersService.methods;
 const { getActivity } = dataPlaneService.methods;
 
 /** Finds the time of a service's last heartbeat. */
@@ -46,7 +43,7 @@ export interface OwnRouter {
   readonly activity: Place["activity"];
   readonly heartbeats: Heartbeats;
   readonly letters: Pick<
-    DeadLetterHandler,
+    ClusterLetterHandler,
     "discard" | "list" | "replay" | "search"
   >;
 }
@@ -150,11 +147,8 @@ export class Places {
     request: ListDeadLettersRequest,
     signal: AbortSignal,
   ): AsyncGenerator<DeadLetter> {
-    if (nodeId !== this.#parts.nodeId) {
-      return yield* this.#stream(nodeId, list, request, signal);
-    }
     const { letters } = this.#parts.own;
-    for await (const bytes of letters.list(request, { signal })) {
+    for await (const bytes of letters.list(at(nodeId, request), { signal })) {
       yield list.response.decode(bytes);
     }
   }
@@ -164,9 +158,7 @@ export class Places {
     request: ReplayDeadLettersRequest,
     signal: AbortSignal,
   ): AsyncIterable<MessageInit<ReplayResult>> {
-    return nodeId === this.#parts.nodeId
-      ? this.#parts.own.letters.replay(request, { signal })
-      : this.#stream(nodeId, replay, request, signal);
+    return this.#parts.own.letters.replay(at(nodeId, request), { signal });
   }
 
   search(
@@ -174,18 +166,15 @@ export class Places {
     request: SearchDeadLettersRequest,
     signal: AbortSignal,
   ): AsyncIterable<FoundDeadLetters> {
-    return nodeId === this.#parts.nodeId
-      ? this.#parts.own.letters.search(request, { signal })
-      : this.#stream(nodeId, search, request, signal);
+    return this.#parts.own.letters.search(at(nodeId, request), { signal });
   }
 
   discard(
     nodeId: number,
     request: DiscardDeadLettersRequest,
   ): Promise<DiscardResult> {
-    return nodeId === this.#parts.nodeId
-      ? this.#parts.own.letters.discard(request)
-      : this.#call(this.#urlOf(nodeId), discard, request, lettersTimeoutMs);
+    const signal = this.#closing;
+    return this.#parts.own.letters.discard(at(nodeId, request), { signal });
   }
 
   close(): Promise<void> {
@@ -202,31 +191,23 @@ export class Places {
     url: string,
     method: Method<I, O, "unary">,
     request: MessageInit<I>,
-    timeoutMs = surveyTimeoutMs,
   ): Promise<O> {
     const answer = await this.#channels.call(
       permitted(url),
       rawMethod(method),
       method.request.encode(request),
-      { signal: this.#closing, timeoutMs },
+      { signal: this.#closing, timeoutMs: surveyTimeoutMs },
     );
     return method.response.decode(answer);
   }
+}
 
-  async *#stream<I, O>(
-    nodeId: number,
-    method: Method<I, O, "server_stream">,
-    request: MessageInit<I>,
-    signal: AbortSignal,
-  ): AsyncGenerator<O> {
-    const answers = this.#channels.stream(
-      permitted(this.#urlOf(nodeId)),
-      rawMethod(method),
-      method.request.encode(request),
-      signal,
-    );
-    for await (const answer of answers) yield method.response.decode(answer);
-  }
+/** The request for the dead letters of one router. */
+function at<Request extends { readonly filter?: DeadLetterFilter | undefined }>(
+  nodeId: number,
+  request: Request,
+): Request {
+  return { ...request, filter: { ...request.filter, nodeId: BigInt(nodeId) } };
 }
 
 /** Dialling an address without permission would make Deno ask at the terminal. */

@@ -21,6 +21,7 @@ import { leaseRenewalsMax } from "../../metadata/limits.ts";
 import type { ConfChangeSingle, Role } from "../../metadata/raft/types.ts";
 import type { RaftStore } from "../../metadata/store/store.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import type { LetterMover } from "../letters/letter_mover.ts";
 import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
 import { audit } from "./audit.ts";
 import { checkedProposal } from "./checked_proposal.ts";
@@ -42,6 +43,9 @@ export interface ReachablePort {
     signal: AbortSignal,
   ): Promise<void>;
 }
+
+/** Saves the dead letters of a router that is removed. */
+export type LeavingPort = Pick<LetterMover, "vacate" | "removed">;
 
 /** The replicated state and its members. */
 export type ClusterMetadata = Pick<
@@ -67,6 +71,7 @@ export class ClusterHandler implements ClusterHandlers {
   readonly #gate: Pick<PeerGate, "storeOf">;
   readonly #leases: LeasesPort | undefined;
   readonly #reachable: ReachablePort | undefined;
+  readonly #letters: LeavingPort | undefined;
 
   /**
    * Without `leases`, RenewLeases answers Unimplemented. Without `reachable`, the other nodes
@@ -78,12 +83,14 @@ export class ClusterHandler implements ClusterHandlers {
     gate: Pick<PeerGate, "storeOf">,
     leases?: LeasesPort,
     reachable?: ReachablePort,
+    letters?: LeavingPort,
   ) {
     this.#metadata = metadata;
     this.#store = store;
     this.#gate = gate;
     this.#leases = leases;
     this.#reachable = reachable;
+    this.#letters = letters;
   }
 
   propose: ClusterHandlers["propose"] = async (
@@ -162,7 +169,7 @@ export class ClusterHandler implements ClusterHandlers {
   };
 
   removeNode: ClusterHandlers["removeNode"] = async (
-    { nodeId },
+    { nodeId, loseDeadLetters = false },
     context,
   ) => {
     const { signal } = context;
@@ -170,8 +177,10 @@ export class ClusterHandler implements ClusterHandlers {
     await this.#lead(signal);
     const { removed } = this.#member(id);
     if (!removed) {
+      await this.#letters?.vacate(id, loseDeadLetters, signal);
       await this.#change({ type: "removeNode", nodeId: id }, signal);
       audit(context, "nodes remove", { node: id });
+      await this.#letters?.removed();
     }
     return { nodes: this.#nodes() };
   };

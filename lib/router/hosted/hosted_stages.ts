@@ -14,9 +14,9 @@ import type {
   InstanceRequest,
   ServiceInstance,
 } from "../../records/flow/ports.ts";
+import { withLetterSink } from "../../records/pipeline/letter_stage.ts";
 import type {
   CompiledPipeline,
-  CompiledStage,
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
 import { replacedStageIdleMs } from "../limits.ts";
@@ -74,9 +74,10 @@ export class HostedStages {
 
   set(pipeline: CompiledPipeline): void {
     const { id: pipelineId } = pipeline;
-    const [stages, sources] = [pipeline.stages, pipeline.sources].map((all) =>
-      all.filter(({ id }) => !this.#placement?.isElsewhere(pipelineId, id))
-    ) as [CompiledStage[], CompiledStage[]];
+    const isHere = ({ id }: { readonly id: string }): boolean =>
+      !this.#placement?.isElsewhere(pipelineId, id);
+    const stages = withLetterSink(pipeline).filter(isHere);
+    const sources = pipeline.sources.filter(isHere);
     const keys = stages.flatMap(({ selector }) =>
       selector.hosted ? [keyOf(selector)] : []
     );

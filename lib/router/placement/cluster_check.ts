@@ -21,6 +21,7 @@ import {
   stageFindings,
 } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { letterStageId } from "../../records/pipeline/letter_stage.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
 import { askForSharing } from "./folder_marks.ts";
 import { askMs, checkMs } from "./limits.ts";
@@ -83,8 +84,10 @@ export async function checkOnAllRouters(
     const result = stageFindings(placing, checks, { home, members, isMixed });
     const at = plan.config.stages.findIndex(({ id }) => id === stageId);
     const kind = plan.config.stages[at]?.function ? "function" : stage.kind;
-    // Only the buffer adds stages.
-    const field = at < 0 ? "buffer" : `stages[${at}].${kind}`;
+    const added = stageId === letterStageId
+      ? "dead_letter.connector"
+      : "buffer";
+    const field = at < 0 ? added : `stages[${at}].${kind}`;
     if (result.fault) faults.push({ field, description: result.fault });
     const sharing = homeWarning(
       placing,

@@ -45,6 +45,18 @@ export const letterWalks: readonly Walk[] = [
       assertEquals(await here.stream(letters.search, [none]), []);
       // Each node stores its own dead letters.
       await there.answers(letters.stats, { filter }, { count: 0n });
+      const { holders } = await here.answers(letters.listHolders, {});
+      const counts = await Promise.all(
+        holders.map(async ({ nodeId }) =>
+          (await there.answers(letters.stats, {
+            filter: { ...filter, nodeId },
+          })).count
+        ),
+      );
+      assertEquals(counts.filter((count) => count > 0n), [2n]);
+      await here.refuses(Code.NotFound, letters.stats, {
+        filter: { nodeId: 99n },
+      });
       const replayed = await here.stream(letters.replay, [{ filter }]);
       const refused = replayed.filter(({ status }) =>
         status !== ReplayStatus.Settled
@@ -60,6 +72,15 @@ export const letterWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, letters.get, {
         deadLetterId: ids[0]!,
       });
+    },
+  },
+  {
+    // After a move the router stores no dead letters for a while, so this comes last.
+    title: "a router without dead letters has none to move",
+    run: async (here) => {
+      const { holders } = await here.answers(letters.listHolders, {});
+      const { nodeId } = holders[0]!;
+      assertEquals(await here.stream(letters.move, [{ nodeId }]), []);
     },
   },
 ];

@@ -108,9 +108,11 @@ export class Replayer {
         opened: ([first]) => {
           slot = first!;
           context.replays.set(slot, history);
+          run.replays++;
         },
         done: (batch) => {
           context.replays.delete(slot);
+          run.replays--;
           resolve(outcomeOf(batch, history));
         },
       })

@@ -2,6 +2,7 @@
  * Runs one version of a pipeline. Records from sources wait until all older versions are done. A record has one
  * branch for each place in the pipeline where it, or an output made of it, is in flight.
  */
+import { replayLingerMsMax } from "../../limits.ts";
 import { mismatchFailure, noRoute } from "../failure.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
@@ -41,7 +42,9 @@ export class PipelineRun implements PipelineScope {
   isPaused = false;
   #onIdle: (() => void) | undefined;
   readonly #onEmpty: (() => void)[] = [];
-  isEnding = false;
+  #isEnding = false;
+  /** Replayed dead letters in flight. */
+  replays = 0;
   #onCallFailed: (() => void) | undefined;
 
   constructor(
@@ -215,9 +218,13 @@ export class PipelineRun implements PipelineScope {
     for (const stage of this.stages) stage.wake();
   }
 
+  get lingerMsMax(): number {
+    return this.#isEnding ? 0 : this.replays > 0 ? replayLingerMsMax : Infinity;
+  }
+
   /** Notes that sources send no more records. `callFailed` is called after each failed call from now on. */
   endIntake(callFailed?: () => void): void {
-    this.isEnding = true;
+    this.#isEnding = true;
     this.#onCallFailed = callFailed ?? this.#onCallFailed;
     for (const stage of this.stages) stage.wake();
   }

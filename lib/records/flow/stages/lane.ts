@@ -129,7 +129,7 @@ export class Lane<Kind extends ServedKind> {
     if (this.queue.count === 0) return false;
     const { run } = this.#stage;
     const nowMs = run.context.ports.clock.monotonicMs();
-    const dueInMs = run.isEnding ? 0 : this.queue.dueInMs(nowMs);
+    const dueInMs = this.queue.dueInMs(nowMs, run.lingerMsMax);
     if (dueInMs > 0) {
       if (!this.#cancelTimer) this.#startTimer(dueInMs, () => this.pump());
       return false;

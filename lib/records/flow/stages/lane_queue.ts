@@ -66,11 +66,12 @@ export class LaneQueue {
   }
 
   /** Time until a batch is due, in ms. 0 or less if it is due now, Infinity if the queue is empty. */
-  dueInMs(nowMs: number): number {
+  dueInMs(nowMs: number, lingerMsMax = Infinity): number {
     if (this.#count === 0) return Infinity;
     const { recordsDue, bytesMax, lingerMs } = this.#bounds;
     if (this.#count >= recordsDue || this.#bytes >= bytesMax) return 0;
-    return this.#pieces[this.#first]!.sinceMs + lingerMs - nowMs;
+    const { sinceMs } = this.#pieces[this.#first]!;
+    return sinceMs + Math.min(lingerMs, lingerMsMax) - nowMs;
   }
 
   /** Moves a batch of one to `recordsMax` records into `batch`. */

@@ -11,8 +11,8 @@ export interface PipelineScope {
   readonly pipeline: CompiledPipeline;
   /** True while no new calls are allowed. */
   readonly isPaused: boolean;
-  /** True once sources send no more records. Stages then do not wait for full batches. */
-  readonly isEnding: boolean;
+  /** No batch waits longer than this to be full. */
+  readonly lingerMsMax: number;
   /** Aborts the calls of the pipeline. Calls without a timeout may be aborted earlier. */
   signalFor(hasTimeout: boolean): AbortSignal;
   /** Records at a source stage that wait for older versions. */

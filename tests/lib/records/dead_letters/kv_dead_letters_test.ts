@@ -25,6 +25,7 @@ import {
   walFaults,
 } from "../../../fixtures/store/damaged_files.ts";
 import { ManualTime } from "../../../fixtures/time/manual_time.ts";
+import { until } from "../../../fixtures/time/until.ts";
 
 interface Site {
   readonly directory: string;
@@ -453,5 +454,94 @@ letterTest(
       "letters.kv-wal was removed",
     );
     await Deno.remove(copy, { recursive: true });
+  },
+);
+
+letterTest(
+  "KvDeadLetters keeps room for other pipelines, by number and by bytes",
+  async ({ open }) => {
+    const large = Array.from({ length: 200 }, (_, n) => n);
+    for (const bounds of [{ lettersMax: 100 }, { bytesMax: 1_000_000 }]) {
+      await using letters = await open(bounds);
+      const counts = [];
+      for (const pipelineId of ["a", "b", "c"]) {
+        const some = large.map((n) => letter(n, { pipelineId, bytes: 9_700 }));
+        counts.push(await letters.put(some, unbounded));
+      }
+      assertEquals(counts.slice(0, 2), [80, 16]);
+      assert(counts[2]! > 0);
+      const more = () =>
+        letters.put([letter(1, { pipelineId: "a" })], unbounded);
+      if ("lettersMax" in bounds) await assertRejects(more, ConveyorError);
+      await letters.discard({});
+    }
+  },
+);
+
+letterTest(
+  "KvDeadLetters adopts all dead letters or none, with their ids and their expiry, and none while it is shut",
+  async ({ open, time }) => {
+    await using letters = await open({ lettersMax: 3, pipelineLettersMax: 1 });
+    const moved = (...numbers: number[]) =>
+      numbers.map((n) =>
+        letter(n, { keptAs: `00000000000${n}-000000-2`, expiresAtMs: 2e12 + n })
+      );
+    await letters.adopt(moved(1, 2));
+    await assertRejects(
+      () => letters.adopt(moved(3, 4)),
+      ConveyorError,
+      "limit",
+    );
+    await letters.adopt(moved(1, 2));
+    const kept = await Array.fromAsync(letters.list());
+    assertEquals(
+      kept.map(({ id, expiresAtMs }) => [id, expiresAtMs]),
+      moved(1, 2).map(({ keptAs, expiresAtMs }) => [keptAs, expiresAtMs]),
+    );
+
+    const other = () =>
+      letters.put([letter(5, { pipelineId: "b" })], unbounded);
+    const putting = other();
+    await letters.shut(1_000);
+    assertEquals([letters.count, await putting], [3, 1]);
+    await letters.discard({});
+    await assertRejects(other, ConveyorError, "is being removed");
+    await assertRejects(
+      () => letters.adopt(moved(6)),
+      ConveyorError,
+      "is being removed",
+    );
+    await time.advance(1_000);
+    assertEquals(await other(), 1);
+  },
+);
+
+letterTest(
+  "KvDeadLetters warns of dead letters before they expire, and counts them afterwards",
+  async ({ open, time }) => {
+    const ageMs = 2 * clockTrustMs;
+    await using letters = await open({ ageMs });
+    const lastFailureMs = time.nowMs();
+    await letters.put(
+      [1, 2].map((n) => letter(n, { lastFailureMs })),
+      unbounded,
+    );
+    const reaches = (expiring: number, expired: number) =>
+      until(async () => {
+        await time.advance(letterSweepMs);
+        const found = letters.expiry.metrics().map(({ samples }) =>
+          samples[0]?.value
+        );
+        return found[0] === expiring && found[1] === expired;
+      });
+    await time.advance(0.85 * ageMs);
+    assertEquals((await letters.stats()).expiring, undefined);
+    await reaches(2, 0);
+    assertEquals((await letters.stats()).expiring, {
+      count: 2,
+      firstMs: lastFailureMs + ageMs,
+    });
+    await reaches(0, 2);
+    assertEquals(letters.count, 0);
   },
 );

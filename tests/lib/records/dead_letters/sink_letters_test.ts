@@ -1,6 +1,8 @@
 /** A sink for dead letters with scripted answers. Dead letters that it has not accepted must be kept. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { systemClock } from "../../../../lib/base/clock.ts";
+import { letterEnvelopes } from "../../../../lib/router/letters/letter_envelopes.ts";
 import { SinkLetters } from "../../../../lib/records/dead_letters/sink_letters.ts";
 import type {
   FailedRecord,
@@ -46,7 +48,10 @@ function sinkOf(
     },
   };
   const services = { pick: () => instance, source: () => undefined };
-  const letters = new SinkLetters(services as unknown as ServiceDirectory);
+  const letters = new SinkLetters(
+    services as unknown as ServiceDirectory,
+    letterEnvelopes(1, systemClock),
+  );
   return { calls, letters };
 }
 

@@ -1,0 +1,157 @@
+/** Gives new dead letters their ids and their room, and writes them. A repeated write stores none twice. */
+import type { Clock } from "../../base/clock.ts";
+import type { FailedRecord, LetterBounds } from "../flow/ports.ts";
+import { headOf, type LetterHead } from "./letter.ts";
+import type { LetterIds } from "./letter_id.ts";
+import type { LetterIndex } from "./letter_index.ts";
+import {
+  bodyOf,
+  keepWrites,
+  type LetterBody,
+  storedBytes,
+} from "./letter_record.ts";
+import {
+  LetterRoom,
+  type LetterRoomBounds,
+  type Refusal,
+} from "./letter_room.ts";
+import { numberHashOf } from "./letter_search.ts";
+import { joinRecords } from "./letter_source.ts";
+import type { LetterWriter } from "./letter_writer.ts";
+
+export interface LetterIntakeParts {
+  readonly writer: LetterWriter;
+  readonly clock: Clock;
+  /** The contents of the KV. */
+  readonly index: LetterIndex;
+  readonly ids: LetterIds;
+  /** Higher than every number in the KV. */
+  readonly generation: number;
+  readonly bounds: LetterRoomBounds;
+  /** Retention time if the pipeline sets none. */
+  readonly ageMs: number;
+}
+
+/** The id of a dead letter, kept for repeated puts. */
+interface Place {
+  readonly id: string;
+  readonly generation: number;
+  kept: boolean;
+}
+
+/** A dead letter that is being written. */
+interface Draft {
+  readonly place: Place;
+  readonly head: LetterHead;
+  readonly body: LetterBody;
+  readonly record: Uint8Array;
+  /** The old body that this one replaces. */
+  readonly old: LetterBody | undefined;
+}
+
+export class LetterIntake {
+  readonly #parts: LetterIntakeParts;
+  readonly #room: LetterRoom;
+  readonly #places: WeakMap<FailedRecord, Place> = new WeakMap();
+  #generation: number;
+
+  constructor(parts: LetterIntakeParts) {
+    this.#parts = parts;
+    this.#room = new LetterRoom(parts.index, parts.bounds, parts.clock);
+    this.#generation = parts.generation;
+  }
+
+  /** Refuses new dead letters for this time. Resolves when the running writes are in the index. */
+  async shut(ms: number): Promise<void> {
+    this.#room.shut(ms);
+    // A write ends after all earlier ones.
+    if (this.#room.reserved.of().count > 0) await this.#parts.writer.write([]);
+  }
+
+  /**
+   * Stores as many of the dead letters as there is room for. Resolves with their number, at least
+   * one. Without `bounds`, only the limits of the store apply, and it stores all or none.
+   */
+  async keep(
+    letters: readonly FailedRecord[],
+    bounds: LetterBounds | undefined,
+  ): Promise<number> {
+    const { index, writer } = this.#parts;
+    const { drafts, count, refusal } = this.#admit(letters, bounds);
+    try {
+      if (refusal && (count === 0 || !bounds)) throw refusal;
+      await writer.write(writesOf(drafts));
+      for (const { head, body, record, place } of drafts) {
+        index.add(head, body, numberHashOf(record));
+        place.kept = true;
+      }
+    } finally {
+      for (const { head, body, old } of drafts) {
+        if (old) continue;
+        this.#room.reserved.remove(head.pipelineId, storedBytes(head, body));
+      }
+    }
+    return count;
+  }
+
+  /** Assigns places to the dead letters, up to the first one without room. */
+  #admit(
+    letters: readonly FailedRecord[],
+    bounds: LetterBounds | undefined,
+  ): {
+    readonly drafts: readonly Draft[];
+    readonly count: number;
+    readonly refusal: Refusal;
+  } {
+    const { index, ageMs, clock } = this.#parts;
+    const drafts: Draft[] = [];
+    for (const [count, letter] of letters.entries()) {
+      if (letter.keptAs && index.get(letter.keptAs)) continue;
+      const place = this.#placeOf(letter);
+      if (place.kept) continue;
+      const expiresAtMs = letter.expiresAtMs ??
+        Math.max(letter.lastFailureMs, clock.nowMs()) +
+          (bounds?.ageMsMax ?? ageMs);
+      const head = headOf(letter, place.id, expiresAtMs);
+      const record = joinRecords(letter);
+      const body = bodyOf(record.length, place.generation);
+      const old = index.get(place.id)?.body;
+      // One that is stored already stays, even if the limits are lower now.
+      if (!old) {
+        const { pipelineId } = head;
+        const bytes = storedBytes(head, body);
+        const refusal = bounds
+          ? this.#room.refusalOfOne(pipelineId, bytes, bounds.recordsMax)
+          : this.#room.refusalOfStore(bytes);
+        if (refusal) {
+          // It was not written before, so it gets its id now.
+          this.#places.delete(letter);
+          return { drafts, count, refusal };
+        }
+        this.#room.reserved.add(pipelineId, bytes);
+      }
+      drafts.push({ place, head, body, record, old });
+    }
+    return { drafts, count: letters.length, refusal: undefined };
+  }
+
+  #placeOf(letter: FailedRecord): Place {
+    let place = this.#places.get(letter);
+    if (place === undefined) {
+      const { index, ids, clock } = this.#parts;
+      const { replayOf, keptAs } = letter;
+      const id = replayOf !== undefined && index.returnsTo(replayOf)
+        ? replayOf
+        : keptAs ?? ids.next(clock.nowMs());
+      place = { id, generation: this.#generation++, kept: false };
+      this.#places.set(letter, place);
+    }
+    return place;
+  }
+}
+
+function* writesOf(drafts: readonly Draft[]): ReturnType<typeof keepWrites> {
+  for (const { head, body, record, old } of drafts) {
+    yield* keepWrites(head, body, record, old);
+  }
+}

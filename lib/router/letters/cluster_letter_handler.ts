@@ -1,0 +1,201 @@
+/** DeadLetters for a cluster. A call that names another router is passed on to it. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  DeadLetterFilter,
+  DeadLetterStats,
+  DeadLetterStatsRequest,
+  DiscardDeadLettersRequest,
+  DiscardResult,
+  FoundDeadLetters,
+  GetDeadLetterRequest,
+  LetterHolders,
+  ListDeadLettersRequest,
+  MovedDeadLetters,
+  MoveDeadLettersRequest,
+  ReplayDeadLettersRequest,
+  ReplayResult,
+  SearchDeadLettersRequest,
+} from "../../../proto/messages/dead_letters.ts";
+import { ReplayStatus } from "../../../proto/messages/dead_letters.ts";
+import type { Method } from "../../../proto/service.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { requiredString } from "../../base/options.ts";
+import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
+import {
+  type DeadLetterHandler,
+  deadLetterService,
+  notStored,
+  type ServedMethods,
+} from "../../records/dead_letters/dead_letter_handler.ts";
+import { audit } from "../handlers/audit.ts";
+import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
+import { OtherHolders } from "./other_holders.ts";
+
+const { methods } = deadLetterService;
+
+export interface ClusterLetterParts extends LetterMoverParts {
+  readonly own: DeadLetterHandler;
+  readonly mover: LetterMover;
+}
+
+/** The dashboard calls without a peer, and logs its own audit lines. */
+type Context = CallContext | Pick<CallContext, "signal">;
+
+interface Filtered {
+  readonly filter?: DeadLetterFilter | undefined;
+}
+
+export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
+  readonly #parts: ClusterLetterParts;
+  readonly keep: DeadLetterHandler["keep"];
+
+  constructor(parts: ClusterLetterParts) {
+    this.#parts = parts;
+    this.keep = parts.own.keep;
+  }
+
+  list(
+    request: ListDeadLettersRequest,
+    context: Context,
+  ): AsyncIterable<Uint8Array> {
+    return this.#stream(methods.list, request, context) ??
+      this.#parts.own.list(request, context);
+  }
+
+  async get(
+    request: GetDeadLetterRequest,
+    context: Context,
+  ): Promise<Uint8Array> {
+    const { deadLetterId: id, nodeId } = request;
+    const other = this.#other(nodeId);
+    if (other === undefined) return await this.#parts.own.get(request);
+    // The role of a router may list dead letters, but not get them.
+    const filter = { deadLetterIds: [requiredString("dead_letter_id", id)] };
+    const found = this.#answers(other, methods.list, { filter }, context);
+    for await (const letter of found) return letter;
+    throw notStored(id);
+  }
+
+  /** A replay that is cancelled has changed something too. */
+  async *replay(
+    request: ReplayDeadLettersRequest,
+    context: Context,
+  ): AsyncGenerator<MessageInit<ReplayResult>, void, void> {
+    const results = this.#stream(methods.replay, request, context) ??
+      this.#parts.own.replay(request, context);
+    const counts = { settled: 0, failed: 0 };
+    try {
+      for await (const result of results) {
+        if (result.status === ReplayStatus.Settled) counts.settled++;
+        else if (result.status !== ReplayStatus.NotFound) counts.failed++;
+        yield result;
+      }
+    } finally {
+      if ("peer" in context) audit(context, "letters replay", counts);
+    }
+  }
+
+  search(
+    request: SearchDeadLettersRequest,
+    context: Context,
+  ): AsyncIterable<FoundDeadLetters> {
+    return this.#stream(methods.search, request, context) ??
+      this.#parts.own.search(request, context);
+  }
+
+  async discard(
+    request: DiscardDeadLettersRequest,
+    context: Context,
+  ): Promise<DiscardResult> {
+    const result = await this.#call(methods.discard, request, context) ??
+      await this.#parts.own.discard(request);
+    const discarded = Number(result.discarded);
+    if ("peer" in context) audit(context, "letters discard", { discarded });
+    return result;
+  }
+
+  async stats(
+    request: DeadLetterStatsRequest,
+    context: Context,
+  ): Promise<MessageInit<DeadLetterStats>> {
+    return await this.#call(methods.stats, request, context) ??
+      await this.#parts.own.stats(request);
+  }
+
+  listHolders(): LetterHolders {
+    const holders = this.#memberIds().map((id) => {
+      const count = this.#parts.counts.of(id);
+      return {
+        nodeId: BigInt(id),
+        ...count !== undefined && { count: BigInt(count) },
+      };
+    });
+    return { holders };
+  }
+
+  async *move(
+    { nodeId }: MoveDeadLettersRequest,
+    context: CallContext,
+  ): AsyncGenerator<MovedDeadLetters, void, void> {
+    const node = this.#other(nodeId) ?? this.#parts.nodeId;
+    let moved = 0;
+    try {
+      for await (const some of this.#parts.mover.move(node, context.signal)) {
+        moved += Number(some.count);
+        yield some;
+      }
+    } finally {
+      if (moved > 0) audit(context, "letters move", { node, moved });
+    }
+  }
+
+  /** Undefined if the request is for this router. So is the result of `#stream`. */
+  async #call<I extends Filtered, O>(
+    method: Method<I, O, "unary">,
+    request: I,
+    { signal }: Context,
+  ): Promise<O | undefined> {
+    const other = this.#other(request.filter?.nodeId);
+    if (other === undefined) return undefined;
+    await using others = new OtherHolders(this.#parts, signal);
+    return await others.call(other, method, request as MessageInit<I>);
+  }
+
+  #stream<I extends Filtered, O>(
+    method: Method<I, O, "server_stream">,
+    request: I,
+    context: Context,
+  ): AsyncIterable<O> | undefined {
+    const other = this.#other(request.filter?.nodeId);
+    return other === undefined
+      ? undefined
+      : this.#answers(other, method, request as MessageInit<I>, context);
+  }
+
+  async *#answers<I, O>(
+    nodeId: number,
+    method: Method<I, O, "server_stream">,
+    request: MessageInit<I>,
+    { signal }: Context,
+  ): AsyncGenerator<O, void, void> {
+    await using others = new OtherHolders(this.#parts, signal);
+    yield* others.stream(nodeId, method, request);
+  }
+
+  /** The id of another member. Undefined for this router. */
+  #other(nodeId: bigint | undefined): number | undefined {
+    const id = Number(nodeId ?? this.#parts.nodeId);
+    if (id === this.#parts.nodeId) return undefined;
+    if (this.#memberIds().includes(id)) return id;
+    throw new ConveyorError(
+      Code.NotFound,
+      `Cannot find node ${nodeId}: it is not a member`,
+    );
+  }
+
+  #memberIds(): number[] {
+    return this.#parts.replicated.metadata.members
+      .filter(({ removed }) => !removed).map(({ id }) => id)
+      .sort((a, b) => a - b);
+  }
+}

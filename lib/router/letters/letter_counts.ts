@@ -1,0 +1,176 @@
+/**
+ * Keeps the number of each router's dead letters in the replicated state. If a router leaves with dead
+ * letters, or starts without its store, their loss becomes a gap of their pipelines.
+ *
+ * The numbers are checkpoints, so routers of earlier versions replicate them too. Later versions must
+ * read this form.
+ */
+import { messageOf } from "../../base/errors.ts";
+import { KeyedMutex } from "../../base/keyed_mutex.ts";
+import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import type { NodeIdentity } from "../../metadata/store/store.ts";
+import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
+import { letterStageId } from "../../records/pipeline/letter_stage.ts";
+import type { ReplicatedGaps } from "../hosted/replicated_gaps.ts";
+import {
+  countedPipelinesMax,
+  letterCountMs,
+  letterCountRetryMs,
+  letterCountTimeoutMs,
+} from "../limits.ts";
+
+export interface LetterCountsParts {
+  readonly identity: NodeIdentity;
+  readonly replicated: ReplicatedState;
+  readonly letters: Pick<KvDeadLetters, "count" | "storeId" | "usage">;
+  readonly gaps: Pick<ReplicatedGaps, "keep">;
+}
+
+/** What one router has reported. */
+interface Report {
+  /** A backup can bring the reports of another cluster. */
+  readonly clusterId: string;
+  readonly storeId: string;
+  readonly count: number;
+  /** The pipelines with the most dead letters. */
+  readonly pipelines: readonly (readonly [id: string, count: number])[];
+}
+
+const checkpointId = "conveyor/letters";
+
+/** A checkpoint in the state is replaced, and never changed. */
+const parsed: WeakMap<object, Report> = new WeakMap();
+
+export class LetterCounts {
+  readonly #parts: LetterCountsParts;
+  readonly #closing = new AbortController();
+  readonly #reports = new KeyedMutex();
+  #running: Promise<void> | undefined;
+  /** The report in the state, and the number of changes in the store that it includes. */
+  #reported: { report: Report | undefined; changes: number } | undefined;
+
+  constructor(parts: LetterCountsParts) {
+    this.#parts = parts;
+  }
+
+  /** The state must be up to date. */
+  start(): void {
+    this.#running = this.#run();
+  }
+
+  /** The number that a router has last reported. Undefined if it has never had dead letters. */
+  of(nodeId: number): number | undefined {
+    return this.#reportOf(nodeId)?.count;
+  }
+
+  /** Resolves when the cluster knows the present number of this router. */
+  report(): Promise<void> {
+    return this.#reports.run([checkpointId], () => this.#report());
+  }
+
+  /** Stores the gaps for the dead letters that removed routers have taken with them. */
+  async reportRemoved(): Promise<void> {
+    for (const { id, removed } of this.#parts.replicated.metadata.members) {
+      const report = removed ? this.#reportOf(id) : undefined;
+      if (!report?.count) continue;
+      await this.#keepGaps(id, report, "was removed with");
+      await this.#save(id, { ...report, count: 0, pipelines: [] });
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#closing;
+    const { metadata } = this.#parts.replicated;
+    for (let isFailing = false; !signal.aborted;) {
+      try {
+        await this.report();
+        if (metadata.role.role === "leader") await this.reportRemoved();
+        isFailing = false;
+      } catch (error) {
+        if (!isFailing && !signal.aborted) {
+          log.warn("Cannot report the number of dead letters, trying again", {
+            reason: messageOf(error),
+          });
+        }
+        isFailing = true;
+      }
+      await pause(isFailing ? letterCountRetryMs : letterCountMs, signal);
+    }
+  }
+
+  async #report(): Promise<void> {
+    const { identity: { nodeId, clusterId }, letters } = this.#parts;
+    const { storeId, count, usage } = letters, { changes } = usage;
+    const before = this.#reportOf(nodeId), known = this.#reported;
+    if (known?.changes === changes && known.report === before) return;
+    const pipelines = usage.counts().sort((a, b) => b[1] - a[1])
+      .slice(0, countedPipelinesMax);
+    const report = { clusterId, storeId, count, pipelines };
+    if (before && before.storeId !== storeId) {
+      await this.#keepGaps(nodeId, before, "has lost the file with");
+    }
+    const isNew = before
+      ? JSON.stringify(before) !== JSON.stringify(report)
+      : count > 0;
+    // A write that times out can still be committed later. The next look then finds another report.
+    if (isNew) await this.#save(nodeId, report);
+    else this.#reported = { report: before, changes };
+  }
+
+  async #keepGaps(nodeId: number, report: Report, how: string): Promise<void> {
+    const { replicated: { state }, gaps } = this.#parts;
+    for (const [pipelineId, count] of report.pipelines) {
+      const what = `Router ${nodeId} ${how} ${lettersText(count)}`;
+      if (!state.pipelines.get(pipelineId)) {
+        log.error(`${what} of a deleted pipeline`, { pipeline: pipelineId });
+        continue;
+      }
+      // A partition of gaps has one writer, so each router takes its own.
+      const partition = nodeId % 2 ** 31;
+      await gaps.keep({ pipelineId, stageId: letterStageId }, partition, {
+        id: `${nodeId} ${report.storeId}`,
+        what,
+        wayOut: "Their records were acked, so send them again from the source",
+        onGap: "continue",
+      });
+    }
+  }
+
+  #reportOf(nodeId: number): Report | undefined {
+    const { replicated: { state }, identity } = this.#parts;
+    const checkpoint = state.checkpoints.get(keyOf(nodeId));
+    if (checkpoint?.checkpointId !== checkpointId) return undefined;
+    const report: Report = parsed.get(checkpoint) ??
+      JSON.parse(new TextDecoder().decode(checkpoint.data));
+    parsed.set(checkpoint, report);
+    return report.clusterId === identity.clusterId ? report : undefined;
+  }
+
+  async #save(nodeId: number, report: Report): Promise<void> {
+    const data = new TextEncoder().encode(JSON.stringify(report));
+    await this.#parts.replicated.change(
+      `store the number of dead letters of router ${nodeId}`,
+      { saveCheckpoint: { serviceId: keyOf(nodeId), checkpointId, data } },
+      AbortSignal.any([
+        this.#closing.signal,
+        AbortSignal.timeout(letterCountTimeoutMs),
+      ]),
+    );
+  }
+}
+
+function keyOf(nodeId: number): string {
+  return `${checkpointId}/${nodeId}`;
+}
+
+/** "1 dead letter", "2 dead letters". */
+export function lettersText(count: number | bigint): string {
+  return `${count} dead letter${Number(count) === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,199 @@
+/**
+ * Moves the dead letters of a router to other routers, before its removal. A dead letter is deleted only
+ * after another router has it on disk. So a kill at any point leaves it on one router or on both. It keeps
+ * its id, and a repeated move stores it once.
+ */
+import type { MovedDeadLetters } from "../../../proto/messages/dead_letters.ts";
+import { lettersService } from "../../../proto/services.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+} from "../../base/errors.ts";
+import { KeyedMutex } from "../../base/keyed_mutex.ts";
+import { log } from "../../base/log.ts";
+import { timestampOf } from "../../base/wire_time.ts";
+import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
+import type { Dial } from "../../net/rpc/dial.ts";
+import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
+import type { IndexedLetter } from "../../records/dead_letters/letter_index.ts";
+import { wholeLetter } from "../../records/dead_letters/letter_message.ts";
+import { portions } from "../../records/dead_letters/letter_reader.ts";
+import { lettersAtOnceMax } from "../../records/limits.ts";
+import { leavingShutMs } from "../limits.ts";
+import { type LetterCounts, lettersText } from "./letter_counts.ts";
+import { OtherHolders } from "./other_holders.ts";
+
+const { keep, move, stats } = lettersService.methods;
+
+export interface LetterMoverParts extends RouterPlace {
+  readonly dial: Dial;
+  readonly letters: KvDeadLetters;
+  readonly counts: LetterCounts;
+}
+
+export class LetterMover {
+  readonly #parts: LetterMoverParts;
+  /** A repeated call waits for the dead letters that the first call is moving. */
+  readonly #steps = new KeyedMutex();
+
+  constructor(parts: LetterMoverParts) {
+    this.#parts = parts;
+  }
+
+  /** Empties any router. FailedPrecondition if dead letters stay on it. */
+  async *move(
+    nodeId: number,
+    signal: AbortSignal,
+  ): AsyncGenerator<MovedDeadLetters, void, void> {
+    await using others = new OtherHolders(this.#parts, signal);
+    if (nodeId === this.#parts.nodeId) return yield* this.#moveOwn(others);
+    try {
+      yield* others.stream(nodeId, move, { nodeId: BigInt(nodeId) });
+    } catch (error) {
+      if (signal.aborted || hasCode(error, Code.FailedPrecondition)) {
+        throw error;
+      }
+      await this.#requireNone(nodeId, others, asConveyorError(error), signal);
+    }
+  }
+
+  /** The step before a removal. With `mayLose`, the dead letters that cannot move are given up. */
+  async vacate(
+    nodeId: number,
+    mayLose: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    try {
+      for await (const _ of this.move(nodeId, signal));
+    } catch (error) {
+      if (!mayLose || !hasCode(error, Code.FailedPrecondition)) throw error;
+      log.warn("Giving up dead letters", { reason: messageOf(error) });
+    }
+  }
+
+  /** The step after a removal. If it fails, the leader repeats it by itself. */
+  removed(): Promise<void> {
+    return this.#parts.counts.reportRemoved().catch(() => {});
+  }
+
+  async *#moveOwn(
+    others: OtherHolders,
+  ): AsyncGenerator<MovedDeadLetters, void, void> {
+    const { nodeId, letters, counts } = this.#parts;
+    const targets = this.#targets();
+    let reason = "they are in a replay; wait for its end";
+    try {
+      await letters.shut(leavingShutMs);
+      for await (const slice of letters.slices()) {
+        for (const some of portions(slice, lettersAtOnceMax)) {
+          let count = 0n;
+          await this.#steps.run([""], async () => {
+            count = await this.#moveSome(some, targets, others);
+          });
+          if (count > 0n) yield { nodeId: BigInt(targets[0]!), count };
+        }
+      }
+      await letters.expiry.removeExpired();
+    } catch (error) {
+      reason = messageOf(error);
+    }
+    if (letters.count === 0) return await counts.report();
+    // The router stays, so its stages must go on.
+    await letters.shut(0);
+    throw staying(nodeId, letters.count, reason);
+  }
+
+  /** Resolves with the number of moved dead letters. */
+  async #moveSome(
+    some: readonly IndexedLetter[],
+    targets: number[],
+    others: OtherHolders,
+  ): Promise<bigint> {
+    const { letters } = this.#parts;
+    const ids = some.map(({ id }) => id).filter((id) => letters.hold(id));
+    if (ids.length === 0) return 0n;
+    try {
+      await this.#copy(ids, targets, others);
+    } catch (error) {
+      for (const id of ids) letters.release(id);
+      throw error;
+    }
+    await letters.settle(...ids);
+    await letters.shut(leavingShutMs);
+    return BigInt(ids.length);
+  }
+
+  /** The newest router comes first, because it is the last to be replaced. */
+  #targets(): number[] {
+    const { nodeId, replicated: { metadata, state } } = this.#parts;
+    const live = state.nodes.list().filter(({ expired }) => !expired);
+    return metadata.members
+      .filter(({ id, removed }) =>
+        !removed && id !== nodeId && live.some((each) => each.nodeId === id)
+      )
+      .map(({ id }) => id).sort((a, b) => b - a);
+  }
+
+  /** Copies to the first target with room, and takes those without room off the list. */
+  async #copy(
+    ids: readonly string[],
+    targets: number[],
+    others: OtherHolders,
+  ): Promise<void> {
+    const read = await Array.fromAsync(this.#parts.letters.list({ ids }));
+    const request = {
+      letters: read.map(wholeLetter),
+      expiries: read.map(({ expiresAtMs }) => timestampOf(expiresAtMs)),
+    };
+    let reason = "no other router is running";
+    for (; targets.length > 0; targets.shift()) {
+      try {
+        return void await others.call(targets[0]!, keep, request);
+      } catch (error) {
+        reason = `router ${targets[0]} did not take them: ${messageOf(error)}`;
+        // After another error the router may have them, and a second router would get them too.
+        if (!hasCode(error, Code.ResourceExhausted)) break;
+      }
+    }
+    throw new ConveyorError(Code.Unavailable, reason);
+  }
+
+  /** For a router that cannot move its dead letters. */
+  async #requireNone(
+    nodeId: number,
+    others: OtherHolders,
+    { code, message }: ConveyorError,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { replicated, counts } = this.#parts;
+    if (code === Code.Unimplemented) {
+      const { count } = await others.call(nodeId, stats, {});
+      if (count === 0n) return;
+      const reason =
+        "its version cannot move them; update it, or replay or discard them";
+      throw staying(nodeId, count, reason);
+    }
+    await replicated.upToDate(signal);
+    const count = counts.of(nodeId) ?? 0;
+    if (count === 0) return;
+    throw staying(
+      nodeId,
+      count,
+      `it does not answer (${message}); start it, or give them up with "ctl nodes remove ${nodeId} --lose-dead-letters"`,
+    );
+  }
+}
+
+function staying(
+  nodeId: number,
+  count: number | bigint,
+  reason: string,
+): ConveyorError {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot move ${lettersText(count)} away from node ${nodeId}: ${reason}`,
+  );
+}
