@@ -2,6 +2,8 @@
 
 /** Connections of a pool. Further calls wait for a free one. */
 export const poolConnectionsMax = 10;
+/** The same for a broker, whose connections cost little. */
+export const brokerConnectionsMax = 24;
 /** The share of these connections that is spare. Only a quick stage without another connection gets one. */
 export const poolSpareShare = 0.25;
 /** Time for a quick call. After a longer one, its stage gets no spare connection until a call is quick again. */

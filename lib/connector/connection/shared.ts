@@ -11,7 +11,10 @@ export class Shared<T extends { close(): void | Promise<void> }> {
 
   /** `key` is compared as JSON. It must have all options that `create` uses. */
   take(key: unknown, create: () => T): Share<T> {
-    const name = JSON.stringify(key);
+    const name = JSON.stringify(
+      key,
+      (_, part) => part instanceof Map ? [...part] : part,
+    );
     const entry = this.#entries.get(name) ?? { value: create(), users: 0 };
     this.#entries.set(name, entry);
     entry.users++;
@@ -26,9 +29,5 @@ export class Shared<T extends { close(): void | Promise<void> }> {
         await entry.value.close();
       },
     };
-  }
-
-  values(): Iterable<T> {
-    return this.#entries.values().map(({ value }) => value);
   }
 }

@@ -10,8 +10,10 @@ import { secretHider } from "../../base/secret_hider.ts";
 import { compressed } from "../../formats/compression.ts";
 import type { Compression } from "../../formats/format.ts";
 import { joined } from "../connection/node_buffer.ts";
+import { type Share, Shared } from "../connection/shared.ts";
 import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
+import { HttpPool } from "./http_pool.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "./limits.ts";
 
 export interface HttpRequest {
@@ -29,11 +31,13 @@ export interface HttpRequest {
   readonly checkLease?: (() => Promise<void>) | undefined;
 }
 
+const pools = new Shared<HttpPool>();
+
 export class HttpClient implements Disposable {
   readonly #tls: Deno.CreateHttpClientOptions;
   readonly #headers: Map<string, string>;
   readonly #compression: Compression | undefined;
-  #pool: Deno.HttpClient | undefined;
+  #pool: Share<HttpPool> | undefined;
   #pause = { untilMs: 0, reason: "" };
 
   constructor(options: Partial<ClientOptions>, compression?: Compression) {
@@ -72,9 +76,9 @@ export class HttpClient implements Disposable {
     return answer;
   }
 
-  /** Closes the connections once their requests have ended. A later request opens new ones. */
+  /** Closes the connections once their requests have ended, unless other clients share them. A later request opens new ones. */
   close(): void {
-    this.#pool?.close();
+    void this.#pool?.release();
     this.#pool = undefined;
   }
 
@@ -93,7 +97,11 @@ export class HttpClient implements Disposable {
     const nowMs = systemClock.monotonicMs();
     const { signal, deadlineMs = nowMs + httpRequestMs } = request;
     const { origin } = url;
-    const client = this.#pool ??= newPool(this.#tls);
+    const { value: pool } = this.#pool ??= pools.take(
+      [origin, this.#tls],
+      () => new HttpPool(this.#tls),
+    );
+    const { client } = pool;
     const sent = new Headers(request.headers);
     for (const [name, value] of this.#headers) sent.set(name, value);
     const over = new AbortController();
@@ -120,7 +128,7 @@ export class HttpClient implements Disposable {
       return { origin, ok, status, headers, body: shown };
     } catch (error) {
       // A half-open HTTP/2 connection would stay in the pool.
-      if (client === this.#pool) this.close();
+      pool.discard(client);
       const reason = messageOf(Object(error).cause ?? error)
         .replaceAll(url.href, origin).replace(
           /^error sending request.*?: /,
@@ -164,17 +172,6 @@ export function tlsOptions(
     ...tls?.ca && { caCerts: [tls.ca] },
     ...tls?.cert && { cert: tls.cert, key: tls.key! },
   };
-}
-
-function newPool(tls: Deno.CreateHttpClientOptions): Deno.HttpClient {
-  try {
-    return Deno.createHttpClient(tls);
-  } catch (error) {
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      `Cannot use "tls": ${messageOf(error)}`,
-    );
-  }
 }
 
 async function firstBytes(

@@ -12,6 +12,7 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
+import type { Connections } from "../../connection/pool.ts";
 import type { Session, SessionCall } from "../../connection/session_writer.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import { encodingFault } from "../../sink/write_encoded.ts";
@@ -23,7 +24,7 @@ import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
 import { initProducerId } from "./requests.ts";
 import type { SinkTopics, Target } from "./sink_topics.ts";
-import { type Topic, TopicClient } from "./topic_client.ts";
+import type { Topic, TopicClient } from "./topic_client.ts";
 
 /** The messages of a batch that one partition has not confirmed. */
 interface Backlog {
@@ -55,7 +56,9 @@ const producerFaults = /PRODUCER|SEQUENCE/;
 
 export class IdempotentProducer implements Session {
   readonly #options: SinkOptions;
-  readonly #client: TopicClient;
+  readonly #clients: Connections<TopicClient>;
+  /** Borrowed for the present write. The producer outlives it, because a broker keeps state for each new one. */
+  #client!: TopicClient;
   readonly #topics: SinkTopics;
   readonly #expiry: ExpiryWarnings;
   readonly #closing = new AbortController();
@@ -69,15 +72,32 @@ export class IdempotentProducer implements Session {
     options: SinkOptions,
     topics: SinkTopics,
     expiry: ExpiryWarnings,
+    clients: Connections<TopicClient>,
   ) {
     this.#options = options;
     this.#topics = topics;
     this.#expiry = expiry;
-    this.#client = new TopicClient(options);
+    this.#clients = clients;
   }
 
-  async write(batch: BatchView, call: SessionCall): Promise<void> {
-    const startMs = systemClock.monotonicMs();
+  write(batch: BatchView, call: SessionCall): Promise<void> {
+    const startMs = systemClock.monotonicMs(), { timeoutMs } = call;
+    return this.#clients.use((client) => {
+      client.serve(this.#options);
+      this.#client = client;
+      return this.#write(batch, call, startMs);
+    }, {
+      timeoutMs,
+      signal: this.#closing.signal,
+      lateCode: Code.DeadlineExceeded,
+    });
+  }
+
+  async #write(
+    batch: BatchView,
+    call: SessionCall,
+    startMs: number,
+  ): Promise<void> {
     // Giving up before the timeout lets the stage report the broker's reason.
     const lastTryMs = startMs + call.timeoutMs - 2 * kafkaRetryMs;
     if (!this.#identity) this.#topics.forget();
@@ -135,7 +155,6 @@ export class IdempotentProducer implements Session {
 
   close(): void {
     this.#closing.abort();
-    this.#client.close();
   }
 
   /** Pauses, and looks for new leaders. */

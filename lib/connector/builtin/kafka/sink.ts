@@ -1,6 +1,9 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
 import { Code, ConveyorError, hasCode } from "../../../base/errors.ts";
+import { brokerConnectionsMax } from "../../connection/limits.ts";
+import { joinPool, type Pool } from "../../connection/pool.ts";
 import { sessionWriter } from "../../connection/session_writer.ts";
+import { Shared } from "../../connection/shared.ts";
 import type { SinkDriver } from "../../contract.ts";
 import type { SinkOptions } from "./definition.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
@@ -10,6 +13,8 @@ import { Throttle } from "./throttle.ts";
 import { checkTopic } from "./topic_checks.ts";
 import { TopicClient } from "./topic_client.ts";
 import { withTokens } from "./with_tokens.ts";
+
+const pools = new Shared<Pool<TopicClient>>();
 
 export const driver: SinkDriver<SinkOptions> = withTokens({
   check: async (options) => {
@@ -22,14 +27,26 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     await check(given);
     const throttle = new Throttle(log), options = { ...given, throttle };
     const topics = new SinkTopics(options), expiry = new ExpiryWarnings(log);
+    const { brokers, tls, sasl, oauth, oauth_extensions, msk_iam } = options;
+    const server = `Kafka at ${brokers.join(", ")}`;
+    const clients = joinPool(
+      pools,
+      [brokers, tls, sasl, oauth, oauth_extensions, msk_iam],
+      {
+        server,
+        open: () => new TopicClient(options),
+        max: brokerConnectionsMax,
+      },
+    );
     const writer = sessionWriter(
-      `Kafka at ${options.brokers.join(", ")}`,
-      () => new IdempotentProducer(options, topics, expiry),
+      server,
+      () => new IdempotentProducer(options, topics, expiry, clients),
       Code.DeadlineExceeded,
     );
     const write = throttle.around(writer.write);
     return {
-      ...writer,
+      close: async () =>
+        void await Promise.all([writer.close!(), clients.close()]),
       write: (batch, call) =>
         write(batch, call).catch((error) => {
           // Records of other partitions can pass while one broker is silent. That proves nothing.

@@ -40,7 +40,7 @@ const noId = "00000000-0000-0000-0000-000000000000";
 
 /** Has one connection to each broker. A broker answers the requests of a connection in order. */
 export class TopicClient {
-  readonly #options: TopicOptions;
+  #options: TopicOptions;
   readonly #connections = new Map<string, BrokerConnection>();
   readonly #connecting = new Map<string, Promise<BrokerConnection>>();
   /** The connections on which a broker has described a topic. */
@@ -52,6 +52,11 @@ export class TopicClient {
   constructor(options: TopicOptions) {
     this.#options = options;
     this.#brokers = options.brokers;
+  }
+
+  /** Continues for another stage with the same brokers and login, and so with its topic and tokens. */
+  serve(options: TopicOptions): void {
+    this.#options = options;
   }
 
   get isClosed(): boolean {

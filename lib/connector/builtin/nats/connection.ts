@@ -19,8 +19,15 @@ import { NodeTransport } from "@nats-io/transport-node/lib/node_transport.js";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { inTime } from "../../../base/pause.ts";
 import { systemRandom } from "../../../base/random.ts";
+import { brokerConnectionsMax } from "../../connection/limits.ts";
+import {
+  type Connections,
+  joinPool,
+  type Pool,
+} from "../../connection/pool.ts";
 import { Redialer } from "../../connection/redialer.ts";
-import type { ConnectionOptions } from "./definition.ts";
+import { Shared } from "../../connection/shared.ts";
+import { connectionFields, type ConnectionOptions } from "./definition.ts";
 import { natsConnectMs, natsRequestMs } from "./limits.ts";
 
 export interface Nats {
@@ -48,6 +55,22 @@ export function natsConnection(options: ConnectionOptions): Redialer<Nats> {
     close: ({ core }) => inTime(natsConnectMs, core.close()),
     isUseless: (error) => error instanceof errors.TimeoutError,
     explain: (error) => explain(error, options),
+  });
+}
+
+const pools = new Shared<Pool<Redialer<Nats>>>();
+
+/** Each call has its connection alone, so a timeout of one stage cuts no messages of another. */
+export function joinNats(
+  options: ConnectionOptions,
+): Connections<Redialer<Nats>> {
+  const login = Object.entries(options).filter(([name]) =>
+    name in connectionFields
+  );
+  return joinPool(pools, login, {
+    server: `NATS at ${options.servers.join(", ")}`,
+    open: () => natsConnection(options),
+    max: brokerConnectionsMax,
   });
 }
 

@@ -12,9 +12,9 @@ import { encodingFault, failureAt } from "../../sink/write_encoded.ts";
 import {
   deniedSubject,
   hasNatsCode,
+  joinNats,
   missingRight,
   type Nats,
-  natsConnection,
   noStorage,
   requireAck,
   requireJetStream,
@@ -59,7 +59,7 @@ export const driver: SinkDriver<NatsSinkOptions> = {
       return await checkPublishRights(nats, [filterOf(options)]);
     }),
   open: (options, { log }) => {
-    const connection = natsConnection(options);
+    const connections = joinNats(options);
     const warned = new Set<string>();
     const warn: Warn = (text, header) => {
       if (warned.has(header) || warned.size >= warnedNamesMax) return;
@@ -67,7 +67,7 @@ export const driver: SinkDriver<NatsSinkOptions> = {
       log.warn(text, { header });
     };
     return {
-      write: async (batch, { checkLease }) => {
+      write: async (batch, call) => {
         const messages: Message[] = [];
         const refusals: Failure[] = [];
         for (let i = 0; i < batch.count; i++) {
@@ -79,13 +79,14 @@ export const driver: SinkDriver<NatsSinkOptions> = {
         }
         if (messages.length === 0) return refusals;
         return refusals.concat(
-          await connection.use(async (nats) => {
-            await checkLease?.();
-            return await publishAll(nats, messages, options, log);
-          }),
+          await connections.use((connection) =>
+            connection.use(async (nats) => {
+              await call.checkLease?.();
+              return await publishAll(nats, messages, options, log);
+            }), call),
         );
       },
-      close: () => connection.close(),
+      close: () => connections.close(),
     };
   },
 };

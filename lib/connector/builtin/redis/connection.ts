@@ -23,7 +23,7 @@ const advice: Readonly<Record<string, string>> = {
 export function nodeConnection(
   options: RedisOptions,
   address: string,
-  prepare?: (redis: Redis) => Promise<void>,
+  prepare?: (redis: Redis) => void,
 ): Redialer<Redis> {
   return new Redialer({
     dial: () => dial(options, address, prepare),
@@ -89,7 +89,7 @@ export async function serverInfo(
 async function dial(
   { url, username, password, tls }: RedisOptions,
   address: string,
-  prepare: ((redis: Redis) => Promise<void>) | undefined,
+  prepare: ((redis: Redis) => void) | undefined,
 ): Promise<Redis> {
   // The library would read any of its options from the query of a URL, such as another host.
   const parts = new URL(url);
@@ -117,7 +117,7 @@ async function dial(
     await redis.connect();
     // With its option "db", the library stays in database 0 if the number is wrong.
     if (parts.pathname.length > 1) await redis.select(parts.pathname.slice(1));
-    await prepare?.(redis);
+    prepare?.(redis);
     return redis;
   } catch (error) {
     await closeRedis(redis);

@@ -6,7 +6,14 @@
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
+import { brokerConnectionsMax } from "../../connection/limits.ts";
+import {
+  type Connections,
+  joinPool,
+  type Pool,
+} from "../../connection/pool.ts";
 import type { Redialer } from "../../connection/redialer.ts";
+import { Shared } from "../../connection/shared.ts";
 import { hostOf } from "../../option.ts";
 import {
   isReply,
@@ -28,6 +35,7 @@ export class Route {
   readonly #given: readonly string[];
   #addresses: readonly string[];
   #mayAsk: boolean;
+  readonly #asked = new WeakSet<Redis>();
   /** The `host:port` that gets the next command. */
   current: string;
 
@@ -38,6 +46,10 @@ export class Route {
     this.#addresses = this.#given = [
       ...new Set([this.current, ...options.nodes ?? []]),
     ];
+  }
+
+  get stream(): string {
+    return this.#options.stream;
   }
 
   connect(): Connection {
@@ -51,15 +63,16 @@ export class Route {
     this.current = all[(all.indexOf(address) + 1) % all.length]!;
   }
 
-  /** Asks a new connection for the nodes of its cluster. */
+  /** Asks each connection once for the nodes of its cluster. */
   async learn(redis: Redis, address: string): Promise<void> {
-    if (!this.#mayAsk) return;
+    if (!this.#mayAsk || this.#asked.has(redis)) return;
     try {
       const ranges = await redis.cluster("SLOTS");
       const found = ranges.flatMap(([, , ...nodes]) =>
         nodes.map(([host, port]) => addressOf(host, port, address))
       );
       this.#addresses = [...new Set([...this.#given, ...found])];
+      this.#asked.add(redis);
     } catch (error) {
       const words = messageOf(error);
       if (!isReply(error) || refusesAll.test(words)) throw error;
@@ -87,22 +100,54 @@ export function redisConnection(options: RedisOptions): Connection {
   return new Route(options).connect();
 }
 
+const pools = new Shared<Pool<Connection>>();
+
+/** Each call has its connection alone, because WAIT blocks it. */
+export function joinRedis(options: RedisOptions): Connections<Connection> {
+  const { url, nodes, username, password, tls, sentinel } = options;
+  const route = new Route(options);
+  const { use, close } = joinPool(
+    pools,
+    [url, nodes, username, password, tls, sentinel],
+    {
+      server: `Redis at ${route.current}`,
+      open: () => route.connect(),
+      max: brokerConnectionsMax,
+    },
+  );
+  return {
+    use: (work, call) =>
+      use((connection, loan) => {
+        connection.serve(route);
+        return work(connection, loan);
+      }, call),
+    close,
+  };
+}
+
 export class Connection implements AsyncDisposable {
-  readonly #route: Route;
-  readonly #options: RedisOptions;
+  #route: Route;
+  /** Errors name its stream. */
+  readonly #options: RedisOptions & { stream: string };
   readonly #nodes = new Map<string, Redialer<Redis>>();
   readonly #sentinels: Sentinels | undefined;
   #isClosed = false;
 
   constructor(route: Route, options: RedisOptions) {
     this.#route = route;
-    this.#options = options;
+    this.#options = { ...options };
     this.#sentinels = options.sentinel && new Sentinels(options);
   }
 
   /** The replicas that a Sentinel could promote. Undefined without Sentinels. */
   async promotable(): Promise<number | undefined> {
     return (await this.#sentinels?.primary())?.replicas;
+  }
+
+  /** Continues for another stage with the same servers and login. */
+  serve(route: Route): void {
+    this.#route = route;
+    this.#options.stream = route.stream;
   }
 
   /**
@@ -122,7 +167,11 @@ export class Connection implements AsyncDisposable {
       const node = this.#node(address, redirect?.kind === "ask");
       let isReached = false;
       try {
-        return await node.use((redis) => (isReached = true, work(redis)));
+        return await node.use(async (redis) => {
+          if (redirect?.kind !== "ask") await route.learn(redis, address);
+          isReached = true;
+          return await work(redis);
+        });
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         const { reply } = error;
@@ -162,10 +211,11 @@ export class Connection implements AsyncDisposable {
     }
     const name = `${address} ${isAsking}`;
     const node = this.#nodes.get(name) ??
-      nodeConnection(this.#options, address, async (redis) => {
-        if (isAsking) askBeforeEachCommand(redis);
-        else await this.#route.learn(redis, address);
-      });
+      nodeConnection(
+        this.#options,
+        address,
+        isAsking ? askBeforeEachCommand : undefined,
+      );
     this.#nodes.set(name, node);
     return node;
   }

@@ -5,9 +5,10 @@
  */
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText } from "../../../data/field.ts";
 import { bufferOf } from "../../connection/node_buffer.ts";
-import type { SinkDriver, StageName } from "../../contract.ts";
+import type { SinkDriver, StageName, WriteCall } from "../../contract.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import {
   type Encode,
@@ -26,7 +27,7 @@ import {
   redisReplicaMs,
 } from "./limits.ts";
 import { listOfLists, PackedList } from "./packed_list.ts";
-import { type Connection, redisConnection } from "./route.ts";
+import { type Connection, joinRedis, redisConnection } from "./route.ts";
 
 /**
  * ARGV has the number of keys to remember, the length of the stream or 0, the records from `encoder`,
@@ -97,50 +98,54 @@ export const driver: SinkDriver<RedisSinkOptions> = {
   },
   open: (options, stage) => {
     const { stream, max_length: length = 0 } = options;
-    const connection = redisConnection(options);
+    const connections = joinRedis(options);
     const encode = encoder(options);
     let keys: string | undefined;
     let isCluster: boolean | undefined;
     let bytesMax: number | undefined;
     let isFirst = true;
-    return {
-      write: (batch, { checkLease }) =>
-        writeEncoded(batch, encode, async ({ bytes, indexes }) => {
-          for (const [field, read] of isFirst && options.fields || []) {
-            if (indexes.some((i) => fieldText(read(batch, i)) !== undefined)) {
-              continue;
-            }
-            stage.log.warn(
-              'No record of the first batch has a value for a field. Check its path in "fields"',
-              { field },
-            );
+    const write = (
+      connection: Connection,
+      batch: BatchView,
+      { checkLease }: WriteCall,
+    ) =>
+      writeEncoded(batch, encode, async ({ bytes, indexes }) => {
+        for (const [field, read] of isFirst && options.fields || []) {
+          if (indexes.some((i) => fieldText(read(batch, i)) !== undefined)) {
+            continue;
           }
-          isFirst = false;
-          const records = bufferOf(listOfLists(indexes.length, bytes));
-          keys ??= await connection.use((redis) =>
-            keysOf(redis, stream, stage)
+          stage.log.warn(
+            'No record of the first batch has a value for a field. Check its path in "fields"',
+            { field },
           );
-          bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
-          const remembered = keysToRemember(options, bytesMax, indexes.length);
-          const args = [append, 2, stream, keys, remembered, length, records];
-          const refused = await connection.use(async (redis) => {
-            isCluster ??= (await serverInfo(redis))("cluster_enabled") === "1";
-            const replicas = options.replicas ??
-              await connection.promotable() ??
-              (isCluster ? await replicasOnline(redis) : 0);
-            await checkLease?.();
-            const answer = await redis.call("EVAL", [...args, replicas])
-              .catch(async (error) => {
-                throw await faultOf(connection, stream, error, records.length);
-              });
-            if (replicas > 0) await replicated(redis, replicas);
-            return answer as [at: number, reason: string][];
-          });
-          return refused.map(([at, reason]) =>
-            failureAt(indexes[at]!, refusal(reason))
-          );
-        }),
-      close: () => connection.close(),
+        }
+        isFirst = false;
+        const records = bufferOf(listOfLists(indexes.length, bytes));
+        keys ??= await connection.use((redis) => keysOf(redis, stream, stage));
+        bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
+        const remembered = keysToRemember(options, bytesMax, indexes.length);
+        const args = [append, 2, stream, keys, remembered, length, records];
+        const refused = await connection.use(async (redis) => {
+          isCluster ??= (await serverInfo(redis))("cluster_enabled") === "1";
+          const replicas = options.replicas ??
+            await connection.promotable() ??
+            (isCluster ? await replicasOnline(redis) : 0);
+          await checkLease?.();
+          const answer = await redis.call("EVAL", [...args, replicas])
+            .catch(async (error) => {
+              throw await faultOf(connection, stream, error, records.length);
+            });
+          if (replicas > 0) await replicated(redis, replicas);
+          return answer as [at: number, reason: string][];
+        });
+        return refused.map(([at, reason]) =>
+          failureAt(indexes[at]!, refusal(reason))
+        );
+      });
+    return {
+      write: (batch, call) =>
+        connections.use((connection) => write(connection, batch, call), call),
+      close: () => connections.close(),
     };
   },
   remove: async (options, stage) => {
