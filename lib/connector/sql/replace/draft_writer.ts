@@ -68,9 +68,8 @@ export function withReplace<Options extends ReplaceOptions>(
   return {
     ...driver,
     async check(options, stage, ...rest) {
-      const warnings = await driver.check!(options, stage, ...rest);
       if (options.replace) await drafts.check(options, stage);
-      return warnings;
+      return await driver.check!(options, stage, ...rest);
     },
     async open(options, stage) {
       if (!options.replace) return await driver.open(options, stage);
