@@ -215,6 +215,7 @@ export type {
   DeadLetterPolicy,
   DedupeConfig,
   Edge,
+  ExcludedRouter,
   FunctionConfig,
   Gap,
   GetClusterStatusResponse,
