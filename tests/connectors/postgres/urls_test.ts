@@ -89,7 +89,6 @@ testOrSkip(postgresMissing, "postgres URLs", async (t) => {
     await compare(
       /TLSv1.3/,
       at(""),
-      at("ssl=true"),
       at("sslmode=require&channel_binding=require&gssencmode=disable"),
       at("sslmode=require&keepalives=1&keepalives_idle=30&sslsni=0"),
       at(`sslmode=verify-ca&${root}`),

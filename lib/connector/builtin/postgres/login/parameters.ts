@@ -79,7 +79,6 @@ const unsupported =
 
 /** Other clients' spellings, by `name=value` or by name. */
 const spellings = new Map([
-  ["ssl=true", "sslmode=require"],
   ["requiressl=1", "sslmode=require"],
   ["requiressl=0", "sslmode=prefer"],
   ["ssl", "sslmode"],

@@ -9,7 +9,11 @@ Deno.test("sorted() keeps the parameters of clients from the server", () => {
     known: { sslmode: "require" },
     settings: { work_mem: "1" },
   });
-  assertEquals(of("sslmode=verify-full&ssl=true").known.sslmode, "verify-full");
+  assertEquals(of("sslmode=require&ssl=true").known.sslmode, "require");
+});
+
+Deno.test("sorted() lets ssl=true verify the server", () => {
+  assertEquals(of("ssl=true").known.sslmode, "verify-full");
 });
 
 Deno.test("sorted() refuses a parameter that the connector cannot follow", () => {
