@@ -22,7 +22,7 @@ export interface RuleVerdict {
 
 const phases = ["domain", "encoding", "migration"] as const;
 
-/** The rules of a `ruleSet` that a client must run, without those that the user has named. */
+/** The rules of a `ruleSet` that a client must run, unless the user has named them. */
 export function rulesIn(
   ruleSet: unknown,
   ignored: readonly string[] = [],

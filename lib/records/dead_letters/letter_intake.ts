@@ -116,7 +116,7 @@ export class LetterIntake {
       const record = joinRecords(letter);
       const body = bodyOf(record.length, place.generation);
       const old = index.get(place.id)?.body;
-      // One that is stored already stays, even if the limits are lower now.
+      // A letter that is stored already stays, even if the limits are lower now.
       if (!old) {
         const { pipelineId } = head;
         const bytes = storedBytes(head, body);

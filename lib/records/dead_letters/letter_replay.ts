@@ -123,7 +123,7 @@ export class LetterReplay {
       this.#bytes >= share * letterReplayBytesMax;
   }
 
-  /** Holds and reads dead letters. One that cannot be read gets its result at once. */
+  /** Holds and reads dead letters. An unreadable letter gets its result at once. */
   async #readInto(wave: Read[], some: readonly IndexedLetter[]): Promise<void> {
     const { letters } = this.#parts;
     const read = await Promise.all(some.map(async ({ id, bytes }) => {

@@ -10,7 +10,7 @@ import { filesOf } from "./stage_needs.ts";
 
 const markName = /^\.conveyor-mark-[\da-f-]{36}$/;
 
-/** Asks these routers whether they share the folder of a stage with this one. Only those that answer are listed. */
+/** Asks these routers whether they share the folder of a stage with this one. A router that does not answer is not listed. */
 export async function askForSharing(
   stage: ConnectorStage,
   nodeIds: readonly number[],

@@ -1,4 +1,4 @@
-/** Puts together the parts by which a router shares stages and dedupe keys with the other routers. */
+/** Puts together the parts that let a router share stages and dedupe keys with the other routers. */
 import { pause } from "../../base/pause.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { DedupeFiles } from "../hosted/dedupe_files.ts";

@@ -8,5 +8,5 @@ export const documentIdBytesMax = 512;
 export const inspectionScrollMinutes = 30;
 /** Bytes of the name of an index. A record that names a longer one becomes a dead letter. */
 export const indexNameBytesMax = 255;
-/** Indexes of which a sink remembers whether they make their own ids. It forgets the oldest. */
+/** For this many indexes, a sink remembers whether they make their own ids. It forgets the oldest. */
 export const knownIndexesMax = 10_000;

@@ -1,4 +1,4 @@
-/** Finds the signs by which common servers report a failure with a status of success. */
+/** Finds the signs of a failure that common servers send with a status of success. */
 import { type Answer, isWebPage, membersOf } from "../../http/http_answer.ts";
 import { doubtfulAnswerBytesMax } from "./limits.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Remembers where each leader epoch has ended in what a source has read. If a new leader has lost whole
- * epochs, it names the last one that it has. That epoch can be longer in its log, so the logs differ
+ * epochs, it names its last epoch. That epoch can be longer in its log, so the logs differ
  * from the earlier of the two ends on.
  */
 import { kafkaEpochEndsMax } from "./limits.ts";

@@ -11,7 +11,7 @@ import { addressOf } from "./redirect.ts";
 
 export interface Primary {
   readonly address: string;
-  /** Those that the Sentinel could promote. */
+  /** The replicas that the Sentinel could promote. */
   readonly replicas: number;
 }
 

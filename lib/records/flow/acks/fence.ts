@@ -60,7 +60,7 @@ export class Fence {
     this.#calls.add(call);
   }
 
-  /** A call that has `failed` in time says nothing about an earlier one that timed out. */
+  /** A call that has `failed` in time says nothing about an earlier call that timed out. */
   callEnded(call: FencedCall, how: CallEnd): void {
     const { writer } = call;
     this.#calls.delete(call);

@@ -1,5 +1,5 @@
 // Pure
-/** The parameters that a URL can have: those of libpq, and those that providers and other clients add. */
+/** The parameters that a URL can have: libpq's own, and the additions of providers and other clients. */
 import { quote } from "../../../../base/errors.ts";
 import { UrlFault } from "./url.ts";
 
