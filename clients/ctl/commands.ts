@@ -240,8 +240,7 @@ export const commands: readonly Command[] = [
   {
     name: "nodes remove",
     words: ["NODE"],
-    help:
-      "move the dead letters of a router to the others, and remove it for good",
+    help: "move a router's dead letters, and remove it for good",
     flags: [{
       name: "lose-dead-letters",
       help: "even if its dead letters cannot move; their loss is a gap",
