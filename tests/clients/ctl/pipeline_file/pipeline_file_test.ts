@@ -3,6 +3,7 @@
  * pipelines are written and read again, with texts that YAML could read as another type. Each possible
  * mistake in a file is tested by hand.
  */
+import process from "node:process";
 import { assert, assertEquals, assertLess, assertThrows } from "@std/assert";
 import { render } from "../../../../clients/ctl/output.ts";
 import {
@@ -169,11 +170,11 @@ Deno.test("readPipelines shows an unquoted number as written if it must be a tex
 
 Deno.test("readPipelines reads a mapping with very many names quickly", () => {
   const names = Array.from({ length: 100_000 }, (_, n) => `  n${n}: a`);
-  const startMs = performance.now();
+  const before = process.cpuUsage();
   const [config] = configsIn(`${text("a")}metadata:\n${names.join("\n")}\n`);
   assertEquals(Object.keys(config!.metadata).length, 100_000);
-  // An earlier version took a minute.
-  assertLess(performance.now() - startMs, 30_000);
+  // A comparison of each name with each other takes a minute of CPU time.
+  assertLess(process.cpuUsage(before).user / 1_000, 30_000);
 });
 
 Deno.test("readPipelines accepts the line endings of every system", () => {
