@@ -6,6 +6,7 @@ import { cpSync } from "node:fs";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { postgresMissing } from "../connectors/servers/postgres.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
@@ -119,7 +120,7 @@ async function assertChecks(router: HostedRouter): Promise<void> {
   );
   assertMatch(
     await router.apply(
-      pipelineOf(journal, { otlp: { url: `http://127.0.0.1:${server.port}` } }),
+      pipelineOf(journal, { otlp: { url: `http://127.0.0.1:${freePort()}` } }),
     ),
     /needs OTLP.*but the source "in" can give other JSON or text/,
   );
