@@ -147,6 +147,7 @@ export class CopyTrial implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
+    await this.#reader.close?.();
     await driver.remove!(this.options, this.stage);
   }
 

@@ -38,7 +38,9 @@ export async function openSource(
       await using reading = await read(cursor);
       return await reading.take(count);
     },
-    [Symbol.asyncDispose]: async () =>
-      void await driver.remove!(options, stage),
+    [Symbol.asyncDispose]: async () => {
+      await reader.close?.();
+      await driver.remove!(options, stage);
+    },
   };
 }
