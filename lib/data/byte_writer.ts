@@ -27,7 +27,7 @@ export class ByteWriter {
     return this.bytes.subarray(0, this.length);
   }
 
-  /** Frees the memory at once, and starts anew. Earlier views become empty. The buffer must be its own. */
+  /** Frees the memory at once, and takes a new, small buffer. Earlier views become empty. It must own the buffer. */
   free(): void {
     (this.bytes.buffer as ArrayBuffer).transfer(0);
     this.view = viewOf(this.bytes = new Uint8Array(256));
