@@ -95,6 +95,8 @@ export async function kafkaTarget(): Promise<Target> {
   return {
     connector: { kafka: { brokers: [server.address], mirror: true } },
     crash: () => server.restart(),
+    // The only advice is a new copy.
+    obey: () => Promise.resolve(false),
     rows: async ({ name, columns }, source) => {
       const messages = compacted(
         await messagesOf(server, `public.${name.replace(/\W/g, "_")}`),

@@ -1,17 +1,24 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task kills mirror [--seed N] [--rounds N] [--rows N] [--target NAME]`: a mirror equals its source
+ * `deno task kills mirror [--seed N] [--rounds N] [--rows N] [--scenes N] [--target NAME]`: a mirror equals its source
  * after each round of random writes, changes of keys, truncates, migrations and crashes. It runs on
- * Debian's PostgreSQL and on 18. The first round starts with the first copy.
+ * Debian's PostgreSQL and on 18. The first round starts with the first copy. A PostgreSQL target has half
+ * of the tables from `pg_dump`, and must never stop. At another target the test takes the advice of a stop.
+ *
+ * With `--kinds PATTERN [--dumped] [--behind] [--18]`, each kind of migration whose name matches runs alone
+ * and without crashes.
  */
 import { parseArgs } from "node:util";
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { type Random, seededRandom } from "../../../lib/base/random.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
-import { difference, targets } from "./targets.ts";
+import { runEachKind } from "./migrations/each_kind.ts";
+import { churnSql, drawScenes, type Scene } from "./migrations/scene.ts";
+import { RunningMirror } from "./running_mirror.ts";
+import { targets } from "./targets.ts";
 import { Workload } from "./workload.ts";
 
 const { values: flags } = parseArgs({
@@ -19,7 +26,12 @@ const { values: flags } = parseArgs({
     seed: { type: "string", default: `${Math.floor(Math.random() * 1e9)}` },
     rounds: { type: "string", default: "2" },
     rows: { type: "string", default: "12000" },
+    scenes: { type: "string", default: "0" },
     target: { type: "string" },
+    kinds: { type: "string" },
+    dumped: { type: "boolean", default: false },
+    behind: { type: "boolean", default: false },
+    18: { type: "boolean", default: false },
   },
 });
 const transactionsInRound = 600;
@@ -29,8 +41,24 @@ const missing = postgresMissing ?? postgres18Missing;
 if (missing) throw new Error(missing);
 console.log(`SEED ${flags.seed}`);
 for (const name of flags.target ? [flags.target] : Object.keys(targets)) {
-  await run(name, undefined);
-  await run(name, 18);
+  if (flags.kinds) await runKinds(name, flags[18] ? 18 : undefined);
+  else for (const version of [undefined, 18] as const) await run(name, version);
+}
+
+async function runKinds(name: string, version: 18 | undefined): Promise<void> {
+  await using source = await PostgresServer.start(version);
+  await using target = await targets[name]!(version);
+  await using router = await HostedRouter.start();
+  const failed = await runEachKind(source, target, router, {
+    pattern: new RegExp(flags.kinds!),
+    isDumped: flags.dumped,
+    isBehind: flags.behind,
+  });
+  console.log(
+    router.process.lines.filter((line) => /(WARN|ERROR).*stage=copy/.test(line))
+      .join("\n"),
+  );
+  assertEquals(failed, []);
 }
 
 async function run(name: string, version: 18 | undefined): Promise<void> {
@@ -39,21 +67,20 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   await using target = await targets[name]!(version);
   await using router = await HostedRouter.start();
   const workload = new Workload(source.sql, random, Number(flags.rows));
-  await workload.create();
-  const postgres = {
-    url: source.url,
-    tables: ["public.*"],
-    existing_rows: true,
+  const inRound = Number(flags.scenes);
+  const scenes = drawScenes(random, Number(flags.rounds) * inRound);
+  const create = async (parity: number): Promise<void> => {
+    for (const [at, scene] of scenes.entries()) {
+      if (at % 2 === parity) await workload.insist(scene.setupSql);
+    }
   };
-  await router.apply(JSON.stringify({
-    id: "shop",
-    enabled: true,
-    stages: [
-      { id: "read", connector: { postgres } },
-      { id: "copy", connector: target.connector },
-    ],
-    edges: ["read -> copy"],
-  }));
+  await workload.insist(churnSql);
+  await create(0);
+  await target.restore?.(await source.dumpSchema());
+  await create(1);
+  await workload.create();
+  const mirror = new RunningMirror("shop", source, target, router);
+  await mirror.apply();
   const crashes = [
     () => router.restart(),
     () => source.crash(),
@@ -61,16 +88,8 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   ];
 
   for (let round = 1; round <= Number(flags.rounds); round++) {
-    const steps: (string | (() => Promise<void>))[] = Array.from(
-      { length: transactionsInRound },
-      () => workload.transaction(),
-    );
-    // A migration starts a copy, so most crashes come during one.
-    for (const crash of crashes) {
-      const at = Math.floor(random() * steps.length);
-      steps.splice(at + Math.floor(random() * 20), 0, crash);
-      steps.splice(at, 0, workload.migration());
-    }
+    const playing = scenes.splice(0, inRound);
+    const steps = stepsOf(random, workload, playing, crashes, mirror);
     const queue = steps.values();
     let crashing = Promise.resolve();
     await Promise.all(Array.from({ length: writers }, async () => {
@@ -82,18 +101,15 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
         await workload.run(step);
         // Without this wait, the writes would be over before a crashed part is back.
         await crashing;
-        await until(() => isStreaming(source));
+        await until(() => mirror.isStreaming());
       }
     }));
-    let differs: string | undefined;
     try {
-      await until(async () =>
-        !(differs = await difference(source.sql, target))
-      );
+      await mirror.equal();
     } catch (error) {
       console.error(router.process.lines.join("\n"));
       console.error((await router.ctl("status")).stdout);
-      console.error(`SEED ${flags.seed}, round ${round}: ${differs}`);
+      console.error(`SEED ${flags.seed}, round ${round}`, playing);
       throw error;
     }
     console.log(
@@ -106,7 +122,43 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   assertEquals(JSON.parse(stdout), []);
 }
 
-function isStreaming({ sql }: PostgresServer): Promise<boolean> {
-  return sql`select from pg_replication_slots where active`
-    .then(({ length }) => length > 0, () => false);
+/** A text is a transaction that may fail. The other steps run one after the other. */
+type Step = string | (() => Promise<void>);
+
+function stepsOf(
+  random: Random,
+  workload: Workload,
+  scenes: readonly Scene[],
+  crashes: readonly Step[],
+  mirror: RunningMirror,
+): Step[] {
+  const below = (end: number): number => Math.floor(random() * end);
+  const steps: Step[] = Array.from(
+    { length: transactionsInRound },
+    (_, at) => scenes[at % 16]?.churn(below(1e6)) ?? workload.transaction(),
+  );
+  for (const scene of scenes) {
+    const migrations = scene.kindNames.map((kind) =>
+      scene.migrate(kind).flatMap((step) => [step, scene.churn(below(1e6))])
+    );
+    const runOf = (texts: readonly string[]) => async (): Promise<void> => {
+      for (const text of texts) await workload.insist(text);
+    };
+    // The mirror misses some migrations in a row.
+    const from = below(migrations.length);
+    const missed = migrations.splice(from, below(migrations.length + 1)).flat();
+    const runs = migrations.map(runOf);
+    if (missed.length > 0) {
+      runs.splice(from, 0, () => mirror.behind(runOf(missed)));
+    }
+    const places = runs.map(() => below(steps.length)).sort((a, b) => a - b);
+    for (const [n, at] of places.entries()) steps.splice(at + n, 0, runs[n]!);
+  }
+  // A migration starts a copy, so most crashes come during one.
+  for (const crash of crashes) {
+    const at = below(steps.length);
+    steps.splice(at + below(20), 0, crash);
+    steps.splice(at, 0, workload.migration());
+  }
+  return steps;
 }

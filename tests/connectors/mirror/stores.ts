@@ -61,12 +61,18 @@ export function sqliteTarget(): StoreTarget & { readonly file: SqliteFile } {
 function storeOf(
   connector: string,
   copies: Copies,
-): Pick<StoreTarget, "connector" | "texts" | "rows"> {
+): Pick<StoreTarget, "connector" | "texts" | "rows" | "obey"> {
   const texts = async ({ name, columns }: Table) =>
     await copies.read({ schema: "public", name }, columns);
   return {
     connector: { [connector]: { ...copies.options, mirror: true } },
     texts,
+    async obey(trouble) {
+      const [, name] =
+        /table "public\.(\w+)".*Rename or drop it/.exec(trouble) ?? [];
+      if (name) await copies.drop({ schema: "public", name });
+      return name !== undefined;
+    },
     rows: async (table, source) => asSource(source, table, await texts(table)),
   };
 }

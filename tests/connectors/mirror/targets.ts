@@ -21,6 +21,10 @@ export interface Target extends AsyncDisposable {
   crash(): Promise<void>;
   /** The rows in any order, each as in `rowsOf`. It may reject while the table is missing. */
   rows(table: Table, source: postgres.Sql): Promise<readonly string[]>;
+  /** Takes the advice of a stop. False if it has none. A target without this method must never stop. */
+  obey?(trouble: string): Promise<boolean>;
+  /** Runs the output of `pg_dump --schema-only`. */
+  restore?(script: string): Promise<void>;
 }
 
 /** `version` is that of the source. */
@@ -33,6 +37,7 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
       connector: { postgres: { url: server.url, mirror: true } },
       crash: () => server.crash(),
       rows: (table) => rowsOf(server.sql, table),
+      restore: (script) => server.restore(script),
       [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
     };
   },
@@ -42,11 +47,17 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
   sqlite: () => Promise.resolve(sqliteTarget()),
 };
 
-export async function tablesOf(sql: postgres.Sql): Promise<readonly Table[]> {
+/** Older servers send no generated columns. */
+export async function tablesOf(
+  sql: postgres.Sql,
+  prefix = "",
+): Promise<readonly Table[]> {
   return await sql<Table[]>`
     select relname as name, json_agg(attname order by attnum) as columns
     from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0 and not attisdropped
     where relnamespace = 'public'::regnamespace and relkind in ('r', 'p') and not relispartition
+      and starts_with(relname, ${prefix})
+      and (attgenerated = '' or current_setting('server_version_num')::int >= 180000)
     group by relname`;
 }
 
@@ -56,7 +67,11 @@ export async function rowsOf(
   { name, columns }: Table,
 ): Promise<readonly string[]> {
   const texts = columns.map((column) => `${identifier(column)}::text`);
-  const rows = await sql.unsafe(`select ${texts} from ${identifier(name)}`)
+  const rows = await sql.unsafe(
+    `select ${texts} from ${identifier(name)}`,
+    [],
+    { prepare: false },
+  )
     .values();
   return rows.map((row) => JSON.stringify(row));
 }
@@ -65,10 +80,11 @@ export async function rowsOf(
 export async function difference(
   sql: postgres.Sql,
   target: Pick<Target, "rows" | "lacksNegativeZero">,
+  prefix = "",
 ): Promise<string | undefined> {
   const plain = (row: string): string =>
     target.lacksNegativeZero ? row.replaceAll('"-0"', '"0"') : row;
-  for (const table of await tablesOf(sql)) {
+  for (const table of await tablesOf(sql, prefix)) {
     const wanted = new Set((await rowsOf(sql, table)).map(plain));
     const rows = await target.rows(table, sql).catch((error: Error) => error);
     if (rows instanceof Error) return `${table.name}: ${rows.message}`;

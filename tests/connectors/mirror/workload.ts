@@ -1,6 +1,7 @@
 /** The tables of the random test, and its writes and migrations. A seed decides which statements are sent. */
 import type postgres from "postgres";
 import type { Random } from "../../../lib/base/random.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 /** A target with constraints can create these before the mirror starts. */
 export const constrainedTables = `
@@ -31,7 +32,8 @@ const tablesSql = (rows: number) => `
   insert into events select 2 * n, now(), array[n::text, null] from generate_series(0, ${rows}) n`;
 
 /** Conflicts between writers, and the errors of a killed server. */
-const expected = /^(23505|23503|40001|40P01|55P03|57P0.|E[A-Z]+|CONNECT.*)$/;
+const temporary = /^(40001|40P01|55P03|57P0.|E[A-Z]+|CONNECT.*)$/;
+const expected = new RegExp(`${temporary.source}|^2350[35]$`);
 
 export class Workload {
   commits = 0;
@@ -90,14 +92,21 @@ export class Workload {
     ]);
   }
 
-  /** Runs the statements as one transaction. */
-  async run(statements: string): Promise<void> {
+  /** Runs the statements as one transaction. False if it has failed with one of the `errors`. */
+  async run(statements: string, errors = expected): Promise<boolean> {
     try {
       await this.#sql.unsafe(statements).simple();
       this.commits++;
+      return true;
     } catch (error) {
-      if (!expected.test((error as { code: string }).code)) throw error;
+      if (!errors.test((error as { code: string }).code)) throw error;
+      return false;
     }
+  }
+
+  /** Repeats the transaction until it commits. */
+  insist(statements: string): Promise<void> {
+    return until(() => this.run(statements, temporary));
   }
 
   #write(keys: number): string {

@@ -90,6 +90,18 @@ export class PostgresServer implements AsyncDisposable {
     return success ? new TextDecoder().decode(stdout).trim() : undefined;
   }
 
+  /** The script of `pg_dump --schema-only`. */
+  dumpSchema(url = this.url): Promise<string> {
+    return this.#client("pg_dump", "--schema-only", "--no-publications", url);
+  }
+
+  /** Runs a script of `pg_dump`. */
+  async restore(script: string, url = this.url): Promise<void> {
+    const path = `${this.folder}/dump.sql`;
+    await Deno.writeTextFile(path, script);
+    await this.#client("psql", "-Xq", "-vON_ERROR_STOP=1", "-f", path, url);
+  }
+
   /** Copies a file to where the server may read it, and returns that path. */
   async copy(path: string): Promise<string> {
     const copy = `${this.folder}/${basename(path)}`;
@@ -167,6 +179,15 @@ export class PostgresServer implements AsyncDisposable {
     const { success, stderr } = await this.#command(program, args, "piped")
       .output();
     if (!success) throw new Error(new TextDecoder().decode(stderr));
+  }
+
+  async #client(program: string, ...args: string[]): Promise<string> {
+    const { success, stdout, stderr } = await new Deno.Command(
+      `${this.#programs}/${program}`,
+      { args, clearEnv: true, env: { HOME: this.folder } },
+    ).output();
+    if (!success) throw new Error(new TextDecoder().decode(stderr));
+    return new TextDecoder().decode(stdout);
   }
 
   #command(
