@@ -52,6 +52,8 @@ interface SourceFacts {
   readonly feedsMirror?: boolean;
   /** Why it cannot read its records again, and the way out. `ctl offsets reset` is then refused. */
   readonly cannotGoBack?: string | undefined;
+  /** True if its server can lose the records up to a stored cursor at once, so that an earlier cursor is of no use. */
+  readonly forgetsSettled?: boolean;
   /** Why it cannot read `until` now. `conveyor once` is then refused. */
   readonly endless?: string | undefined;
   /** How a run without state reads only a part of its data: `has "start: end"`. `replace` is then refused. */
@@ -101,6 +103,8 @@ interface SinkFacts {
   readonly overwrites?: string | undefined;
   /** True if a write of a router that has lost its lease cannot end up behind those of the next owner. */
   readonly stopsLateWrites?: boolean;
+  /** True if a record never replaces another one there. A late write is then only a repeat. */
+  readonly onlyAppends?: boolean;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;
   /**

@@ -26,6 +26,7 @@ export function compileWithFacts(
     return {
       ...stage,
       ...fearsLateWrites(stage, planned) && { fearsLateWrites: true },
+      ...facts.onlyAppends && { onlyAppends: true },
       ...facts.keysFrom && { keysByContent: true },
       ...facts.overwrites && { overwrites: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },

@@ -52,6 +52,8 @@ export const timedOutShare = 0.5;
 export const unansweredWriteMs = 3_000;
 /** Earlier holders of a partition that the cluster remembers. A late write of another one becomes a gap. */
 export const rereadsMax = 4;
+/** Size of a cursor that the cluster keeps for each of them. With a larger one, the source counts as unable to go back. */
+export const rereadCursorBytesMax = 200 * 1024;
 /** Time to collect changes before a node checks again what to pull. */
 export const pullLookMs = 20;
 /** Time for records of an ended pull to settle. Later they are not acknowledged. */

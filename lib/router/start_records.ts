@@ -126,7 +126,6 @@ export async function startRecords(
       lateWrites: new ReplicatedLateWrites({
         ...targets.host,
         replicated,
-        hosted: targets.hosted,
         flow,
         onLateWrite: options.onLateWrite,
       }),

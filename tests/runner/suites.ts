@@ -36,6 +36,7 @@ export const slowFiles: readonly string[] = [
   "integration/function_sandbox",
   "integration/grow",
   "integration/killed_server",
+  "integration/late_writes",
   "integration/manual",
   "integration/met_stray",
   "integration/mutated_calls",

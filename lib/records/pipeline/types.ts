@@ -45,6 +45,8 @@ export interface StageSettings {
   readonly overwrites?: boolean;
   /** True if a call that arrives late can leave an old record as the last one at the target. */
   readonly fearsLateWrites?: boolean;
+  /** True for a sink at which that old record replaces no other. */
+  readonly onlyAppends?: boolean;
   /** True for a sink that each router opens without waiting for a record. */
   readonly worksBetweenWrites?: boolean;
   readonly routes: StageRoutes;

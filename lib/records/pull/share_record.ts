@@ -7,6 +7,7 @@ import { rereadsMax } from "../limits.ts";
 
 /** A stored cursor of a source. After an operator's reset, the partition has another epoch. */
 export interface Place {
+  /** Undefined if the source cannot go back. A read without a cursor could start at the end, and skip records. */
   readonly cursor?: string | undefined;
   readonly epoch: number;
 }
@@ -16,7 +17,7 @@ export interface Doubt {
   readonly leaseId: string;
   /** Before all records that the holder had in flight. */
   readonly from: Place;
-  /** The time after which the owner reads again. Undefined while there is no reason to. */
+  /** The time after which the owner reads again, or reports that it cannot. Undefined while there is no reason to. */
   readonly waitMs?: number | undefined;
 }
 
@@ -57,17 +58,18 @@ export function withoutLease(
 
 /**
  * The record after all calls of a lease have ended, and one of them can be late. `from` is the present place. It
- * counts only if no other holder has followed. Returns undefined if the record no longer says from where to read.
+ * counts only if no other holder has followed. Returns undefined if there is no cursor to read from.
  */
 export function withLateWrite(
   { holder, doubts }: ShareRecord,
   { leaseId, from, waitMs }: Doubt,
 ): ShareRecord | undefined {
   if (holder === leaseId) {
+    if (from.cursor === undefined) return undefined;
     return { doubts: added(doubts, { leaseId, from, waitMs }) };
   }
   const at = doubts.findIndex((doubt) => doubt.leaseId === leaseId);
-  if (at < 0) return undefined;
+  if (doubts[at]?.from.cursor === undefined) return undefined;
   return { holder, doubts: doubts.with(at, { ...doubts[at]!, waitMs }) };
 }
 

@@ -35,14 +35,16 @@ import { type Share, shareKey, StoredShare } from "./stored_share.ts";
 export interface LateWrites {
   /** The stored cursor, as this router knows it. */
   placeOf(share: Share): Place;
-  /** The time after which to read again if a holder has vanished. Undefined if there is no need. */
+  /** The time in which a target can still apply the write of a vanished holder. Undefined if that does no harm. */
   waitAfterLoss(share: Share): number | undefined;
-  /** True if a late write is mended by reading again. */
-  rereads(share: Share): boolean;
   /** Sets the cursor back. No pull of the share runs. */
   rewind(share: Share, place: Place): Promise<void>;
-  /** Reports a late write that no reread mends. A second report for the same lease changes nothing. */
-  report(share: Share, leaseId: string): Promise<void>;
+  /** Reports a late write that no reread mends. A second report for the same lease stores no second gap. */
+  report(
+    share: Share,
+    leaseId: string,
+    holder: "reported" | "vanished",
+  ): Promise<void>;
 }
 
 export interface TenureParts {
@@ -64,6 +66,8 @@ export interface TenureParts {
   readonly stopped: AbortSignal;
 }
 
+type Pull = Pick<SourcePull, "ended" | "drain" | "close">;
+
 export class Tenure {
   readonly fence: Fence;
   /** Resolves when a pull may read. */
@@ -74,7 +78,7 @@ export class Tenure {
   readonly #share: Share;
   readonly #parts: TenureParts;
   readonly #stored: StoredShare;
-  readonly #pulls: Set<SourcePull> = new Set();
+  readonly #pulls: Set<Pull> = new Set();
   readonly #over = Promise.withResolvers<void>();
   /** True from the first attempt to claim the share, as an attempt can succeed without an answer. */
   #mayHold = false;
@@ -100,7 +104,7 @@ export class Tenure {
     this.ended = this.#over.promise.then(() => this.#end());
   }
 
-  add(pull: SourcePull): void {
+  add(pull: Pull): void {
     this.#pulls.add(pull);
     void pull.ended.then(() => this.#pulls.delete(pull));
   }
@@ -121,7 +125,9 @@ export class Tenure {
     // The router was alone at the start.
     if (!alone && !this.#holds) return void this.#busy(this.#claim());
     const due = this.#dueDoubt();
-    if (due) this.ready = this.#busy(this.#reread(due));
+    if (due === undefined) return;
+    if (due.from.cursor === undefined) void this.#busy(this.#report(due));
+    else this.ready = this.#busy(this.#reread(due));
   }
 
   get #holds(): boolean {
@@ -236,9 +242,9 @@ export class Tenure {
         : lateWrite !== undefined;
       if (!isLate) return withoutLease(record, leaseId);
       const doubt = { leaseId, from: lateWrites.placeOf(share), waitMs };
-      const next = lateWrites.rereads(share) && withLateWrite(record, doubt);
+      const next = withLateWrite(record, doubt);
       if (next) return next;
-      await lateWrites.report(share, leaseId);
+      await lateWrites.report(share, leaseId, "reported");
       return withoutLease(record, leaseId);
     }, signal);
   }
@@ -249,7 +255,7 @@ export class Tenure {
     return this.#stored.record?.doubts.find(({ leaseId, from, waitMs }) => {
       if (waitMs === undefined) return false;
       const key = `${leaseId} ${waitMs}`, nowMs = clock.monotonicMs();
-      const isStuck = this.fence.records > 0 &&
+      const isStuck = this.fence.records > 0 && from.cursor !== undefined &&
         lateWrites.placeOf(this.#share).cursor === from.cursor;
       if (isStuck || !this.#dueMs.has(key)) {
         this.#dueMs.set(key, nowMs + waitMs);
@@ -268,6 +274,14 @@ export class Tenure {
       await lateWrites.rewind(this.#share, doubt.from);
       await this.#stored.update((record) => reread(record, doubt), signal);
       this.#dueMs.delete(`${doubt.leaseId} ${doubt.waitMs}`);
+    });
+  }
+
+  #report({ leaseId, waitMs }: Doubt): Promise<boolean> {
+    return this.#tried(async (signal) => {
+      await this.#parts.lateWrites.report(this.#share, leaseId, "vanished");
+      await this.#stored.update((each) => withoutLease(each, leaseId), signal);
+      this.#dueMs.delete(`${leaseId} ${waitMs}`);
     });
   }
 

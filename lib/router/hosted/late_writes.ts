@@ -1,30 +1,36 @@
 /**
  * Mends writes that may have arrived after those of a partition's next owner. The cursor of a connector goes back, so
- * that the newest records are written last. A source that cannot go back gets a gap.
+ * that the newest records are written last. A source that cannot go back gets a gap or a warning.
  */
 import { log } from "../../base/log.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { runnable } from "../../plan/compile.ts";
-import { resetRefusal } from "../../plan/replay_checks.ts";
+import { stagesBehind } from "../../plan/edge_checks.ts";
+import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { Flow } from "../../records/flow/flow.ts";
+import { rereadCursorBytesMax } from "../../records/limits.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import type { Place } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
 import type { LateWrites } from "../../records/pull/tenure.ts";
 import type { OnLateWrite } from "../router_options.ts";
 import { exactlyOnce } from "../service_directory.ts";
-import type { HostedStages } from "./hosted_stages.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 
 export interface LateWriteParts
-  extends Pick<ConnectorHost, "cursors" | "gaps" | "nodeId"> {
+  extends Pick<ConnectorHost, "cursors" | "gaps"> {
   readonly replicated: ReplicatedState;
-  readonly hosted: Pick<HostedStages, "sources">;
   readonly flow: Pick<Flow, "pipelineIds" | "entriesOf">;
   readonly onLateWrite: OnLateWrite;
+}
+
+/** A stage at which the records of a source enter a pipeline. */
+interface Entry extends StageName {
+  readonly plan: Plan;
 }
 
 export class ReplicatedLateWrites implements LateWrites {
@@ -40,21 +46,15 @@ export class ReplicatedLateWrites implements LateWrites {
       state.checkpoints.get(cursorKey(sourceId, partition)),
     );
     const { epoch = 0 } = state.position(sourceId, partition) ?? {};
-    return { cursor: saved?.epoch === epoch ? saved.cursor : undefined, epoch };
+    const isUsable = saved?.epoch === epoch && this.#rereads(sourceId) &&
+      new TextEncoder().encode(JSON.stringify(saved.cursor)).length <=
+        rereadCursorBytesMax;
+    return { cursor: isUsable ? saved.cursor : undefined, epoch };
   }
 
-  rereads({ sourceId }: Share): boolean {
-    const plan = this.#planOf(sourceId);
-    return this.#parts.onLateWrite === "reread" && plan !== undefined &&
-      resetRefusal(plan.running, sourceId) === undefined;
-  }
-
-  /** Nothing says that the holder had a write open. So only targets that can keep one value for a key get repeats. */
-  waitAfterLoss(share: Share): number | undefined {
-    if (!this.rereads(share)) return undefined;
-    const result = runnable(this.#planOf(share.sourceId)!);
-    const timeouts = (result.kind === "valid" ? result.pipeline.stages : [])
-      .filter((stage) => stage.fearsLateWrites && this.#mayOverwrite(stage))
+  waitAfterLoss({ sourceId }: Share): number | undefined {
+    const timeouts = this.#entriesOf(sourceId)
+      .flatMap((entry) => this.#writersBehind(entry))
       .map(({ retry }) => retry.attemptTimeoutMs);
     return timeouts.length > 0 ? Math.max(...timeouts) : undefined;
   }
@@ -72,17 +72,28 @@ export class ReplicatedLateWrites implements LateWrites {
     );
   }
 
-  async report({ sourceId, partition }: Share, leaseId: string): Promise<void> {
-    const { gaps, nodeId, onLateWrite } = this.#parts;
-    if (onLateWrite === "log") {
-      const message = "A write may have arrived after its partition had moved";
-      return log.warn(message, { source: sourceId, partition });
-    }
-    for (const stage of this.#stagesOf(sourceId)) {
-      await gaps.keep(stage, partition, {
+  async report(
+    { sourceId, partition }: Share,
+    leaseId: string,
+    holder: "reported" | "vanished",
+  ): Promise<void> {
+    const { gaps, onLateWrite } = this.#parts;
+    for (const entry of this.#entriesOf(sourceId)) {
+      // Each crash has a vanished holder, so only a sink that is known to overwrite makes it a gap.
+      const isGap = onLateWrite === "reread" && (holder === "reported" ||
+        this.#writersBehind(entry).some(({ overwrites }) => overwrites));
+      if (!isGap) {
+        log.warn("A write may have arrived after its partition had moved", {
+          pipeline: entry.pipelineId,
+          source: sourceId,
+          partition,
+        });
+        continue;
+      }
+      await gaps.keep(entry, partition, {
         id: `late write ${leaseId}`,
         what:
-          `A write of node ${nodeId} may have arrived after partition ${partition} had moved, so a target can have an old record in place of a newer one`,
+          `A write may have arrived after partition ${partition} had moved to another router, so a target can have an old record in place of a newer one`,
         wayOut:
           "Compare the targets with the source, or send the latest records again",
         onGap: "continue",
@@ -91,34 +102,61 @@ export class ReplicatedLateWrites implements LateWrites {
     }
   }
 
-  #mayOverwrite({ selector, overwrites }: CompiledStage): boolean {
-    if (selector.hosted) return overwrites === true;
-    const { serviceName: name, groupId } = selector;
-    const services = this.#parts.replicated.state
-      .select({ name, groupId, includeUnhealthy: true });
-    return services.length === 0 ||
-      services.some(({ identity }) =>
-        !identity.capabilities.includes(exactlyOnce)
+  #rereads(sourceId: string): boolean {
+    const entry = this.#connectorOf(sourceId);
+    const stage = entry?.plan.running.stages
+      .find(({ id }) => id === entry.stageId);
+    return this.#parts.onLateWrite === "reread" && stage !== undefined &&
+      !stage.facts.forgetsSettled;
+  }
+
+  /** The stages at which a late write can replace a newer record. */
+  #writersBehind({ plan, stageId }: Entry): readonly CompiledStage[] {
+    const result = runnable(plan);
+    if (result.kind === "invalid") return [];
+    return stagesBehind(plan.running, [stageId])
+      .map(({ index }) => result.pipeline.stages[index]!)
+      .filter((stage) =>
+        stage.fearsLateWrites && !stage.onlyAppends &&
+        !this.#dropsRepeats(stage)
       );
   }
 
-  /** Undefined unless the source is a connector. */
-  #planOf(sourceId: string): ReturnType<typeof storedPlan> | undefined {
-    const { hosted, replicated: { state } } = this.#parts;
-    const source = [...hosted.sources()].find((each) =>
-      each.sourceId === sourceId
-    );
-    const pipeline = source && state.pipelines.get(source.stage.pipelineId);
-    return pipeline && storedPlan(pipeline);
+  #dropsRepeats({ selector }: CompiledStage): boolean {
+    if (selector.hosted) return false;
+    const { serviceName: name, groupId } = selector;
+    const services = this.#parts.replicated.state
+      .select({ name, groupId, includeUnhealthy: true });
+    return services.length > 0 &&
+      services.every(({ identity }) =>
+        identity.capabilities.includes(exactlyOnce)
+      );
   }
 
-  #stagesOf(sourceId: string): readonly StageName[] {
-    const { flow } = this.#parts;
-    return flow.pipelineIds.flatMap((pipelineId) =>
-      flow.entriesOf(pipelineId, sourceId).map((stageId) => ({
-        pipelineId,
-        stageId,
-      }))
+  #entriesOf(sourceId: string): readonly Entry[] {
+    const connector = this.#connectorOf(sourceId);
+    if (connector) return [connector];
+    const { flow, replicated: { state } } = this.#parts;
+    return flow.pipelineIds.flatMap((pipelineId) => {
+      const pipeline = state.pipelines.get(pipelineId);
+      if (!pipeline) return [];
+      return flow.entriesOf(pipelineId, sourceId)
+        .map((stageId) => ({
+          pipelineId,
+          stageId,
+          plan: storedPlan(pipeline),
+        }));
+    });
+  }
+
+  /** Undefined unless the source is a connector. Its pipeline can be disabled. */
+  #connectorOf(sourceId: string): Entry | undefined {
+    const pipelineId = sourceId.slice(0, sourceId.lastIndexOf("/"));
+    const pipeline = this.#parts.replicated.state.pipelines.get(pipelineId);
+    const plan = pipeline && storedPlan(pipeline);
+    const stage = plan?.running.stages.find(({ id, spec }) =>
+      spec && hostedName(pipelineId, id) === sourceId
     );
+    return plan && stage && { pipelineId, stageId: stage.id, plan };
   }
 }

@@ -40,6 +40,15 @@ export const faults: Readonly<Record<string, Fault>> = {
     await trial.start(victim);
   },
 
+  // No router is left to report these writes. They must arrive within the timeout of a call.
+  "a kill with writes in the network": async (trial, victim, chance) => {
+    const release = await queueRecords(trial, victim, chance);
+    await victim.kill();
+    await trial.orders.ticks(2 * leaseTicks);
+    release();
+    await trial.start(victim);
+  },
+
   "a rolling restart": async (trial, _victim, chance) => {
     for (const router of trial.routers) {
       const release = await queueRecords(trial, router, chance);

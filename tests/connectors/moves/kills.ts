@@ -79,7 +79,14 @@ async function run(trial: Trial, seed: number): Promise<void> {
   await trial.progress();
   await trial.orders.stop();
   await verify(trial);
-  console.log(`${trial.orders.steps.size} orders have their last step`);
+  const lines = trial.processes.flatMap(([, { lines }]) => lines);
+  const logged = (text: string) =>
+    lines.filter((line) => line.includes(text)).length;
+  console.log(
+    `${trial.orders.steps.size} orders have their last step, after ${
+      logged("Lease ended")
+    } lost leases and ${logged("Reading records again")} rereads`,
+  );
 }
 
 /** A reread can set rows back for a moment, so only an idle cluster is judged. */

@@ -31,6 +31,7 @@ export interface Servers {
   readonly postgres: PostgresServer;
 }
 
+/** It takes time for each record, so that a fault can find records inside a function. */
 const slowFunction = `export default async (record) => {
   await new Promise((done) => setTimeout(done, 2));
   return record;

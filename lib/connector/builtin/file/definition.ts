@@ -297,6 +297,7 @@ function sourceFacts(options: FileSourceOptions): Facts {
       : when_done && 'removes the files that it has read. Remove "when_done"',
     readsFiles: true,
     removesFilesBy: when_done && "when_done",
+    forgetsSettled: when_done !== undefined,
     loadRowReader: hasEvents(options)
       ? async () => (await import(eventRows.href)).eventRows.bind(null, options)
       : undefined,
@@ -323,6 +324,7 @@ function sinkFacts(options: FileSinkOptions): Facts {
       ? {}
       : bulkBatch(1_000, { ...options, format }),
     worksBetweenWrites: isParquet,
+    onlyAppends: true,
   };
 }
 

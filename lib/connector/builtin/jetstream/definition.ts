@@ -69,7 +69,7 @@ export const bufferReader: Spec<BufferOptions> = {
   options,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: (options) => ({ uses: uses(options) }),
+  facts: (options) => ({ uses: uses(options), forgetsSettled: true }),
   words: wordsBy(
     [/^buffer \d+ 0 /, () => "at the start of the buffer"],
     [
@@ -88,6 +88,7 @@ export const bufferWriter: Spec<BufferOptions> = {
   facts: (options) => ({
     uses: uses(options),
     creates: `stream "${options.stream}"`,
+    onlyAppends: true,
     batch: {
       maxRecords: 4 * bufferMessageRecords,
       maxBytes: 4 * bufferMessageBytes,

@@ -26,7 +26,7 @@ export type LogOptions = ValueOf<typeof options>;
 export const logSink: Spec<LogOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  facts: () => ({}),
+  facts: () => ({ onlyAppends: true }),
 };
 
 export const log: Connector = {

@@ -217,6 +217,7 @@ export const postgresSource: Spec<SourceOptions> = {
       uses: uses(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
       holdsLog: true,
+      forgetsSettled: true,
       reads: {
         servers: databasesOf(options.url),
         loopWith: ({ name }) =>

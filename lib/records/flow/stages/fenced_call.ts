@@ -41,14 +41,22 @@ export function fencedCall(
 
 /** Returns the function that ends the call. */
 export function beginCall(
-  { settings }: StageScope,
-  { exactlyOnce }: ServiceInstance,
+  stage: StageScope,
+  instance: ServiceInstance,
   fences: readonly Fence[],
   cancel?: () => void,
 ): (how: CallEnd) => void {
-  const dropsRepeats = exactlyOnce && !settings.selector.hosted;
-  const isWrite = settings.fearsLateWrites && !dropsRepeats;
-  const call = { writer: isWrite ? settings : undefined, cancel };
+  const writer = isWrite(stage, instance) ? stage.settings : undefined;
+  const call = { writer, cancel };
   for (const fence of fences) fence.callBegan(call);
   return (how) => fences.forEach((fence) => fence.callEnded(call, how));
+}
+
+/** True if the target would apply a call that arrives late. */
+export function isWrite(
+  { settings }: StageScope,
+  { exactlyOnce }: ServiceInstance,
+): boolean {
+  const dropsRepeats = exactlyOnce && !settings.selector.hosted;
+  return settings.fearsLateWrites === true && !dropsRepeats;
 }

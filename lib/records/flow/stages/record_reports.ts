@@ -59,6 +59,18 @@ export function warnOfLate(
   );
 }
 
+/** Warns of the first write that has timed out, and again whenever their number has grown tenfold. */
+export function warnOfTimeouts(
+  { run: { context, pipeline }, settings }: StageScope,
+  writes: number,
+): void {
+  if (!Number.isInteger(Math.log10(writes))) return;
+  (context.ports.warn ?? log.warn)(
+    "Write timed out: its target can still apply it, after newer records",
+    { pipeline: pipeline.id, stage: settings.id, writes },
+  );
+}
+
 function nameOf(batch: LaneBatch, position: number): string {
   const ids = batch.idsOf(position), i = batch.indexes[position]!;
   return `record ${ids.sequence(i)} in partition ${ids.partitions[i]} of ${

@@ -6,7 +6,7 @@
 import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
 import type { Fence } from "../acks/fence.ts";
-import { fencedCall } from "./fenced_call.ts";
+import { fencedCall, isWrite } from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
@@ -19,8 +19,10 @@ import {
 import {
   breakersKeptMax,
   busyPauseMs,
+  timedOutShare,
   unavailableAfterFailures,
 } from "../../limits.ts";
+import { warnOfTimeouts } from "./record_reports.ts";
 import type { StageScope } from "./stage_scope.ts";
 
 /** The instance to call, the time to wait for one that failed or is busy, or none if no instance is registered. */
@@ -55,6 +57,7 @@ export class StageService<Kind extends ServedKind> {
   #recordsMax = Infinity;
   /** The limit before calls failed. It is restored if a record was the cause and not the size. */
   #recordsMaxBefore: number | undefined;
+  #timedOutWrites = 0;
   /** Dead letters without proof since the last success. */
   unproven = 0;
 
@@ -210,6 +213,13 @@ export class StageService<Kind extends ServedKind> {
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
+      const isTimeout = hasTimeout && clock.monotonicMs() - call.startMs >=
+          settings.retry.attemptTimeoutMs * timedOutShare;
+      if (
+        isTimeout && isWrite(this.#stage, instance) && !settings.onlyAppends
+      ) {
+        warnOfTimeouts(this.#stage, ++this.#timedOutWrites);
+      }
       failed(error, call, mayBeOthers);
     });
   }

@@ -46,7 +46,6 @@ async function pulling(
     lateWrites: {
       placeOf: () => ({ epoch: 0 }),
       waitAfterLoss: () => undefined,
-      rereads: () => false,
       rewind: () => Promise.resolve(),
       report: () => Promise.resolve(),
     },

@@ -179,3 +179,29 @@ Deno.test("Fence has an open call until a sink has flushed its pending records",
   assertEquals(world.sequencesOf("archive"), [[1]]);
   await world.flow.close();
 });
+
+Deno.test("Flow warns of a write that has timed out, unless the sink drops repeats", async () => {
+  for (const exactlyOnce of [false, true]) {
+    const world = new FlowWorld();
+    let calls = 0;
+    world.serve(
+      "archive",
+      (records) =>
+        ++calls <= 2
+          ? { error: Code.DeadlineExceeded, afterMs: 30_000 }
+          : writesAll(records),
+      { exactlyOnce },
+    );
+    world.flow.setPipeline(fearing(straight()));
+    const { source } = fenced(world);
+    source.push(orders(1, 1));
+    world.time.pass(120_000);
+    assertEquals(source.outcomes(), ["Accepted"]);
+    assertEquals(
+      world.warnings.filter(({ message }) => /timed out/.test(`${message}`))
+        .map(({ writes }) => writes),
+      exactlyOnce ? [] : [1],
+    );
+    await world.flow.close();
+  }
+});
