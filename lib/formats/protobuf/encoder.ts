@@ -201,11 +201,9 @@ function writeValue(
     case "enum": {
       const isNull = value === null && type.name === nullValue;
       const number = typeof value === "number"
-        ? Number(integerOf(value, 32))
+        ? integerOf(value, 32)
         : type.numbers.get(isNull ? "NULL_VALUE" : value as string);
-      if (number !== undefined && (!type.isClosed || type.names.has(number))) {
-        return writeVarint(out, number);
-      }
+      if (number !== undefined) return writeVarint(out, number);
       throw Misfit.of(`must be a value of the enum ${type.name}`, value);
     }
   }

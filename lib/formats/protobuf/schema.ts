@@ -33,8 +33,6 @@ export interface ProtoEnum {
   readonly name: string;
   readonly numbers: ReadonlyMap<string, number>;
   readonly names: ReadonlyMap<number, string>;
-  /** A reader drops a number that a closed enum lacks. */
-  readonly isClosed: boolean;
 }
 
 export type ProtoType = ProtoMessage | ProtoEnum | Scalar;
@@ -177,7 +175,6 @@ class Types {
   #addAll(parent: protobuf.NamespaceBase, outer?: string): ProtoMessage[] {
     return parent.nestedArray.flatMap((each) => {
       const name = each.fullName.slice(1);
-      const edition = outer ?? each.toJSON().edition ?? "proto3";
       if (each instanceof protobuf.Field && each.extend !== undefined) {
         this.#extensions.push([each, "proto2"]);
       }
@@ -189,12 +186,10 @@ class Types {
           numbers: new Map(values),
           // Of aliases, the first name counts.
           names: new Map(values.map(([a, b]) => [b, a] as const).reverse()),
-          isClosed: /CLOSED|proto2/.test(
-            featureOf(each, "enum_type") ?? edition,
-          ),
         });
       }
       if (!(each instanceof protobuf.Type)) return [];
+      const edition = outer ?? each.toJSON().edition ?? "proto3";
       const message: ProtoMessage = {
         ...newMessage(name, each.options?.map_entry === true),
         ...name === anyMessage && { typeNamed: this.#messageNamed },

@@ -237,7 +237,7 @@ Deno.test("protobuf gives Any and FieldMask as fields or unpacked, and takes bot
   );
 });
 
-Deno.test("protobuf keeps an extension, and refuses a number that a closed enum lacks", async () => {
+Deno.test("protobuf keeps an extension, and a number that a closed enum lacks", async () => {
   const { encode, decode } = await codecOf(file(
     "package p; message M { optional E e = 1; extensions 2 to 9; } enum E { X = 0; } extend M { optional int32 more = 2; }",
     'syntax = "proto2";',
@@ -247,5 +247,5 @@ Deno.test("protobuf keeps an extension, and refuses a number that a closed enum 
     '{"e":null,"[p.more]":7}',
   ]);
   assertEquals(encode('{"[p.more]":7}'), hex("1007"));
-  assertThrows(() => encode('{"e":5}'), Misfit, "a value of the enum p.E");
+  assertEquals(encode(decode(hex("0805"))), hex("0805"));
 });
