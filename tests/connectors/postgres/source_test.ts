@@ -65,6 +65,17 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
     assert(Math.abs(Number(eventTime!.seconds) - Date.now() / 1_000) < 600);
   });
 
+  await t.step("gives times in the zone that the URL names", async () => {
+    await sql`create table zoned (at timestamptz primary key)`;
+    await using source = await open({
+      url: `${url}?timezone=Europe/Oslo`,
+      tables: ["zoned"],
+    });
+    await sql`insert into zoned values ('2026-01-31 08:00Z')`;
+    const [record] = await source.take(1);
+    assertEquals(jsonOf(record!).after.at, "2026-01-31T09:00:00+01");
+  });
+
   await t.step(
     "names unchanged TOAST values, or takes them from the old row",
     async () => {

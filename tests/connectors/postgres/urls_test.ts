@@ -28,7 +28,7 @@ const admitted = `
   hostnossl all plain all trust
   host all clear all password
   host all hashed all md5
-  host all postgres,ligature,emoji,soft,odd all scram-sha-256
+  host all postgres,ligature,emoji,soft,odd,"a b" all scram-sha-256
   host replication postgres all scram-sha-256`;
 
 testOrSkip(postgresMissing, "postgres URLs", async (t) => {
@@ -208,6 +208,14 @@ testOrSkip(postgresMissing, "postgres URLs", async (t) => {
       await ours(at("work_mem=7MB&options=-c+search_path=a")),
       /a 7MB$/,
     );
+    await sql`create role "a b" login password 'c d'`;
+    await sql`create database "e f"`;
+    for (const transport of [undefined, new ReplicationSocket()]) {
+      assertMatch(
+        await ours(at("user=a+b&password=c+d&dbname=e+f"), transport),
+        /^a b e f /,
+      );
+    }
     assertEquals(await ours(at("no_such_setting=1")), "refused");
   });
 });

@@ -17,9 +17,11 @@ export const mirrorText = {
   search_path: "pg_catalog",
 };
 
-export const replication = { replication: "database", ...valueText };
+export const replication = { replication: "database" };
 
-/** A router that vanishes does not close its connection, and only the server can take the slot from it. */
+/** The URL can change these for a source that feeds no mirror. */
 export const replicationDefaults = {
+  ...valueText,
+  // A router that vanishes does not close its connection, and only the server can take the slot from it.
   wal_sender_timeout: `${postgresSenderTimeoutMs}`,
 };

@@ -17,22 +17,25 @@ const endings = new WeakMap<postgres.Sql, AbortController>();
 
 /** A client with one connection, which it opens at the first query. */
 export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
-  const { known, servers, user, database, timeoutMs } = login.plan;
-  const { password } = known, { name, port, path } = servers[0]!;
+  const { known, servers, database, timeoutMs } = login.plan;
+  const { name, port, path } = servers[0]!;
   const ending = new AbortController();
-  let wantsScram = false;
+  let { plan } = login, wantsScram = false;
+  const pass = (): string =>
+    wantsScram ? saslprep(plan.known.password!) : plan.known.password!;
   const sql = postgres({
     // The library needs these for its messages, and to find the line of a password file.
     host: path ? "localhost" : name.includes(":") ? `[${name}]` : name,
     port,
-    user,
+    user: () => plan.user,
     database,
-    ...password && { pass: () => wantsScram ? saslprep(password) : password },
+    ...known.password && { pass },
     channel_binding: known.channel_binding as "prefer" ?? "prefer",
     ...known.require_auth && { require_auth: known.require_auth },
     ssl: false,
     socket: async () => {
-      const greeting = await dial(login, ending.signal);
+      plan = await planToUse(login, ending.signal);
+      const greeting = await dial({ ...login, plan }, ending.signal);
       wantsScram = greeting.wantsScram;
       return greeting.socket;
     },
@@ -66,6 +69,23 @@ function kindsOf({ known }: LoginPlan): readonly string[] {
 }
 
 const cannotConnectNow = "57P03";
+/** SQLSTATEs for a wrong user, password or database. PgBouncer has the last one. */
+const wrongLogin = /^(28|3D|08P01)/;
+
+/** Only the server can tell what "+" means in a login. */
+async function planToUse(
+  { plan, tls }: Login,
+  signal: AbortSignal,
+): Promise<LoginPlan> {
+  if (!plan.spaced) return plan;
+  try {
+    await rowOf({ ...plan, spaced: undefined }, tls, "select", signal);
+    return { ...plan, spaced: undefined };
+  } catch (error) {
+    if (!wrongLogin.test(Object(error).code)) throw error;
+    return { ...plan, ...plan.spaced, spaced: undefined };
+  }
+}
 
 async function dial(login: Login, ended: AbortSignal): Promise<Greeting> {
   const { known, servers, timeoutMs } = login.plan;
@@ -112,24 +132,29 @@ async function requireKind(
   signal: AbortSignal,
 ): Promise<void> {
   const known = { ...plan.known, target_session_attrs: "any" };
-  const sql = clientOf({
-    plan: { ...plan, known, servers: [server] },
+  const { role, access } = await rowOf(
+    { ...plan, known, servers: [server] },
     tls,
-    transport: nodeTransport,
-  });
+    `select case when pg_catalog.pg_is_in_recovery() then 'standby' else 'primary' end as role,
+      case pg_catalog.current_setting('transaction_read_only')
+        when 'on' then 'read-only' else 'read-write' end as access`,
+    signal,
+  );
+  if (kind === role || kind === access) return;
+  throw new Error(
+    `it is a ${access} ${role}, and target_session_attrs asks for ${kind}`,
+  );
+}
+
+async function rowOf(
+  plan: LoginPlan,
+  tls: Login["tls"],
+  query: string,
+  signal: AbortSignal,
+): Promise<postgres.Row> {
+  const sql = clientOf({ plan, tls, transport: nodeTransport });
   try {
-    const [row] = await abortable(
-      sql.unsafe(`select
-        case when pg_catalog.pg_is_in_recovery() then 'standby' else 'primary' end as role,
-        case pg_catalog.current_setting('transaction_read_only')
-          when 'on' then 'read-only' else 'read-write' end as access`),
-      signal,
-    );
-    const { role, access } = row!;
-    if (kind === role || kind === access) return;
-    throw new Error(
-      `it is a ${access} ${role}, and target_session_attrs asks for ${kind}`,
-    );
+    return (await abortable(sql.unsafe(query), signal))[0]!;
   } finally {
     await disconnect(sql);
   }

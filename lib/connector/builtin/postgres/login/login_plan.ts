@@ -4,13 +4,15 @@ import { quote } from "../../../../base/errors.ts";
 import { connectionIdleMs } from "../../../connection/limits.ts";
 import { postgresConnectTimeoutMs, postgresKeepAliveMs } from "../limits.ts";
 import { type Parameters, sorted } from "./parameters.ts";
-import { parametersOf, UrlFault } from "./url.ts";
+import { parametersOf, UrlFault, withSpacedLogin } from "./url.ts";
 
 export interface LoginPlan {
   readonly known: Parameters["known"];
   readonly servers: readonly Server[];
   readonly user: string;
   readonly database: string;
+  /** The other meaning of a login with "+". It counts if the server refuses the first. */
+  readonly spaced: Pick<LoginPlan, "known" | "user" | "database"> | undefined;
   /** What the server gets at the login, beside the user and the database. */
   readonly settings: Parameters["settings"];
   /** For each attempt at a server, whether it asks for TLS. */
@@ -46,7 +48,7 @@ export function loginPlanOf(
   tls?: { readonly ca?: string | undefined },
 ): LoginPlan {
   const parameters = sorted(parametersOf(url)), { known } = parameters;
-  const { user = "postgres", dbname: database = user } = known;
+  const spacedUrl = withSpacedLogin(url);
   const { sslrootcert, sslcert, sslkey, passfile } = known;
   if (!sslcert !== !sslkey) {
     throw new UrlFault(
@@ -56,10 +58,11 @@ export function loginPlanOf(
   const root = sslrootcert === "system" ? undefined : sslrootcert;
   const timeoutMs = Number(known.connect_timeout) * 1_000;
   return {
-    known,
+    ...loginOf(known),
+    spaced: spacedUrl === url
+      ? undefined
+      : loginOf(sorted(parametersOf(spacedUrl)).known),
     servers: serversOf(known),
-    user,
-    database,
     settings: settingsOf(parameters),
     ...securityOf(known, tls !== undefined, Boolean(root ?? tls?.ca)),
     files: [root, sslcert, sslkey, passfile].filter((each) =>
@@ -79,6 +82,11 @@ export function loginPlanOf(
 /** `host:port`, or the path of the socket. */
 export function addressOf({ host, port, path }: Server): string {
   return path ?? `${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+function loginOf(known: Parameters["known"]): NonNullable<LoginPlan["spaced"]> {
+  const { user = "postgres", dbname: database = user } = known;
+  return { known, user, database };
 }
 
 function serversOf({ host, hostaddr, port }: Parameters["known"]): Server[] {

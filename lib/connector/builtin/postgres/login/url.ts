@@ -40,6 +40,14 @@ export function parametersOf(url: string): Map<string, string> {
   return parameters;
 }
 
+/** For libpq, "+" in the login of a query is itself. A URL that was made as a form means a space. */
+export function withSpacedLogin(url: string): string {
+  return url.replace(
+    /(?<=[?&](?:user|password|dbname)=)[^&]*/g,
+    (value) => value.replaceAll("+", "%20"),
+  );
+}
+
 /** Its message continues the name of the option, and never has the password. */
 export class UrlFault extends Error {}
 
@@ -55,7 +63,7 @@ function addressOf(text: string): [host: string, port: string] {
 /** For libpq "+" is no space. But it would refuse "-c+name", and the settings that it does not know. */
 function withSpaces(name: string, value: string): string {
   const isForm = name === "options"
-    ? /-c\+|\+-[c-]/.test(value)
+    ? /(-c|\\)\+|\+-[c-]/.test(value)
     : !/^(user|password|dbname|host|passfile|ssl\w+|\w*application_name)$/
       .test(name);
   return isForm ? value.replaceAll("+", " ") : value;
