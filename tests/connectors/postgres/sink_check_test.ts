@@ -112,6 +112,17 @@ testOrSkip(postgresMissing, "postgres sink at apply", async (t) => {
     assertMatch((await check({})).join(), /Grant INSERT \(secret\)/);
   });
 
+  await t.step("only warns if a trigger stores the record", async () => {
+    await sql.unsafe(`drop table t; ${secured}; create table inbox (id int);
+      create function pass() returns trigger language plpgsql security definer
+        as 'begin insert into inbox values (new.id); return null; end';
+      create trigger pass before insert on t for each row execute function pass()`);
+    assertMatch((await check({})).join(), /no policy/);
+    await using sink = await openSink(driver, options({}));
+    assertEquals(await sink.write(['{"id":1}']), ["ok"]);
+    assertEquals(await server.count("inbox"), 1);
+  });
+
   await t.step("refuses a view that takes no row", async () => {
     await sql.unsafe(
       "create view sums as select id from t group by id; grant all on sums to writer",

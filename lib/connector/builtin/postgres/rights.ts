@@ -52,6 +52,7 @@ const tableSql = `
         where polrelid = c.oid and polcmd::text in (letter, '*') and exists(
           select from unnest(polroles) id where case id when 0 then true else pg_has_role(id, 'usage') end))
     )) as "withoutPolicy",
+    relhasrules or exists(select from pg_trigger where tgrelid = c.oid and tgtype & 7 = 7) as "mayRedirect",
     relkind = 'v' and pg_relation_is_updatable(c.oid, true) & 8 = 0 as "isFixedView",
     exists(select from pg_index where indrelid = c.oid and not indimmediate) as "isDeferred",
     relkind = 'p' and not exists(select from pg_partition_tree(c.oid) where isleaf) as "lacksPartitions",
@@ -101,17 +102,19 @@ export async function findingsOf(sql: Sql, table: Table): Promise<Findings> {
     ask(tableSql, written),
   ]);
   const lacks = found.map(({ name, grant }): Lack => ({ name, grant }));
-  const { withoutPolicy, isFixedView, lacksPartitions, isDeferred, unset } =
-    facts!;
+  const { withoutPolicy, mayRedirect, unset } = facts!;
+  const { isFixedView, lacksPartitions, isDeferred } = facts!;
   // With a key, the server also reads the new row.
   const command = ["INSERT", ...key.length > 0 ? ["SELECT"] : []]
     .find((each) => withoutPolicy.includes(each));
+  const policyText = command &&
+    `row security has no policy that lets this user ${command}. Create one`;
   const unsetText = unset &&
     `these columns are NOT NULL and get no value: ${unset}. Add them to "columns", or give them a default`;
   const updates = onConflict === "update";
   const obstacle = [
-    command &&
-    `row security has no policy that lets this user ${command}. Create one`,
+    // A rule or a BEFORE trigger can store the record elsewhere.
+    !mayRedirect && policyText,
     isFixedView &&
     "it is a view that takes no INSERT. Name a table, or add an INSTEAD OF trigger",
     lacksPartitions && "it has no partition. Create one",
@@ -122,6 +125,8 @@ export async function findingsOf(sql: Sql, table: Table): Promise<Findings> {
     `the user lacks privileges. ${grantText(lacks)}`,
   ].find(Boolean);
   const warnings = [
+    mayRedirect && policyText &&
+    `No row can be written to ${name} itself: ${policyText}`,
     updates && unsetText &&
     `No new row can be written to ${name}: ${unsetText}`,
     updates && withoutPolicy.includes("UPDATE") &&
