@@ -1,6 +1,12 @@
 /** The exporter with a receiver that fails or hangs. tests/connectors/hosting/traces_test.ts has a real one. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { systemScheduler } from "../../../../lib/base/scheduler.ts";
+import {
+  exportMethod,
+  serviceNames,
+} from "../../../../lib/connector/builtin/otlp/protocol.ts";
+import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import type { Span } from "../../../../lib/records/flow/tracing/tracer.ts";
 import {
   spanCloseMs,
@@ -9,6 +15,8 @@ import {
 } from "../../../../lib/records/limits.ts";
 import { endpointOf } from "../../../../lib/records/traces/otlp_endpoint.ts";
 import { SpanExporter } from "../../../../lib/records/traces/span_exporter.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { freePort } from "../../../fixtures/process/free_ports.ts";
 import { until } from "../../../fixtures/time/until.ts";
 
 const span: Span = {
@@ -96,4 +104,34 @@ Deno.test("SpanExporter drops spans if the receiver hangs, and closes without it
   answer.resolve(new Response());
   assert(dropped > 0);
   assertEquals(countsOf(exporter), { exported: 0, dropped: 20_000 });
+});
+
+Deno.test("endpointOf() hides a header that a gRPC receiver quotes", async () => {
+  const token = "k7Qw2Zr9Lm4Xv8Tb";
+  await using server = new RpcServer({}, () => {});
+  server.add<
+    { export: { request: Uint8Array; response: Uint8Array; kind: "unary" } }
+  >(
+    { name: serviceNames.traces, methods: { export: exportMethod("traces") } },
+    {
+      export: () => {
+        const words = `unknown key ${token}, or ${btoa(`Bearer ${token}`)}`;
+        throw new ConveyorError(Code.Unauthenticated, words);
+      },
+    },
+  );
+  const listen = `127.0.0.1:${freePort()}`;
+  await server.listen(listen, "listen");
+  const endpoint = endpointOf({
+    url: `http://${listen}`,
+    isGrpc: true,
+    headers: { authorization: `Bearer ${token}` },
+    resource: {},
+    sampling: { followsParent: true, ratio: 1 },
+  });
+  const { message } = await rejection(
+    endpoint.send(new Uint8Array(0), new AbortController().signal),
+    Code.Unauthenticated,
+  ).finally(() => endpoint.close());
+  assertStringIncludes(message, "key (authorization), or (authorization)");
 });
