@@ -14,3 +14,5 @@ export const poolWaitShare = 0.5;
 export const poolRedialMs = 1_000;
 /** Time without a call. Then a connection closes. */
 export const connectionIdleMs = 10_000;
+/** Time for which a query's pass or an HTTP request counts against the bound of its server. Then the next one starts beside it. */
+export const dialTurnMs = 2_000;

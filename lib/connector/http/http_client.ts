@@ -9,12 +9,17 @@ import { retryAfterMs } from "../../base/retry_after.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { compressed } from "../../formats/compression.ts";
 import type { Compression } from "../../formats/format.ts";
+import { takeTurn } from "../connection/dial_turns.ts";
 import { joined } from "../connection/node_buffer.ts";
 import { type Share, Shared } from "../connection/shared.ts";
 import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
 import { HttpPool } from "./http_pool.ts";
-import { httpAnswerBytesMax, httpRequestMs } from "./limits.ts";
+import {
+  httpAnswerBytesMax,
+  httpRequestMs,
+  httpRequestsAtOnceMax,
+} from "./limits.ts";
 
 export interface HttpRequest {
   readonly method?: string;
@@ -62,6 +67,7 @@ export class HttpClient implements Disposable {
       const body = await compressed(request.body, coding);
       request = { ...request, headers, body };
     }
+    using _ = await takeTurn(url.origin, httpRequestsAtOnceMax, request.signal);
     if (request.checkLease) await request.checkLease();
     const answer = await this.#exchange(url, request);
     if (isTemporary(answer.status)) {

@@ -2,6 +2,8 @@
 
 /** Timeout of a request to a server, if the stage's timeout does not apply. */
 export const httpRequestMs = 30_000;
+/** Requests of a Worker that are open at one server, and younger than `dialTurnMs`. Further requests wait. */
+export const httpRequestsAtOnceMax = 512;
 /** Time for the connection that `apply` opens to the server of an `http` sink. Then `apply` warns. */
 export const trialConnectionMs = 3_000;
 /** Bytes of an HTTP answer that are read. The rest is dropped. */

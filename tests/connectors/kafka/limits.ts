@@ -1,14 +1,15 @@
-/** What a broker holds against one login: a quota, and the right of an idempotent producer. */
+/** What a broker holds against one login: its connections, a quota, and the right of an idempotent producer. */
 import {
   AclOperations,
   AclPermissionTypes,
   ResourcePatternTypes,
   ResourceTypes,
 } from "@platformatic/kafka";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertLessOrEqual, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { kafkaSink } from "../../../lib/connector/builtin/kafka/definition.ts";
 import { driver } from "../../../lib/connector/builtin/kafka/sink.ts";
+import { brokerConnectionsMax } from "../../../lib/connector/connection/limits.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -20,6 +21,22 @@ const login = {
 };
 
 export const limitSituations: Situations = {
+  "many sinks share a few connections": async (server) => {
+    const topic = "shared", count = 2 * brokerConnectionsMax;
+    await server.createTopic(topic);
+    await using stack = new AsyncDisposableStack();
+    const sinks = [];
+    while (sinks.length < count) {
+      const given = { brokers: [server.proxiedAddress], topic };
+      sinks.push(stack.use(await sinkOf(server, given)));
+    }
+    const { accepted } = server.proxy;
+    await Promise.all(sinks.map((sink, n) => sink.write([`${n}`])));
+    assertLessOrEqual(server.proxy.accepted - accepted, brokerConnectionsMax);
+    await using reader = await readerOf(server, { topic });
+    assertEquals(new Set((await readToEnd(reader)).payloads).size, count);
+  },
+
   "sends nothing while a quota is used up, and says so": async (server) => {
     const topic = "throttled", key = "producer_byte_rate";
     await server.createTopic(topic);

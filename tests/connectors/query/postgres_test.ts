@@ -70,6 +70,22 @@ const situations: Record<string, Situation> = {
     );
   },
 
+  async "many sources take turns, so they need few connections"(_, place) {
+    const options = {
+      query:
+        "select count(*)::int as id from pg_stat_activity where usename = 'reader' and xact_start is not null",
+      max_connections: 2,
+    };
+    const seen = await Promise.all(
+      range(1, 16).map(async () => {
+        await using runs = new Runs(place, options);
+        return await runs.ids();
+      }),
+    );
+    // The server can take a moment to end a session, and a slow pass gives up its turn.
+    assert(Math.max(...seen.flat()) <= 6, `${seen}`);
+  },
+
   async "a new table keeps arrays, intervals and addresses"(server, place) {
     await place.run(String.raw`create domain amount as bigint;
       create table typed as select '{9223372036854775807,null}'::bigint[] as longs, '{1}'::amount[] as amounts,

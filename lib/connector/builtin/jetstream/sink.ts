@@ -5,6 +5,7 @@
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { KeyedMutex } from "../../../base/keyed_mutex.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
+import type { Connections } from "../../connection/pool.ts";
 import type { Redialer } from "../../connection/redialer.ts";
 import type {
   Failure,
@@ -16,12 +17,13 @@ import type {
 } from "../../contract.ts";
 import { failureAt } from "../../sink/write_encoded.ts";
 import {
+  joinNats,
   type Nats,
-  natsConnection,
   requireAck,
   unlessMissing,
   withNats,
 } from "../nats/connection.ts";
+import { natsRequestMs } from "../nats/limits.ts";
 import { checkPublishRights, requireReadRights } from "../nats/rights.ts";
 import type { BufferOptions } from "./definition.ts";
 import { bufferMessageBytes } from "./limits.ts";
@@ -91,7 +93,7 @@ interface Writing {
 class BufferWriter implements Writer {
   readonly #options: BufferOptions;
   readonly #stage: StageContext;
-  readonly #connection: Redialer<Nats>;
+  readonly #connections: Connections<Redialer<Nats>>;
   readonly #publishing = new KeyedMutex();
   /** False again after a failure, because the stream may be gone. */
   #isPrepared = false;
@@ -103,49 +105,59 @@ class BufferWriter implements Writer {
   constructor(options: BufferOptions, stage: StageContext) {
     this.#options = options;
     this.#stage = stage;
-    this.#connection = natsConnection(options);
+    this.#connections = joinNats(options);
   }
 
   write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]> {
-    return this.#connection.use(async (nats) => {
-      const { stream, partitions, drain } = this.#options;
-      if (drain) {
-        throw new ConveyorError(
-          Code.Unavailable,
-          'The buffer takes no records while "drain" is set',
-        );
-      }
-      if (!this.#isPrepared) {
-        this.#messageBytesMax = await prepareStream(
-          nats,
-          this.#options,
-          this.#stage,
-        );
-      }
-      const settled = new Uint8Array(batch.count);
-      const writing: Writing = { batch, call, settled, refusals: [] };
-      const outcomes = await Promise.allSettled(
-        sharesOf(batch, partitions).map((share, partition) => {
-          if (share.length === 0) return;
-          const subject = subjectOf(stream, this.#stage.stageId, partition);
-          return this.#publishing.run(
-            [subject],
-            () => this.#publish(nats, subject, share, writing),
-          );
-        }),
-      );
-      const failure = outcomes.find((each) => each.status === "rejected");
-      this.#isPrepared = failure === undefined;
-      if (!failure && writing.refusals.length === 0) return [];
-      if (!settled.includes(1)) throw this.#explainFull(failure!.reason);
-      // If the whole batch were sent again, its repeats could keep a nearly full stream full.
-      const rest = [...settled.keys()].filter((i) => !settled[i]);
-      return writing.refusals.concat(rest.map((i) => failureAt(i)));
-    });
+    // A publish that outlasts its call must still get its answer before the next one of its partition starts.
+    return this.#connections.use(
+      (connection) => connection.use((nats) => this.#write(nats, batch, call)),
+      { timeoutMs: call.timeoutMs + natsRequestMs },
+    );
   }
 
   close(): Promise<void> {
-    return this.#connection.close();
+    return this.#connections.close();
+  }
+
+  async #write(
+    nats: Nats,
+    batch: BatchView,
+    call: WriteCall,
+  ): Promise<readonly Failure[]> {
+    const { stream, partitions, drain } = this.#options;
+    if (drain) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        'The buffer takes no records while "drain" is set',
+      );
+    }
+    if (!this.#isPrepared) {
+      this.#messageBytesMax = await prepareStream(
+        nats,
+        this.#options,
+        this.#stage,
+      );
+    }
+    const settled = new Uint8Array(batch.count);
+    const writing: Writing = { batch, call, settled, refusals: [] };
+    const outcomes = await Promise.allSettled(
+      sharesOf(batch, partitions).map((share, partition) => {
+        if (share.length === 0) return;
+        const subject = subjectOf(stream, this.#stage.stageId, partition);
+        return this.#publishing.run(
+          [subject],
+          () => this.#publish(nats, subject, share, writing),
+        );
+      }),
+    );
+    const failure = outcomes.find((each) => each.status === "rejected");
+    this.#isPrepared = failure === undefined;
+    if (!failure && writing.refusals.length === 0) return [];
+    if (!settled.includes(1)) throw this.#explainFull(failure!.reason);
+    // If the whole batch were sent again, its repeats could keep a nearly full stream full.
+    const rest = [...settled.keys()].filter((i) => !settled[i]);
+    return writing.refusals.concat(rest.map((i) => failureAt(i)));
   }
 
   async #publish(

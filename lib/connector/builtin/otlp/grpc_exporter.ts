@@ -9,6 +9,8 @@ import {
 } from "../../../base/errors.ts";
 import { Channel } from "../../../net/channel.ts";
 import { compressing } from "../../../net/runtime/compressed_calls.ts";
+import { connectionIdleMs } from "../../connection/limits.ts";
+import { Shared } from "../../connection/shared.ts";
 import { httpAnswerBytesMax, httpRequestMs } from "../../http/limits.ts";
 import { hostOf } from "../../option.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
@@ -16,11 +18,26 @@ import { type OtlpSinkOptions, signals } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
 import { type Exporter, exportMethod, readAnswer } from "./protocol.ts";
 
+/** One connection of HTTP/2 carries the calls of all stages with the same server and login. */
+const channels = new Shared<
+  { opened: Promise<Channel>; close(): Promise<void> }
+>();
+
 export async function grpcExporter(
   options: OtlpSinkOptions,
 ): Promise<Exporter> {
-  const { url } = options;
-  const channel = await channelTo(options);
+  const { url, headers, tls, compression } = options;
+  const { value, release } = channels.take(
+    [url, headers, tls, compression],
+    () => {
+      const opened = channelTo(options);
+      return { opened, close: async () => await (await opened).close() };
+    },
+  );
+  const channel = await value.opened.catch(async (error) => {
+    await release();
+    throw error;
+  });
   return {
     async check() {
       let refusal: unknown;
@@ -52,7 +69,7 @@ export async function grpcExporter(
         throw exportError(url, error, writeCode);
       });
     },
-    close: () => channel.close(),
+    close: release,
   };
 }
 
@@ -67,7 +84,10 @@ function channelTo(
         ...tls.cert && tls.key && { cert: tls.cert, key: tls.key },
       },
     },
-  }, compression && compressing(grpcCoding(compression, httpAnswerBytesMax)));
+  }, {
+    "grpc.client_idle_timeout_ms": connectionIdleMs,
+    ...compression && compressing(grpcCoding(compression, httpAnswerBytesMax)),
+  });
 }
 
 function exportError(

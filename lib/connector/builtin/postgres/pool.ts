@@ -1,4 +1,5 @@
 /** The connections that the stages of a Worker share, for each server and login. */
+import { poolConnectionsMax } from "../../connection/limits.ts";
 import {
   type Connections,
   joinPool,
@@ -23,9 +24,8 @@ export function joinDatabase(
   options: ServerOptions,
   settings: Settings = {},
 ): Connections<PooledClient> {
-  const { url, tls } = options, { known, idleMs } = loginPlanOf(url, tls);
-  const max = options.max_connections ??
-    (Number(known.connection_limit) || undefined);
+  const { url, tls } = options, { idleMs } = loginPlanOf(url, tls);
+  const max = poolSizeOf(options);
   const connections = joinPool(pools, [url, tls, settings, max], {
     server: serverOf(options),
     open: () => new PooledClient(connect(options, settings)),
@@ -38,6 +38,11 @@ export function joinDatabase(
       connections.use(work, call)
         .catch((error) => Promise.reject(serverFault(options, error))),
   };
+}
+
+export function poolSizeOf({ url, max_connections }: ServerOptions): number {
+  return max_connections ??
+    Number(loginPlanOf(url).known.connection_limit ?? poolConnectionsMax);
 }
 
 /** As DISCARD ALL, which cannot share a transaction, and so a server of a pooler, with another statement. */

@@ -9,6 +9,8 @@ import type { DataType } from "../../../table/data_type.ts";
 export interface Dialect {
   /** Names the server or the file in errors. */
   readonly server: string;
+  /** Waits until the server has room for the session of a pass. */
+  turn?(signal: AbortSignal): Promise<Disposable>;
   /** The session connects at its first call. */
   open(): QuerySession;
   /** Frees what the dialect keeps between sessions. */

@@ -95,6 +95,7 @@ export class QueryReader implements Reader {
     { signal, until }: ReadStart,
     everyMs: number,
   ): Events {
+    using _ = await this.#dialect.turn?.(signal);
     await using session = this.#open(signal);
     const from = await this.#positionIn(session, stored);
     if (stored && from !== stored) {

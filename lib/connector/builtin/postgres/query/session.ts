@@ -8,6 +8,7 @@ import type { Log } from "../../../../base/log.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { DataType } from "../../../../table/data_type.ts";
 import { typeNamed } from "../../../../table/postgres_types.ts";
+import { takeTurn } from "../../../connection/dial_turns.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../sql/lookup_query.ts";
 import type {
@@ -21,6 +22,7 @@ import type { QueryOptions } from "../../../sql/query/options.ts";
 import { serverFault, serverOf } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { sqlNull } from "../pgoutput.ts";
+import { poolSizeOf } from "../pool.ts";
 import { writeCell } from "../row_json.ts";
 import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
@@ -41,8 +43,12 @@ export function postgresDialect(options: Options, log: Log): Dialect {
       }::text`,
     );
   };
-  const open = () => new Session(options, onNull);
-  return { server: serverOf(options), open };
+  const max = poolSizeOf(options);
+  return {
+    server: serverOf(options),
+    turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
+    open: () => new Session(options, onNull),
+  };
 }
 
 const timeTypes = new Map([
