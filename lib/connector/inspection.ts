@@ -33,6 +33,8 @@ export interface SourceInspector extends BacklogInspector {
   tables(): Promise<readonly InspectedTable[]>;
   /** Why matching tables are not mirrored, by their names. */
   leftOut(): Promise<Readonly<Record<string, string>>>;
+  /** All else that the source has and no mirror gets, with a line for each kind. */
+  notMirrored(): Promise<readonly string[]>;
   /** The next rows of a table, in the order of the source. */
   scan(from: PageStart): Promise<SourceRows & PageEnd>;
   /** Answers at least the first of the keys, each with one record. An absent row is a delete. */

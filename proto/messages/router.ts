@@ -762,6 +762,11 @@ export interface VerifyResponse {
    * result.
    */
   leftOut: { [key: string]: string };
+  /**
+   * All else that the source has and no mirror gets, with a line for each kind.
+   * It comes with the result.
+   */
+  notMirrored: string[];
 }
 
 /** A row that was not found equal. */

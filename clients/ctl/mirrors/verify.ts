@@ -64,6 +64,7 @@ async function verify(call: Call): Promise<void> {
   const limit = integerFlag(flags, "limit", 0) ?? namedByDefault;
   const tables: Form[] = [], wrongRows: Form[] = [], busyRows: Form[] = [];
   const left_out: Record<string, string> = {};
+  const notMirrored = new Set<string>();
   let found = 0, wrong = 0, unnamed = 0, notedMs = -Infinity;
   await using client = await session.verifier();
   for await (const news of client.verify({ pipelineId, stageId, repair })) {
@@ -78,6 +79,7 @@ async function verify(call: Call): Promise<void> {
       else rows.push({ stage_id, table, key, verdict, columns });
     }
     Object.assign(left_out, news.leftOut);
+    for (const line of news.notMirrored) notMirrored.add(line);
     for (const table of news.tables) {
       found += Number(table.missing + table.extra + table.different);
       wrong += Number(table.wrong);
@@ -92,8 +94,9 @@ async function verify(call: Call): Promise<void> {
   }
   const rows = [...wrongRows, ...busyRows];
   const repaired = Math.max(0, found - wrong);
+  const not_mirrored = [...notMirrored], leftOut = Object.keys(left_out);
   show({
-    forms: { wrong, repaired, tables, rows, left_out },
+    forms: { wrong, repaired, tables, rows, left_out, not_mirrored },
     table: () => rowsOf(tableColumns, tables),
     below: [
       ...rows.length > 0
@@ -102,16 +105,25 @@ async function verify(call: Call): Promise<void> {
       ...Object.entries(left_out).map(([table, reason]) =>
         `\nTable ${table} is not mirrored, and was not compared: ${reason}`
       ),
+      ...not_mirrored.length > 0
+        ? [["\nNot mirrored, and not compared:", ...not_mirrored].join("\n  ")]
+        : [],
       ...repaired > 0 ? [`\nRows repaired: ${repaired}`] : [],
-      ...wrong === 0 ? ["\nNo row is wrong"] : [],
+      ...wrong + leftOut.length === 0 ? ["\nNo row is wrong"] : [],
     ],
   });
   if (unnamed > 0) {
     note(`Rows not named: ${unnamed}. Raise --limit to see them`);
   }
-  if (wrong === 0) return;
   const wayOut = repair
     ? `They stayed wrong after the repair. To copy the tables again, run: conveyor recopy ${pipelineId}`
     : `To mend them, run: conveyor verify ${pipelineId} --repair`;
-  fail(new Error(`Wrong rows: ${wrong}. ${wayOut}`));
+  if (wrong > 0) fail(new Error(`Wrong rows: ${wrong}. ${wayOut}`));
+  else if (leftOut.length > 0) {
+    fail(
+      new Error(
+        `Tables that are left out: ${leftOut.length}. Mend each, or name it in the source's "exclude"`,
+      ),
+    );
+  }
 }

@@ -19,6 +19,7 @@ import { Tally } from "./tally.ts";
 export interface MirrorParts extends Sides {
   tables(): Promise<readonly InspectedTable[]>;
   leftOut(): Promise<Readonly<Record<string, string>>>;
+  notMirrored(): Promise<readonly string[]>;
   recopy(wanted: Recopy): Promise<unknown>;
 }
 
@@ -34,6 +35,7 @@ export async function* checkMirror(
   if (repairs) yield* responses(repair(parts, found, left), left, false);
   yield {
     leftOut: await parts.leftOut(),
+    notMirrored: await parts.notMirrored(),
     tables: Array.from(found, ([table, { counts, wrong }]) => ({
       name: nameOf(table),
       rows: BigInt(counts.rows),
@@ -46,14 +48,21 @@ export async function* checkMirror(
   };
 }
 
+/** A migration can bring a table or a copy meanwhile, so the last step is a wait that finds none. */
 async function* compareAll(parts: MirrorParts, found: Tallies): Events {
-  yield* parts.catchUp(false);
   const comparison = new Comparison(parts);
-  for (const table of await parts.tables()) {
-    found.set(table, new Tally());
-    yield* comparison.table(table);
+  for (;;) {
+    yield* parts.catchUp(false);
+    const compared = new Set(found.keys().map(nameOf));
+    const due = (await parts.tables())
+      .filter((table) => !compared.has(nameOf(table)));
+    if (due.length === 0) return;
+    for (const table of due) {
+      found.set(table, new Tally());
+      yield* comparison.table(table);
+    }
+    yield* comparison.settle();
   }
-  yield* comparison.settle();
 }
 
 /** Lets the source send the wrong rows again, and compares them once more. */

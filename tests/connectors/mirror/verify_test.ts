@@ -26,13 +26,48 @@ testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
     assertEquals(tables.map(({ rows }) => rows), [1200, 2500]);
   });
 
-  await t.step("names a table without a key", async () => {
-    await source.sql`create table notes (note text)`;
-    const { code, stdout } = await router.ctl("verify", "shop");
-    await source.sql`drop table notes`;
-    assertEquals(code, 0);
-    assertMatch(stdout, /notes is not mirrored.*key/);
-  });
+  await t.step(
+    "fails at a table without a key, and names all else",
+    async () => {
+      await source.sql.unsafe(
+        `create table notes (note text); create view v as select 1;
+      create schema other; create table other.t (id serial); select lo_create(7001)`,
+      );
+      const { code, stdout, stderr } = await router.ctl("verify", "shop");
+      await source.sql`drop table notes`;
+      assertEquals(code, 1);
+      assertMatch(stdout, /notes is not mirrored.*key/);
+      assertMatch(
+        stdout,
+        /large objects: 7001\n.*tables: other.t, public.notes\n.*sequences: other.t_id_seq\n.*views: public.v\n/,
+      );
+      assertMatch(stderr, /left out: 1.*"exclude"/);
+    },
+  );
+
+  await t.step(
+    "waits for a new table, and sees what the target rounds",
+    async () => {
+      await source.sql.unsafe(`create domain amount as numeric(14, 6);
+      create type part as (price numeric(14, 6));
+      create table prices (id int primary key, a amount, b amount[], c part, d int, e timestamp, f char(2), g real, h int);
+      insert into prices values (1, 0.004321, '{0.004321}', row(0.004321), 1, '2026-01-01 10:00', 'a', 1e6, 5)`);
+      const { tables } = await mirror.assertSound();
+      assertEquals(tables.map(({ rows }) => rows), [1200, 2500, 1]);
+      await target.sql.unsafe(
+        `alter domain amount rename to wide; alter type part rename to whole;
+      create domain amount as numeric(10, 2); create type part as (price numeric(10, 2));
+      alter table prices alter a type amount, alter b type amount[], alter c type part using row((c).price),
+        drop d, add d int generated always as (2) stored, alter e type date,
+        alter f type char(5), alter g type float8, alter h type numeric(12, 2)`,
+      );
+      assertEquals(
+        (await mirror.verify()).named,
+        ['public.prices {"id":1} different a,b,c,d,e'],
+      );
+      await source.sql`drop table prices`;
+    },
+  );
 
   await longStep(
     t,

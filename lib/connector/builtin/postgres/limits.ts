@@ -105,6 +105,8 @@ export const postgresQueryHeldMsMax = 300_000;
 export const postgresQuerySilenceMs = 30_000;
 /** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
 export const inspectionPageRows = 5_000;
+/** Names of each kind of object that `verify` lists as not mirrored. It counts the others. */
+export const inspectionNamesMax = 20;
 /** Time that `verify` waits for the lock of a table. Then it fails. */
 export const inspectionLockMs = 60_000;
 /** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */

@@ -34,6 +34,7 @@ import {
   inspectionPageRows,
   postgresChunkRetryMs,
 } from "../limits.ts";
+import type { PublicationPlan } from "../publication.ts";
 import { inspect } from "../slot.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import type { CatalogColumn } from "./catalog_tables.ts";
@@ -43,6 +44,7 @@ import { CopyRecords } from "./copy_records.ts";
 import { stateOf } from "./copy_state.ts";
 import { type DescribedTable, describeKnown } from "./described_table.ts";
 import { backlogAt, writeMark } from "./marks.ts";
+import { notMirrored } from "./not_mirrored.ts";
 
 /** Follows the other columns of each query. It is NULL for an absent row. */
 const versionColumn = { name: "xmin" } as CatalogColumn;
@@ -58,6 +60,8 @@ export class PostgresSourceInspector implements SourceInspector {
   readonly #reader: ChunkReader;
   readonly #closing = new AbortController();
   #origin = "";
+  /** The last mark at which each matching table was published. */
+  #publishedMark = "";
 
   /** `settings` decide the text of values. */
   constructor(
@@ -81,6 +85,14 @@ export class PostgresSourceInspector implements SourceInspector {
   }
 
   async backlog(mark: string): Promise<Backlog | undefined> {
+    // The source takes some seconds to find a new table.
+    if (this.#publishedMark !== mark) {
+      const [table] = (await this.#plan()).added;
+      if (table) {
+        return { waitsFor: `the source to publish ${table}`, progress: table };
+      }
+      this.#publishedMark = mark;
+    }
     const cursor = await this.#storedCursor();
     this.#origin = stateOf(cursor)?.origin ?? "";
     return await this.#answer(
@@ -97,16 +109,13 @@ export class PostgresSourceInspector implements SourceInspector {
   }
 
   async leftOut(): Promise<Readonly<Record<string, string>>> {
-    const options = this.#options;
-    // The names in the options need the user's search path.
-    const { plan } = await withDatabase(
-      options,
-      (sql) => inspect(sql, options, this.#stage),
-    );
-    return Object.fromEntries([
-      ...plan.leftOut ?? [],
-      ...this.#catalog.leftOut,
-    ]);
+    const { leftOut = [] } = await this.#plan();
+    return Object.fromEntries([...leftOut, ...this.#catalog.leftOut]);
+  }
+
+  notMirrored(): Promise<readonly string[]> {
+    const tables = [...this.#catalog.tables.values()];
+    return this.#answer(notMirrored(this.#sql, tables));
   }
 
   scan({ table, after }: PageStart): Promise<SourceRows & PageEnd> {
@@ -163,6 +172,13 @@ export class PostgresSourceInspector implements SourceInspector {
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.all([disconnect(this.#sql), this.#reader.close()]);
+  }
+
+  /** The names in the options need the user's search path. */
+  async #plan(): Promise<PublicationPlan> {
+    const options = this.#options;
+    const inspecting = (sql: Sql) => inspect(sql, options, this.#stage);
+    return (await withDatabase(options, inspecting)).plan;
   }
 
   /** Waits for a lock, and reads the catalog again if the table was altered. */

@@ -1,14 +1,18 @@
 /**
- * Reads a mirror's tables for `verify`. The server converts the source's values as for a write, and
- * compares texts. So `1.0` differs from `1.00`, and types without an operator `=` work too.
+ * Reads a mirror's tables for `verify`. It compares texts, so types without an operator `=` work too. The
+ * source's value never gets the target's type, because that cast could round it as the write did.
  */
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import type { SourceTable } from "../../../../data/table_change.ts";
+import type {
+  SourceColumn,
+  SourceTable,
+} from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
 import { mirrorStop } from "../../../../mirror/stops.ts";
 import { ExpectedRows } from "../../../../mirror/verify/expected.ts";
-import { columnHolds } from "../../../../table/column_changes.ts";
+import { innermost, isFloat, isNumeric } from "../../../../table/data_type.ts";
+import { typeNamed, withoutSize } from "../../../../table/postgres_types.ts";
 import type {
   Difference,
   KeyPage,
@@ -32,6 +36,7 @@ import {
   keyIndexOf,
   readTarget,
   sqlNameOf,
+  type TargetColumn,
   targetOf,
   type TargetTable,
   type UniqueKey,
@@ -47,7 +52,7 @@ const settingsSql = `
   select set_config(name, value, true) from (values
     ('search_path', $1), ('lock_timeout', '${inspectionLockMs}'), ('row_security', 'off'),
     ('jit', 'off'), ('enable_sort', 'off'), ('array_nulls', 'on'), ('xmloption', 'content'),
-    ('lc_monetary', 'C'), ('extra_float_digits', '3'), ('DateStyle', 'ISO'),
+    ('lc_monetary', 'C'), ('bytea_output', 'hex'), ('extra_float_digits', '3'), ('DateStyle', 'ISO'),
     ('IntervalStyle', 'iso_8601'), ('TimeZone', 'UTC')) settings (name, value)`;
 
 export function mirrorInspector(options: SinkOptions): MirrorInspector {
@@ -98,30 +103,31 @@ async function compare(
   rows: ExpectedRows,
 ): Promise<Difference[]> {
   const all = [...rows.isAbsent.keys()], { names, isJson } = rows.reader;
-  const arrays: Uint8Array[] = [], values: string[] = [];
-  const checks = rows.table.columns.map(([name, sourceType], n) => {
-    const column = target.columns.find((each) => each.name === name);
+  const arrays: Uint8Array[] = [];
+  const texts: string[] = [], keys: string[] = [];
+  const checks = rows.table.columns.map((source, n) => {
+    const column = target.columns.find(({ name }) => name === source[0]);
     if (!column) return `${n}`;
-    const { type, plainType, isGenerated } = column, own = identifier(name);
-    const out = new ByteWriter();
+    const out = new ByteWriter(), own = identifier(column.name);
     writeArray(out, batch, rows, all, n, isJson[n]!);
-    values.push(`unnest($${arrays.push(out.written)})::${plainType} as ${own}`);
-    if (isGenerated) return "null::integer";
-    // A wider type adds zeros or spaces. A narrower one would round, and so hide a difference.
-    const stored = columnHolds(type, sourceType) ? `::${type}` : "";
-    return `case when t.${own}::text collate "C" is distinct from v.${own}${stored}::text then ${n} end`;
+    texts.push(`unnest($${arrays.push(out.written)}::text[]) as c${n}`);
+    if (rows.reader.key.includes(n)) {
+      keys.push(`v.c${n}::${column.plainType} as ${own}`);
+    }
+    return `case when (${
+      sameValue(source, `v.c${n}`, column, `t.${own}`)
+    }) is not true then ${n} end`;
   });
-  // No column has the name of a system column. OFFSET keeps the server from reading the whole table.
+  // OFFSET keeps the server from reading the whole table.
   const text = `
-    select * from (
-      select v.cmin as index, t.xmin::text as version, to_json(array_remove(array[${checks}], null)) as columns
-      from (select generate_series(0, ${all.length - 1}) as cmin, ${values}) v
-      join lateral (
+    select v.index, t.xmin::text as version, to_json(array_remove(array[${checks}], null)) as columns
+    from (select generate_series(0, ${all.length - 1}) as index, ${texts}) v,
+      lateral (select ${keys}) k,
+      lateral (
         select xmin, * from ${alone(target)} t where ${
-    sameKey(target, keyIndex, "t", "v")
+    sameKey(target, keyIndex, "t", "k")
   } offset 0
-      ) t on true
-    ) found`;
+      ) t`;
   const [, found] = await sql.batch([
     sql.unsafe(settingsSql, [textParameter(sql, "pg_catalog")]),
     sql.unsafe(text, arrays.map((array) => textsParameter(sql, array))),
@@ -131,6 +137,35 @@ async function compare(
     { version, columns: columns.map((n: number) => names[n]!) },
   ]));
   return all.flatMap((i) => rows.differences(i, byIndex.get(i)));
+}
+
+/** The condition that the target's `value` is what the source's `text` stands for. */
+function sameValue(
+  [, own, base = own]: SourceColumn,
+  text: string,
+  { type, plainType }: TargetColumn,
+  value: string,
+): string {
+  // Unlike a cast, `concat` keeps the spaces of a `character`, and adds no mask to an `inet`.
+  const stored = `concat(${value}) collate "C"`;
+  const from = innermost(typeNamed(base)), to = innermost(typeNamed(plainType));
+  const brackets = base.endsWith("[]") ? "[]" : "";
+  const isExact = isNumeric(from) && !isFloat(from);
+  // A record can spell a time or a number in another way than the server does.
+  const spelled = `concat(${text}::${
+    isExact ? `numeric${brackets}` : withoutSize(base)
+  })`;
+  // A wider type adds zeros or spaces. A `numeric` without a scale keeps them, so there 1.0 is not 1.00.
+  const keepsZeros = type === own && (from.kind === "bigDecimal" || !isExact);
+  const isSame = to.kind === "string"
+    ? "false"
+    : isNumeric(from) && !keepsZeros && (isNumeric(to) || base !== own)
+    ? `concat(${value})::numeric${brackets} = ${text}::numeric${brackets}`
+    : plainType === `bpchar${brackets}` && base.startsWith("character(")
+    ? `${value}::${plainType} = ${text}::${plainType}`
+    : `${stored} = ${spelled}`;
+  return `case when ${text} is null or num_nulls(${value}) = 1 then num_nulls(${text}, ${value}) = 2
+    when ${stored} = ${text} then true else ${isSame} end`;
 }
 
 async function keysAfter(
