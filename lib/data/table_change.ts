@@ -2,7 +2,7 @@
  * The metadata that lets a sink keep a copy of a source's tables. Each record names its position and
  * its table, so a sink needs no memory of earlier records. Notices are records without a row: they
  * announce a table, and the start and the end of its copy. Targets and dead letters store these
- * texts, so their form never changes.
+ * texts, so their form only gets new optional members.
  */
 
 /** The names of the metadata entries. */
@@ -18,6 +18,8 @@ export interface SourceTable {
   /** Positions are comparable if their origin is the same. It outlives a failover. */
   readonly origin: string;
   readonly database?: string | undefined;
+  /** Stays if the table is renamed. Without it, the name identifies the table. */
+  readonly id?: string | undefined;
   readonly schema: string;
   readonly name: string;
   /** The columns that identify a row, in the order of their index. */
@@ -57,7 +59,81 @@ export interface TableNotice {
   readonly database?: string;
   /** True if the notice "copy" came earlier, and no other is due. A sink that missed it lacks rows. */
   readonly hasCopy?: boolean;
+  /** One entry for each column of the table. Routers of d4ace07 send none. */
+  readonly details?: readonly ColumnDetail[];
+  /** The columns that the source has, and does not send. */
+  readonly excluded?: readonly { readonly id: string; readonly name: string }[];
+  /** Also those that only a partition has. They can be newer than the changes that follow. */
+  readonly constraints?: readonly SourceConstraint[];
+  readonly partitioning?: Partitioning;
 }
+
+export interface ColumnDetail {
+  /** Stays if the column is renamed. It is the name if the table has no id. */
+  readonly id: string;
+  /**
+   * The value of the rows that are older than the column, as `RowReader.textAt` gives it. Without it they
+   * have NULL, or the source copies the table.
+   */
+  readonly fill?: string;
+  /** True if the column refuses NULL. */
+  readonly isRequired?: boolean;
+  /** The expression of a generated column, in SQL of PostgreSQL. */
+  readonly generated?: string;
+}
+
+/** A check, a key, a foreign key, an exclusion constraint or a unique index. */
+export interface SourceConstraint {
+  /** Stays if it is renamed. */
+  readonly id: string;
+  readonly name: string;
+  /** In SQL of PostgreSQL: `CHECK ((n > 0))`, or `USING btree (n)` for an index. */
+  readonly definition: string;
+}
+
+export interface Partitioning {
+  readonly by: PartitionKey;
+  /** A partition follows its parent. */
+  readonly partitions: readonly SourcePartition[];
+  /**
+   * What becomes of the rows of a partition that an earlier notice has listed, and this one does not.
+   * Without it, changes of such a partition may still follow.
+   */
+  readonly missing?: "drop" | "keep";
+}
+
+export interface PartitionKey {
+  readonly method: "range" | "list" | "hash";
+  readonly columns: readonly string[];
+}
+
+export interface SourcePartition {
+  readonly id: string;
+  readonly schema: string;
+  readonly name: string;
+  /** The id of the partition that it belongs to, unless it belongs to the table itself. */
+  readonly parent?: string;
+  /** Set if it has partitions of its own. */
+  readonly by?: PartitionKey;
+  /** In SQL of PostgreSQL: `FOR VALUES IN (1)`, or `DEFAULT`. */
+  readonly bound: string;
+  /** Absent if simple conditions cannot describe its rows, as for a hash. */
+  readonly rows?: RowSet;
+}
+
+/** The rows that meet all conditions. Each condition is about a column of the key. */
+export type RowSet = readonly RowCondition[];
+
+/**
+ * Values are texts as `RowReader.textAt` gives them. A range includes `from` and excludes `below`. It is
+ * about integers, dates or timestamps. A list is also about texts, booleans and UUIDs.
+ */
+export type RowCondition =
+  & { readonly column: string }
+  & (
+    | { readonly among: readonly string[] }
+    | { readonly from?: string; readonly below?: string }
+  );
 
 /** True if all rows of the table follow this notice, so a sink may have missed any before. */
 export function announcesCopy(notice: Notice | undefined): boolean {
@@ -94,7 +170,7 @@ export function isNoticePayload(bytes: Uint8Array): boolean {
 }
 
 export function tableText(
-  { origin, database, schema, name, key, columns }: SourceTable,
+  { origin, database, id, schema, name, key, columns }: SourceTable,
 ): string {
-  return JSON.stringify({ origin, database, schema, name, key, columns });
+  return JSON.stringify({ origin, database, id, schema, name, key, columns });
 }

@@ -118,7 +118,7 @@ export class MirrorEngine {
     const notice = changes.notice!;
     switch (notice.kind) {
       case "table":
-        return await copy.fit(changes, notice);
+        return void await copy.fit(changes, notice);
       case "copy":
         await copy.beginCopy?.(changes);
         return await this.session.history.beganCopy(changes.position);

@@ -18,6 +18,19 @@ export function tableStop(table: TableName, reason: string): ConveyorError {
   );
 }
 
+/**
+ * One table needs an operator, and the others can go on. The engine skips the table's changes, tries its notice
+ * again from time to time, and then asks for a copy. `reason` ends with the way out.
+ */
+export class TableWait extends ConveyorError {
+  constructor(readonly table: TableName, readonly reason: string) {
+    super(
+      Code.FailedPrecondition,
+      `The mirror stops at table ${tableLabel(table)}: ${reason}`,
+    );
+  }
+}
+
 export function tableLabel({ schema, name }: TableName): string {
   return JSON.stringify(`${schema}.${name}`);
 }

@@ -1,13 +1,15 @@
 /**
  * What the engine needs from the server that keeps a mirror. A target only reads and writes.
- * The engine decides whether a table is written, skipped or refused.
+ * The engine decides whether a table is written, skipped or refused. If only one table needs an operator, any
+ * method may throw a `TableWait`.
  *
  * A target that can give each row a version only needs a `MirrorStore`.
  */
 import type { SourceTables, TableName } from "../connector/contract.ts";
-import type { Notice, TableNotice } from "../data/table_change.ts";
+import type { Notice, RowSet, TableNotice } from "../data/table_change.ts";
 import type { RowOperation, RowReader } from "./changes/rows.ts";
 import type { ChangeCursor } from "./cursor.ts";
+import type { MigrationStep } from "./migrations/steps.ts";
 
 type Soon<T> = T | Promise<T>;
 
@@ -28,6 +30,18 @@ export interface MirrorTarget {
    * are durable. If `apply` fails, the target may move the cursor back and run it again.
    */
   write(changes: ChangeCursor, apply: () => Promise<void>): Promise<void>;
+  /**
+   * Carries out one step for the table of the notice at the cursor. All earlier changes are written. The step
+   * must be durable when this resolves. After a crash the last step comes again, also if it was done in part or
+   * in whole, but no earlier one does. `fit` follows the last step.
+   *
+   * "copy" says that the rows are not right yet, so the engine asks the source for all of them. A target
+   * without this method gets a copy after each migration.
+   */
+  migrate?(
+    changes: ChangeCursor,
+    step: MigrationStep,
+  ): Promise<"done" | "copy">;
   /** True if the target is known to have the record at the cursor. Any other repeat must be harmless. */
   hasPassed?(changes: ChangeCursor): boolean;
   /** Is called if a write gets no answer in time. The server may still carry it out. */
@@ -49,12 +63,19 @@ export interface TableCopy {
   loss(changes: ChangeCursor): Soon<string | undefined>;
   /** For `apply`. Throws if the mirror could not write here. Returns warnings. */
   check?(): Promise<readonly string[] | void>;
-  /** Takes the place, and creates or migrates it. The target may have later changes than the notice. */
-  fit(changes: ChangeCursor, notice: TableNotice): Promise<void>;
+  /**
+   * Takes the place, and creates it or adds what it lacks. The target may have later changes than the notice.
+   * "copy" asks the source for all rows.
+   */
+  fit(changes: ChangeCursor, notice: TableNotice): Promise<void | "copy">;
   /** All rows of the table follow. */
   beginCopy?(changes: ChangeCursor): Promise<void>;
-  /** Removes the rows that were not written since this position. */
-  sweep(changes: ChangeCursor, since: string): Promise<void>;
+  /** Removes the rows that were not written since this position, but not the `kept` rows of old partitions. */
+  sweep(
+    changes: ChangeCursor,
+    since: string,
+    kept?: readonly RowSet[],
+  ): Promise<void>;
   open(changes: ChangeCursor): Soon<TableWriter>;
 }
 

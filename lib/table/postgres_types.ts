@@ -160,3 +160,15 @@ export function withoutSize(sql: string): string {
   const { kind } = innermost(typeNamed(sql));
   return kind === "other" ? sql : sql.replace(/\(.*\)/, "");
 }
+
+/** True if `sql` names this type of a user. */
+export function isNameOf(
+  sql: string,
+  { schema, name }: { readonly schema: string; readonly name: string },
+): boolean {
+  const parts = new RegExp(`^(${word})\\.(${word})$`).exec(sql)?.slice(1)
+    .map((part) =>
+      part[0] === '"' ? part.slice(1, -1).replaceAll('""', '"') : part
+    );
+  return parts?.[0] === schema && parts[1] === name;
+}

@@ -1,0 +1,38 @@
+// Pure: no I/O, no clock, no randomness.
+/** Tests rows against the conditions of a partition, for a target that cannot compare such values itself. */
+import type { RowSet } from "../../data/table_change.ts";
+
+/** `textOf` gives the source's text of a column of the row's key. */
+export function hasRow(
+  rows: RowSet,
+  textOf: (column: string) => string,
+): boolean {
+  return rows.every((condition) => {
+    const text = textOf(condition.column);
+    if ("among" in condition) return condition.among.includes(text);
+    const { from, below } = condition;
+    return (from === undefined || !isBelow(text, from)) &&
+      (below === undefined || isBelow(text, below));
+  });
+}
+
+/** Compares integers, dates or timestamps. The times of a source all have one zone. */
+function isBelow(a: string, b: string): boolean {
+  const left = partsOf(a), right = partsOf(b);
+  const at = left.findIndex((part, n) => part !== right[n]);
+  return at >= 0 && left[at]! < right[at]!;
+}
+
+function partsOf(text: string): (bigint | number)[] {
+  if (/^-?\d+$/.test(text)) return [BigInt(text)];
+  if (text.endsWith("infinity")) {
+    return [text[0] === "-" ? -Infinity : Infinity];
+  }
+  const [, year, rest = "", fraction = ""] =
+    /^([+-]?\d+)(-\d\d-\d\d(?:.\d\d:\d\d:\d\d)?)(\.\d+)?/.exec(text) ?? [];
+  return [
+    text.endsWith("BC") ? 1 - Number(year) : Number(year),
+    Number(rest.replace(/\D/g, "")),
+    Number(`0${fraction}`),
+  ];
+}
