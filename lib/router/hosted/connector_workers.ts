@@ -42,6 +42,8 @@ export interface Crash {
 /** A stage in a Worker. */
 export interface Tenant {
   readonly secrets: Secrets;
+  /** As in `Facts`. */
+  readonly pool?: string | undefined;
   crashed(crash: Crash): void;
 }
 
@@ -72,9 +74,12 @@ export class ConnectorWorkers {
   choose(
     group: string,
     { oneWorker, startsProcesses }: WorkerNeeds,
+    pool?: string,
   ): ConnectorWorker {
     const open = [...this.#workers].filter((each) => each.group === group)
       .sort((a, b) => a.size - b.size);
+    const withPool = pool && open.find((each) => each.has(pool));
+    if (withPool) return withPool;
     const workersMax = oneWorker ? 1 : this.#groupMax;
     if (open[0]?.size === 0 || open.length >= workersMax) return open[0]!;
     requireOwnCode();
@@ -129,6 +134,10 @@ export class ConnectorWorker {
 
   get size(): number {
     return this.#tenants.size;
+  }
+
+  has(pool: string): boolean {
+    return this.#tenants.values().some((tenant) => tenant.pool === pool);
   }
 
   preload(connector: ConnectorRole): void {

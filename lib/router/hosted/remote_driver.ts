@@ -8,6 +8,7 @@ import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
 import type { StageMemory, StageName } from "../../connector/contract.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
+import type { Facts } from "../../connector/facts.ts";
 import { Link } from "../../connector/host/link.ts";
 import type {
   DriverCalls,
@@ -67,6 +68,7 @@ export type ConnectorStage = StageName & ConnectorSettings;
 
 export class RemoteDriver implements Tenant {
   readonly secrets: Secrets;
+  readonly pool: string | undefined;
   readonly #worker: ConnectorWorker;
   readonly #link: Link<RouterCalls, DriverCalls>;
   readonly #explain: (message: string) => string;
@@ -95,7 +97,7 @@ export class RemoteDriver implements Tenant {
     this.#explain = (message) => explained(hide(message), explanations);
     this.secrets = secrets;
     try {
-      requireAllowed(stage, secrets, host);
+      this.pool = requireAllowed(stage, secrets, host).pool;
     } catch (error) {
       throw this.#hidden(error);
     }
@@ -114,6 +116,7 @@ export class RemoteDriver implements Tenant {
     this.#worker = workers.choose(
       spec.oneWorker ? groupOf(stage) : group,
       spec,
+      this.pool,
     );
     const memory = memoryOf(stage);
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
@@ -249,14 +252,14 @@ function hiddenReport(text: string, hide: (text: string) => string): string {
   );
 }
 
-/** Throws if the options are invalid, or need something that is not granted. */
+/** Returns the facts of the stage. Throws if its options are invalid, or need something that is not granted. */
 export function requireAllowed(
   stage: ConnectorStage,
   secrets: Secrets,
   { grants, local }: ConnectorHost,
-): void {
+): Facts {
   const options = resolvedOptions(stage, secrets);
-  const { uses, table } = specOf(stage)!.facts(options, stage);
+  const facts = specOf(stage)!.facts(options, stage), { uses, table } = facts;
   if (table?.isReplaced && local?.reads !== stage.pipelineId) {
     throw new ConveyorError(
       Code.FailedPrecondition,
@@ -266,4 +269,5 @@ export function requireAllowed(
   const { hosts = [], paths = [] } = uses ?? {};
   for (const host of hosts) grants.requireHost(host);
   for (const path of paths) grants.requirePath(path);
+  return facts;
 }

@@ -6,6 +6,11 @@ import { driver } from "../../../lib/connector/builtin/postgres/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { chainOf, on } from "../../fixtures/routers/chains.ts";
+import {
+  HostedRouter,
+  onLoopback,
+} from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -44,6 +49,23 @@ testOrSkip(postgresMissing ?? pgbouncerMissing, "postgres pool", async (t) => {
     assert((await sql`select distinct pid from pids`).length <= 3);
     await until(async () => await sessions() === 0);
     assertEquals(await sinks[0]!.write(row), ["ok"]);
+  });
+
+  await t.step("keeps max_connections in a router with 8 cores", async () => {
+    await sql`create table cores (n int, pid int default pg_backend_pid())`;
+    const cores =
+      "Object.defineProperty(navigator,'hardwareConcurrency',{value:8})";
+    await using router = await HostedRouter.start({
+      deno: [...onLoopback, `--preload=data:text/javascript,${cores}`],
+    });
+    const fileOf = (_: unknown, n: number) =>
+      chainOf(`shop-${n}`, [
+        on("generate", { rate: 20, template: row[0] }),
+        on("postgres", { url, table: "cores", max_connections: 1 }),
+      ]);
+    await router.apply(Array.from({ length: 6 }, fileOf).join("\n---\n"));
+    await until(async () => await server.count("cores") >= 120);
+    assertEquals((await sql`select distinct pid from cores`).length, 1);
   });
 
   await t.step("gets by with what the server allows", async () => {

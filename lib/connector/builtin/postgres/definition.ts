@@ -5,7 +5,7 @@ import { poolConnectionsMax } from "../../connection/limits.ts";
 import type { StageName } from "../../contract.ts";
 import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import type { Uses } from "../../facts.ts";
+import type { Facts, Uses } from "../../facts.ts";
 import { tls } from "../../login/tls_option.ts";
 import { nameOption } from "../../names/name_option.ts";
 import {
@@ -194,8 +194,8 @@ export const postgresSink: Spec<SinkOptions> = {
     return {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
       ...replaceFacts(options, url),
+      ...serverFacts(options),
       stopsLateWrites: true,
-      uses: uses(options),
       ...!mirror && {
         batch: {
           maxRecords: postgresBatchRecords,
@@ -213,8 +213,8 @@ export const postgresSource: Spec<SourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
-    hasQuery(options) ? { uses: uses(options), ...queryFacts(options) } : ({
-      uses: uses(options),
+    hasQuery(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
+      ...serverFacts(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
       holdsLog: true,
       forgetsSettled: true,
@@ -244,7 +244,7 @@ const slotWords = wordsBy([
 export const postgresLookup: Spec<LookupOptions> = {
   options: since(3, lookupOptions),
   load: driverAt(new URL("./lookup.ts", import.meta.url)),
-  facts: (options) => ({ uses: uses(options) }),
+  facts: serverFacts,
 };
 
 export const postgres: Connector = {
@@ -294,7 +294,13 @@ function planOf(url: string): LoginPlan | undefined {
   return faultOf(url) ? undefined : loginPlanOf(url);
 }
 
-function uses({ url }: ServerOptions): Uses {
+function serverFacts({ url, max_connections }: ServerOptions): Facts {
+  const size = max_connections ?? planOf(url)?.known.connection_limit;
+  const pool = size === undefined ? undefined : databasesOf(url).join();
+  return { uses: uses(url), pool };
+}
+
+function uses(url: string): Uses {
   const { servers, files } = planOf(url) ?? {};
   if (!servers || !files) return { hosts: [url] };
   const paths = [...servers.flatMap(({ path }) => path ?? []), ...files];
