@@ -4,7 +4,7 @@
 export const httpRequestMs = 30_000;
 /** Requests of a Worker that are open at one server, and younger than `dialTurnMs`. Further requests wait. */
 export const httpRequestsAtOnceMax = 512;
-/** Time for the connection that `apply` opens to the server of an `http` sink. Then `apply` warns. */
+/** Time for the connection or the request with which `apply` tries an `http` sink. Then `apply` warns. */
 export const trialConnectionMs = 3_000;
 /** Bytes of an HTTP answer that are read. The rest is dropped. */
 export const httpAnswerBytesMax = 32 * 1024 * 1024;

@@ -1,5 +1,5 @@
 /** What the `http` sink says about a server that may store nothing. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { httpSink } from "../../../lib/connector/builtin/http/definition.ts";
 import { driver } from "../../../lib/connector/builtin/http/sink.ts";
@@ -9,6 +9,7 @@ import {
   optionsOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { tlsFolder } from "../servers/server_program.ts";
 
@@ -32,6 +33,42 @@ Deno.test("http check tries the connection and the certificate, and sends no req
     Code.Unavailable,
   );
   assertEquals(requests, 0);
+});
+
+Deno.test("http check tries each kind of login at check_path", async () => {
+  const logins = [`Basic ${btoa("ada:right")}`, "Bearer right"];
+  await using api = new LoopbackApi(({ pathname }, { method, headers }) => {
+    if (pathname === "/token") return Response.json({ access_token: "right" });
+    const isKnown = logins.includes(headers.get("authorization") ?? "");
+    const status = pathname === "/down" ? 503 : isKnown ? 200 : 401;
+    return new Response(method, { status });
+  });
+  const usual = { url: `${api.url}/events`, check_path: "/me?short" };
+  const check = (given: object) =>
+    driver.check!(optionsOf(httpSink, { ...usual, ...given }), stageOf());
+  const token_url = `${api.url}/token`;
+  for (
+    const given of [
+      { username: "ada", password: "right" },
+      { headers: { Authorization: "Bearer right" } },
+      { oauth: { token_url, client_id: "a", client_secret: "b" } },
+    ]
+  ) assertEquals(await check(given), []);
+  const { message } = await rejection(
+    check({ username: "ada", password: "wrong" }),
+    Code.FailedPrecondition,
+  );
+  assertMatch(message, /401: GET/);
+  await rejection(check({ check_path: "/down" }), Code.Unavailable);
+  assertEquals(
+    new Set(api.requests),
+    new Set(["/me?short", "/token", "/down"]),
+  );
+  assertThrows(
+    () => optionsOf(httpSink, { ...usual, check_path: `//${api.host}` }),
+    Error,
+    "must be a path",
+  );
 });
 
 Deno.test("http sink warns once of an answer 200 that reports a failure", async () => {

@@ -112,6 +112,14 @@ const sinkOptions = group(
       headers:
         'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
     }),
+    check_path: optional(
+      text(
+        'must be a path such as "/me"',
+        (path) => /^\/(?![/\\])[!-~]*$/.test(path),
+      ),
+      "`apply` sends `GET` with the sink's login to this path of the same server, and needs a status of success.",
+      { since: 4 },
+    ),
     ...basicLoginFields,
     oauth: oauthField,
     signature: sinkSignature,

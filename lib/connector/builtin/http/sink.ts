@@ -10,9 +10,11 @@ import { digest } from "../../digest.ts";
 import {
   type Answer,
   answerError,
+  blamelessCode,
   codeOfAnswer,
 } from "../../http/http_answer.ts";
 import { HttpClient } from "../../http/http_client.ts";
+import { trialConnectionMs } from "../../http/limits.ts";
 import { sendEach } from "../../http/send_each.ts";
 import { tryConnection } from "../../http/trial_connection.ts";
 import { OAuthTokens } from "../../login/oauth_tokens.ts";
@@ -26,9 +28,10 @@ import { Signatures } from "./signatures.ts";
 export const driver: SinkDriver<HttpSinkOptions> = {
   async check(options) {
     await using tokens = options.oauth && new OAuthTokens(options.oauth);
-    await tokens?.get();
-    // Any request could have an effect.
-    await tryConnection(options);
+    const token = await tokens?.get();
+    // A request that the user has not named could have an effect.
+    if (options.check_path === undefined) await tryConnection(options);
+    else await tryLogin(options, options.check_path, token?.value);
     return [];
   },
   open(options, { log }) {
@@ -44,6 +47,20 @@ export const driver: SinkDriver<HttpSinkOptions> = {
     };
   },
 };
+
+async function tryLogin(
+  options: HttpSinkOptions,
+  path: string,
+  token: string | undefined,
+): Promise<void> {
+  using client = new HttpClient(options);
+  const answer = await client.send(new URL(path, options.url), {
+    headers: token ? { authorization: `Bearer ${token}` } : {},
+    needsOnlyStatus: true,
+    deadlineMs: systemClock.monotonicMs() + trialConnectionMs,
+  });
+  if (!answer.ok) throw answerError(answer, blamelessCode(answer.status));
+}
 
 /** Sends one request. `key` is its idempotency key. */
 type Post = (
