@@ -148,6 +148,11 @@ export class KafkaServer implements AsyncDisposable {
     return new TextDecoder().decode(stdout);
   }
 
+  /** The folder with the log of partition 0. */
+  logFolder(topic: string): string {
+    return `${this.#folder}/data/${topic}-0`;
+  }
+
   async kill(): Promise<void> {
     if (this.#process) signalled(this.#process, "SIGKILL");
     await this.#process?.status;
