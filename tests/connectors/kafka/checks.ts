@@ -36,6 +36,20 @@ export const checkSituations: Situations = {
     );
   },
 
+  "warns of a topic with too few replicas": async (server) => {
+    await using drivers = new Drivers(server);
+    const check = async (topic: string, needed: string) => {
+      await server.createTopic(topic, 1, { "min.insync.replicas": needed });
+      const given = { brokers: [server.address], topic };
+      return sinkDriver.check!(optionsOf(kafkaSink, given), drivers.stage);
+    };
+    assertEquals(await check("enough", "1"), []);
+    assertStringIncludes(
+      String(await check("too-few", "2")),
+      "min.insync.replicas=2, but a replication factor of 1",
+    );
+  },
+
   "checks the topic, TLS and credentials": async (server) => {
     await using drivers = new Drivers(server);
     await server.createTopic("secured");

@@ -11,14 +11,34 @@ import { existing, type Topic, TopicClient } from "./topic_client.ts";
 /** The bits of `Topic.rights`. A broker that reports rights always sets `Describe`. */
 const rightBits = { Read: 1 << 3, Write: 1 << 4, Describe: 1 << 8 };
 
-/** Throws if the topic cannot be used with these options. Warns of leaders that cannot be reached. */
+/** Throws if the topic cannot be used with these options. Warns of leaders that cannot be reached, and of too few replicas. */
 export async function checkTopic(
   options: TopicOptions,
   right: "Read" | "Write",
 ): Promise<readonly string[]> {
   using client = new TopicClient(options);
   const topic = existing(options, await client.find(true));
-  return await checkTopics(client, [topic], right);
+  return [
+    ...await checkTopics(client, [topic], right),
+    ...right === "Write" ? await checkReplicas(client, topic) : [],
+  ];
+}
+
+/** Only a warning, because a newer broker lowers the setting to the number of replicas. */
+async function checkReplicas(
+  client: TopicClient,
+  { name, replicas }: Topic,
+): Promise<readonly string[]> {
+  const needed = Number(
+    (await settingsOf(client, name))("min.insync.replicas"),
+  );
+  return needed > replicas
+    ? [
+      `Kafka topic ${
+        quote(name)
+      } has min.insync.replicas=${needed}, but a replication factor of ${replicas}. Older brokers then store no message. Lower the setting, or add replicas`,
+    ]
+    : [];
 }
 
 /** As `checkTopic`, for topics that were described with their rights. */
@@ -70,7 +90,7 @@ export function requireRight(
   );
 }
 
-/** Reads the settings that make messages expire. A setting is empty if the broker does not tell it. */
+/** Reads the settings that make messages expire or wait. A setting is empty if the broker does not tell it. */
 export async function settingsOf(
   client: TopicClient,
   topic: string,
@@ -82,6 +102,7 @@ export async function settingsOf(
       "retention.ms",
       "cleanup.policy",
       "message.timestamp.type",
+      "min.insync.replicas",
     ],
   };
   const answer = await client.askAny((connection) =>

@@ -22,6 +22,8 @@ export interface Topic extends TopicName {
   readonly nameId: string;
   /** One for each partition. Undefined while the partition has no leader. */
   readonly leaders: readonly (Leader | undefined)[];
+  /** The replicas of the partition that has the fewest. */
+  readonly replicas: number;
   /** A bit for each operation that the login may do, if the request has asked for them. */
   readonly rights: number;
   /** True for a topic of Kafka itself, such as `__consumer_offsets`. */
@@ -231,6 +233,10 @@ export function topicsIn(answer: metadataV12.MetadataResponse): Topics {
         id: topicId === noId ? nameId : topicId,
         nameId,
         leaders,
+        replicas: partitions.reduce(
+          (fewest, { replicaNodes }) => Math.min(fewest, replicaNodes.length),
+          Infinity,
+        ),
         rights: topic.topicAuthorizedOperations,
         isInternal: topic.isInternal,
       },
