@@ -4,7 +4,12 @@ import { Code } from "../../../lib/base/errors.ts";
 import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
 import { driver } from "../../../lib/connector/builtin/clickhouse/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -53,6 +58,27 @@ testOrSkip(pythonMissing, "clickhouse with views", async ({ step }) => {
       ),
       "18\t18\t18\t18",
     );
+  });
+
+  await step("check names the right that a trial of views needs", async () => {
+    let isGranted = false;
+    await using guard = new LoopbackApi(async ({ search }, request) => {
+      const body = await request.text();
+      return body.includes("format(") && !isGranted
+        ? new Response("Code: 497. DB::Exception: (ACCESS_DENIED)", {
+          status: 403,
+        })
+        : await fetch(`${url}/${search}`, { method: "POST", body });
+    });
+    const warningsOfViews = async () =>
+      (await driver.check!(options("raw", { url: guard.url }), stageOf()))
+        .filter((warning) => warning.includes("views"));
+    assertMatch(
+      (await warningsOfViews()).join(),
+      /sizes.*grant CREATE TEMPORARY TABLE/,
+    );
+    isGranted = true;
+    assertEquals(await warningsOfViews(), []);
   });
 
   await step(
