@@ -10,7 +10,7 @@ type Fault = (
   chance: Chance,
 ) => Promise<void>;
 
-/** Ticks of the load that outlast a lease. */
+/** Ticks of the load that outlast a lease of the default length. */
 const leaseTicks = 40;
 
 export const faults: Readonly<Record<string, Fault>> = {
@@ -44,7 +44,8 @@ export const faults: Readonly<Record<string, Fault>> = {
   "a kill with writes in the network": async (trial, victim, chance) => {
     const release = await queueRecords(trial, victim, chance);
     await victim.kill();
-    await trial.orders.ticks(2 * leaseTicks);
+    await trial.movedFrom(victim);
+    await trial.orders.ticks(leaseTicks);
     release();
     await trial.start(victim);
   },
@@ -83,7 +84,8 @@ export const faults: Readonly<Record<string, Fault>> = {
     const restores = trial.routers.map((each) => cut(trial.targetLinks(each)));
     await trial.orders.ticks(1 + chance.below(10));
     const restorePeers = cut(trial.peerLinks(victim));
-    await trial.orders.ticks(leaseTicks + chance.below(10));
+    await trial.movedFrom(victim);
+    await trial.orders.ticks(10 + chance.below(10));
     restorePeers();
     await trial.orders.ticks(10 + chance.below(10));
     // The routers find the targets again one after the other.

@@ -1,10 +1,10 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task kills moves [--seed N] [--seeds N] [--rounds N] [--fault TEXT] [--package FOLDER]`: each key
+ * `deno task kills moves [--seed N] [--seeds N] [--rounds N] [--fault TEXT]... [--package FOLDER]`: each key
  * ends with its last value in PostgreSQL, in OpenSearch, in a compacted topic and at a gRPC sink, while
  * faults move the partitions between three routers. A round has each fault once, in a random order.
  *
- * `--fault` keeps the faults with this text in their name. `--package` runs the routers of another
+ * `--fault` keeps the faults with one of these texts in their name. `--package` runs the routers of another
  * checkout. The seed decides faults, victims and pipelines, but not the timing of the processes.
  */
 import { resolve } from "node:path";
@@ -24,12 +24,15 @@ const { values: flags } = parseArgs({
     seed: { type: "string", default: `${Math.floor(Math.random() * 1e9)}` },
     seeds: { type: "string", default: "1" },
     rounds: { type: "string", default: "1" },
-    fault: { type: "string", default: "" },
+    fault: { type: "string", multiple: true, default: [""] },
     package: { type: "string" },
   },
 });
-const names = Object.keys(faults).filter((name) => name.includes(flags.fault));
-if (names.length === 0) throw new Error(`No fault is named "${flags.fault}"`);
+const names = flags.fault.flatMap((text) => {
+  const found = Object.keys(faults).filter((name) => name.includes(text));
+  if (found.length === 0) throw new Error(`No fault is named "${text}"`);
+  return found;
+});
 
 const missing = kafkaMissing ?? postgresMissing ?? openSearchMissing;
 if (missing) throw new Error(missing);

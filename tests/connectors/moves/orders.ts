@@ -15,6 +15,7 @@ export interface Order {
 
 export const partitions = 6;
 export const lastStep = 3;
+/** The pace of the load. Faults last for ticks, so a busy machine does not shorten them. */
 const tickMs = 100;
 const ticksBetweenSteps = 5;
 const ordersInTick = 2;

@@ -31,7 +31,7 @@ export interface Servers {
   readonly postgres: PostgresServer;
 }
 
-/** It takes time for each record, so that a fault can find records inside a function. */
+/** Its pause is part of the load, and waits for nothing. It keeps records inside the function, where a fault can find them. */
 const slowFunction = `export default async (record) => {
   await new Promise((done) => setTimeout(done, 2));
   return record;
@@ -129,23 +129,38 @@ export class Trial implements AsyncDisposable {
     }
   }
 
+  /** Resolves when the other routers pull all partitions. A busy router can have a longer lease. */
+  movedFrom(router: RouterNode): Promise<void> {
+    const others = this.routers.filter((each) => each !== router);
+    const all = partitions * this.targets.length;
+    return until(async () => {
+      await this.orders.ticks(3);
+      return await sumOf(/^conveyor_pulls\b/, others) >= all;
+    });
+  }
+
   /** True if no router has a record in flight. */
   async isIdle(): Promise<boolean> {
-    for (const { url } of this.routers) {
-      await using admin = await AdminClient.connect(url);
-      const metrics = Object.entries(await admin.metrics());
-      if (
-        metrics.some(([name, value]) => /waiting_records/.test(name) && value)
-      ) {
-        return false;
-      }
-    }
-    return true;
+    return await sumOf(/waiting_records/, this.routers) === 0;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#owned.disposeAsync();
   }
+}
+
+async function sumOf(
+  metric: RegExp,
+  routers: readonly RouterNode[],
+): Promise<number> {
+  let sum = 0;
+  for (const { url } of routers) {
+    await using admin = await AdminClient.connect(url);
+    for (const [name, value] of Object.entries(await admin.metrics())) {
+      if (metric.test(name)) sum += value;
+    }
+  }
+  return sum;
 }
 
 function pipeline(connector: object, target: Target, chance: Chance): string {
