@@ -48,6 +48,10 @@ export const tenuresLookMs = 250;
 export const leftSharesLookMs = 3_000;
 /** A call that fails after this share of its timeout counts as timed out. Its target may still apply it. */
 export const timedOutShare = 0.5;
+/** The share of a stage's timeout that a connector's write may take. Then its server counts as unavailable. */
+export const writeTimeoutShare = 0.8;
+/** After a reread for a call without an answer, this many of its waits pass before the next. Calls in between are reported. */
+export const rereadPauseWaits = 4;
 /** Time that a target gets to apply a write without an answer, once it takes records again. Then they are read again. */
 export const unansweredWriteMs = 3_000;
 /** Earlier holders of a partition that the cluster remembers. A late write of another one becomes a gap. */

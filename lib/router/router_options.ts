@@ -121,7 +121,7 @@ export interface RouterSettings {
   readonly drainTimeoutMs?: number;
   /** Time without contact to the cluster after which other routers take this one's partitions, in ms. @default 3000 */
   readonly leaseMs?: number;
-  /** What follows a write that may have arrived after its partition had moved. @default "reread" */
+  /** What follows a write that may have arrived after newer ones. @default "reread" */
   readonly onLateWrite?: OnLateWrite;
 }
 

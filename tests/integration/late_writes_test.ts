@@ -1,8 +1,8 @@
 /**
- * Goal: the write of a router that dies is not silent, although its target applies it after those of the next owner.
- * Method: three routers send numbers to an HTTP server that keeps the last one. The server delays one request.
+ * Goal: a write that its target applies after newer ones is not silent. Its router has died, or the write has timed out.
+ * Method: three routers send numbers to HTTP servers. Each server applies one request only after the last number.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { onLoopback } from "../fixtures/routers/hosted_router.ts";
 import {
@@ -13,81 +13,112 @@ import { until } from "../fixtures/time/until.ts";
 
 const delayed = 30, count = delayed + 1;
 
-/** Resolves with the numbers in the order in which the server has applied them, once `isOver` holds. */
-async function appliedAfterKill(
+class LateTarget implements AsyncDisposable {
+  /** The numbers in the order in which the server has applied them. */
+  readonly applied: number[] = [];
+  /** True once the delayed request has arrived. */
+  hasDelayed = false;
+  readonly #lastApplied = Promise.withResolvers<void>();
+  readonly #server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const { n } = await request.json();
+      if (n === delayed && !this.hasDelayed) {
+        this.hasDelayed = true;
+        await this.#lastApplied.promise;
+      }
+      this.applied.push(n);
+      if (n === count) this.#lastApplied.resolve();
+      return new Response();
+    },
+  );
+
+  /** The numbers from the first arrival of the last one on. */
+  get ending(): readonly number[] {
+    const at = this.applied.indexOf(count);
+    return at < 0 ? [] : this.applied.slice(at);
+  }
+
+  /** `linger` decides whether the delayed request has others in its call, so that the connector still answers. */
+  pipeline(id: string, timeout: string, linger = "0s"): string {
+    const url = `http://127.0.0.1:${this.#server.addr.port}`;
+    return `
+      id: ${id}
+      enabled: true
+      stages:
+        - { id: read, connector: { generate: { rate: 20, count: ${count} } } }
+        - id: store
+          connector: { http: { url: "${url}" } }
+          batch: { max_records: 4, linger: ${linger} }
+          retry: { attempt_timeout: ${timeout} }
+      edges: [read -> store]`;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#lastApplied.resolve();
+    await this.#server.shutdown();
+  }
+}
+
+/** `judge` gets each target after its late write, with the log lines of its pipeline. */
+async function withLateWrites(
   flags: readonly string[],
-  isOver: (applied: readonly number[], log: string) => boolean,
-): Promise<readonly number[]> {
+  judge: (
+    target: LateTarget,
+    logged: (text: string) => boolean,
+  ) => Promise<void>,
+): Promise<void> {
   await using cluster = await RouterCluster.start(3, { deno: onLoopback }, [
     "--connector-hosts=*",
     ...flags,
   ]);
-  const applied: number[] = [], reached = Promise.withResolvers<void>();
-  const killed = Promise.withResolvers<void>();
-  let isLateApplied = false, isKilled = false;
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    async (request) => {
-      const { n } = await request.json();
-      if (n === delayed && !isKilled) {
-        reached.resolve();
-        await killed.promise;
-        return new Response();
-      }
-      applied.push(n);
-      if (n === count && !isLateApplied) applied.push(delayed);
-      isLateApplied ||= n === count;
-      return new Response();
-    },
-  );
-  await cluster.apply(`
-    id: numbers
-    enabled: true
-    stages:
-      - { id: read, connector: { generate: { rate: 20, count: ${count} } } }
-      - id: store
-        connector: { http: { url: "http://127.0.0.1:${server.addr.port}" } }
-        retry: { attempt_timeout: 3s }
-    edges: [read -> store]`);
-  try {
-    await reached.promise;
-    await (await readerOf(cluster)).kill();
-    isKilled = true;
-  } finally {
-    killed.resolve();
-  }
-  const log = () =>
-    cluster.nodes.flatMap((node) => node.runs ? node.process.lines : []).join();
-  await until(() => isLateApplied && isOver(applied, log()));
+  const judged = async (target: LateTarget, id: string): Promise<void> => {
+    await until(() => target.ending.includes(delayed));
+    await judge(
+      target,
+      (text) =>
+        cluster.nodes.some(({ runs, process }) =>
+          runs &&
+          process.lines.some((line) =>
+            line.includes(text) && line.includes(`source=${id}/read`)
+          )
+        ),
+    );
+  };
+  await using slow = new LateTarget(), killed = new LateTarget();
+  await cluster.apply(slow.pipeline("slow", "3s", "1s"));
+  await judged(slow, "slow");
+  await cluster.ctl("disable", "slow");
+  await until(async () => (await readersOf(cluster)).length === 0);
+
+  await cluster.apply(killed.pipeline("killed", "4s"));
+  await until(() => killed.hasDelayed);
+  const [reader] = await readersOf(cluster);
+  await reader!.kill();
+  await judged(killed, "killed");
   const { stdout } = await cluster.ctl("gaps", "-o", "json");
   assertEquals(JSON.parse(stdout), []);
-  return applied;
 }
 
-async function readerOf({ nodes }: RouterCluster): Promise<RouterNode> {
-  for (;;) {
-    for (const node of nodes) {
-      await using admin = await AdminClient.connect(node.url);
-      const pulls = Object.entries(await admin.metrics())
-        .some(([name, value]) => /^conveyor_pulls\b/.test(name) && value > 0);
-      if (pulls) return node;
-    }
-  }
+async function readersOf({ nodes }: RouterCluster): Promise<RouterNode[]> {
+  const pulls = await Promise.all(nodes.map(async ({ url }) => {
+    await using admin = await AdminClient.connect(url);
+    return Object.entries(await admin.metrics())
+      .some(([name, value]) => /^conveyor_pulls\b/.test(name) && value > 0);
+  }));
+  return nodes.filter((_, at) => pulls[at]);
 }
 
-Deno.test("the next owner reads again what a killed router may have overwritten", async () => {
-  const applied = await appliedAfterKill(
-    [],
-    (applied, log) =>
-      log.includes("Reading records again") && applied.at(-1) === count,
-  );
-  assert(applied.lastIndexOf(delayed) > applied.indexOf(count) + 1);
-});
+Deno.test("a partition is read again after a late write, so the newest record is last", () =>
+  withLateWrites([], async (target, logged) => {
+    await until(() => logged("Reading records again"));
+    await until(() => target.ending.lastIndexOf(count) > 0);
+    assertEquals(target.ending.slice(0, 2), [count, delayed]);
+    assertEquals(target.ending.slice(-2), [delayed, count]);
+  }));
 
-Deno.test("with --on-late-write log, the next owner warns and reads nothing again", async () => {
-  const applied = await appliedAfterKill(
-    ["--on-late-write", "log"],
-    (_, log) => log.includes("A write may have arrived after its partition"),
-  );
-  assertEquals(applied.slice(applied.indexOf(count)), [count, delayed]);
-});
+Deno.test("with --on-late-write log, the owner warns of a late write and reads nothing again", () =>
+  withLateWrites(["--on-late-write", "log"], async (target, logged) => {
+    await until(() => logged("A write may have arrived after newer ones"));
+    assertEquals(target.ending, [count, delayed]);
+  }));

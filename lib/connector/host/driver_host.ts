@@ -14,6 +14,7 @@ import type {
   ReadRequest,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
+import { writeTimeoutShare } from "../../records/limits.ts";
 import { specOf } from "../builtin/connectors.ts";
 import { resolvedOptions } from "../connector_options.ts";
 import type {
@@ -35,7 +36,7 @@ import type { Lag } from "../lag.ts";
 import { FolderFallback } from "../sink/folder_fallback.ts";
 import type { SourceGaps } from "./gap_gate.ts";
 import { KnownLease } from "./known_lease.ts";
-import { movedBytesMin, writeTimeoutShare } from "./limits.ts";
+import { movedBytesMin } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { portWarnings } from "./listen_port.ts";
 import { loadDriver } from "./load_driver.ts";

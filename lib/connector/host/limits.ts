@@ -1,10 +1,5 @@
 /** The limits of `lib/connector/host/`. Each comment says what happens at the limit. */
 
-/**
- * The share of a stage's timeout that a write to a server may take. Then the server counts as
- * unavailable, and the status names it.
- */
-export const writeTimeoutShare = 0.8;
 /** Bytes of a row that a connector finds for a lookup. With a larger row, the record fails. */
 export const lookupRowBytesMax = 64 * 1024;
 /**

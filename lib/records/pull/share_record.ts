@@ -12,8 +12,9 @@ export interface Place {
   readonly epoch: number;
 }
 
-/** A holder whose writes may arrive after those of the next one. */
+/** A holder whose writes may arrive after later ones. */
 export interface Doubt {
+  /** If a holder doubts its own calls, this is the id of no lease. */
   readonly leaseId: string;
   /** Before all records that the holder had in flight. */
   readonly from: Place;
@@ -43,6 +44,11 @@ export function claimed(
       ? doubts
       : added(doubts, { ...lost, leaseId: holder }),
   };
+}
+
+/** The record after a call of its holder has overtaken a call without an answer. */
+export function withDoubt(record: ShareRecord, doubt: Doubt): ShareRecord {
+  return { ...record, doubts: added(record.doubts, doubt) };
 }
 
 /** The record after all calls of a lease have ended, and none of them can be late. */
@@ -83,7 +89,9 @@ export function reread(record: ShareRecord, done: Doubt): ShareRecord {
       if (n === at && doubt.waitMs === done.waitMs) {
         return { leaseId: doubt.leaseId, from };
       }
-      return n > at ? { ...doubt, from } : doubt;
+      // After a reset by an operator, the cursor has not gone back.
+      const isLater = n > at && doubt.from.epoch === from.epoch;
+      return isLater ? { ...doubt, from } : doubt;
     }),
   };
 }

@@ -1,7 +1,7 @@
 /**
  * The time in which this router holds one share of a source, under one lease. It claims the share when the earlier
  * holder has released it or has lost its lease. It releases the share when its records are settled or withdrawn, and
- * their calls have ended. A router without others stores nothing and withdraws nothing.
+ * their calls have ended. A router without others stores no holder and withdraws nothing.
  */
 import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
@@ -10,7 +10,7 @@ import { pause } from "../../base/pause.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { Fence } from "../flow/acks/fence.ts";
+import { Fence, type Writer } from "../flow/acks/fence.ts";
 import type { Flow } from "../flow/flow.ts";
 import {
   handoverMs,
@@ -20,11 +20,14 @@ import {
   tenureWriteMs,
   unansweredWriteMs,
 } from "../limits.ts";
+import { DoubtTimes } from "./doubt_times.ts";
 import {
   claimed,
   type Doubt,
   type Place,
   reread,
+  type ShareRecord,
+  withDoubt,
   withLateWrite,
   withoutLease,
 } from "./share_record.ts";
@@ -39,12 +42,11 @@ export interface LateWrites {
   waitAfterLoss(share: Share): number | undefined;
   /** Sets the cursor back. No pull of the share runs. */
   rewind(share: Share, place: Place): Promise<void>;
-  /** Reports a late write that no reread mends. A second report for the same lease stores no second gap. */
-  report(
-    share: Share,
-    leaseId: string,
-    holder: "reported" | "vanished",
-  ): Promise<void>;
+  /**
+   * Reports a late write that no reread mends. It is `seen` if a call was still open when the share moved. A second
+   * report with the same id stores no second gap.
+   */
+  report(share: Share, id: string, write: "seen" | "possible"): Promise<void>;
 }
 
 export interface TenureParts {
@@ -66,6 +68,9 @@ export interface TenureParts {
   readonly stopped: AbortSignal;
 }
 
+/** The command level of the first release with fences. */
+const fenceLevel = 4;
+
 type Pull = Pick<SourcePull, "ended" | "drain" | "close">;
 
 export class Tenure {
@@ -86,8 +91,7 @@ export class Tenure {
   #wasNamed = false;
   /** True while `ready` is pending. */
   #isBusy = false;
-  /** When to read again, by the lease id and the wait of a doubt. */
-  readonly #dueMs: Map<string, number> = new Map();
+  readonly #doubts: DoubtTimes = new DoubtTimes(crypto.randomUUID());
 
   /** `earlier` is the last tenure of the share on this router. */
   constructor(
@@ -99,7 +103,7 @@ export class Tenure {
     this.#share = share;
     this.#parts = parts;
     this.#stored = new StoredShare(parts.replicated, shareKey(share));
-    this.fence = new Fence(lease);
+    this.fence = new Fence(lease, (writer) => this.#overtaken(writer));
     this.ready = this.#busy(this.#begin(earlier?.ended));
     this.ended = this.#over.promise.then(() => this.#end());
   }
@@ -124,6 +128,7 @@ export class Tenure {
     if (this.#isBusy) return;
     // The router was alone at the start.
     if (!alone && !this.#holds) return void this.#busy(this.#claim());
+    if (this.#doubts.unstored) return void this.#busy(this.#storeOwnDoubt());
     const due = this.#dueDoubt();
     if (due === undefined) return;
     if (due.from.cursor === undefined) void this.#busy(this.#report(due));
@@ -173,6 +178,7 @@ export class Tenure {
         });
       }, signal)
     );
+    if (isDone && this.#holds) this.#warnOfUnfenced();
     if (!isDone || lost === undefined) return;
     log.info(
       "Partition taken over from a router that lost its lease",
@@ -186,6 +192,7 @@ export class Tenure {
     // The next owner does not wait for a share that nobody holds.
     const wasAlone = !this.#mayHold && fence.records > 0;
     if (wasAlone && !isAlone(replicated)) await this.#claim();
+    if (fence.records > 0 && !stopping.aborted) this.#warnOfUnfenced();
     const untilMs = clock.monotonicMs() + handoverMs;
     while (
       (this.#pulls.size > 0 || fence.records > 0) && !fence.isClosed &&
@@ -228,9 +235,12 @@ export class Tenure {
 
   async #storeRelease(signal: AbortSignal): Promise<void> {
     const { lateWrites, owns, stopping } = this.#parts, share = this.#share;
-    const { lateWrite, lease: { id: leaseId } } = this.fence;
-    const waitMs = lateWrite === "unanswered" ? unansweredWriteMs : 0;
-    await this.#stored.update(async (record) => {
+    const leaseId = this.fence.lease.id;
+    await this.#stored.update(async (stored) => {
+      const record = this.#withOwnDoubt(stored);
+      const isLeftOut = this.#doubts.unstored && record === stored;
+      const lateWrite = isLeftOut ? "unanswered" : this.fence.lateWrite;
+      const waitMs = lateWrite === "unanswered" ? unansweredWriteMs : 0;
       // An attempt can succeed without an answer. A takeover would have left a doubt.
       const isNamed = record.holder === leaseId ||
         record.doubts.some((doubt) => doubt.leaseId === leaseId);
@@ -244,45 +254,86 @@ export class Tenure {
       const doubt = { leaseId, from: lateWrites.placeOf(share), waitMs };
       const next = withLateWrite(record, doubt);
       if (next) return next;
-      await lateWrites.report(share, leaseId, "reported");
+      await lateWrites.report(share, leaseId, "seen");
       return withoutLease(record, leaseId);
     }, signal);
+  }
+
+  /** A router without others reads again only for a sink that is known to overwrite, as repeats do no harm there. */
+  #overtaken({ onlyAppends, overwrites, retry }: Writer): void {
+    const { replicated, lateWrites, clock } = this.#parts;
+    if (onlyAppends || isAlone(replicated) && !overwrites) return;
+    this.#doubts.overtaken(
+      lateWrites.placeOf(this.#share),
+      Math.max(retry.attemptTimeoutMs, unansweredWriteMs),
+      clock.monotonicMs(),
+    );
+    this.#parts.changed();
+  }
+
+  #storeOwnDoubt(): Promise<boolean> {
+    return this.#tried(async (signal) => {
+      await this.#stored.update((record) => this.#withOwnDoubt(record), signal);
+      if (this.#holds || isAlone(this.#parts.replicated)) this.#doubts.stored();
+    });
+  }
+
+  /** Adds nothing after a takeover, because the next holder may have set the cursor before the doubt's place. */
+  #withOwnDoubt(record: ShareRecord): ShareRecord {
+    const { unstored } = this.#doubts;
+    const holds = record.holder === this.fence.lease.id ||
+      isAlone(this.#parts.replicated);
+    return unstored && holds ? withDoubt(record, unstored) : record;
   }
 
   /** The wait begins when the target takes records again. A target that hangs has not applied the late write either. */
   #dueDoubt(): Doubt | undefined {
     const { clock, lateWrites } = this.#parts;
-    return this.#stored.record?.doubts.find(({ leaseId, from, waitMs }) => {
-      if (waitMs === undefined) return false;
-      const key = `${leaseId} ${waitMs}`, nowMs = clock.monotonicMs();
-      const isStuck = this.fence.records > 0 && from.cursor !== undefined &&
-        lateWrites.placeOf(this.#share).cursor === from.cursor;
-      if (isStuck || !this.#dueMs.has(key)) {
-        this.#dueMs.set(key, nowMs + waitMs);
-      }
-      return !isStuck && nowMs >= this.#dueMs.get(key)!;
-    });
+    const isStuck = ({ cursor }: Place): boolean =>
+      this.fence.records > 0 && cursor !== undefined &&
+      lateWrites.placeOf(this.#share).cursor === cursor;
+    const { doubts = [] } = this.#stored.record ?? {};
+    return this.#doubts.due(doubts, isStuck, clock.monotonicMs());
   }
 
   async #reread(doubt: Doubt): Promise<void> {
-    const { lateWrites } = this.#parts;
+    const { lateWrites, clock } = this.#parts;
     const ended = Array.from(this.#pulls, ({ ended }) => ended);
     this.#restartPulls();
     await Promise.all(ended);
     if (this.isOver || this.fence.isClosed) return;
+    const change = (record: ShareRecord): ShareRecord => {
+      const next = reread(record, doubt);
+      // No router reports on an own doubt later.
+      return this.#doubts.isOwn(doubt)
+        ? withoutLease(next, doubt.leaseId)
+        : next;
+    };
     await this.#tried(async (signal) => {
       await lateWrites.rewind(this.#share, doubt.from);
-      await this.#stored.update((record) => reread(record, doubt), signal);
-      this.#dueMs.delete(`${doubt.leaseId} ${doubt.waitMs}`);
+      await this.#stored.update(change, signal);
+      this.#doubts.done(doubt, clock.monotonicMs());
+    });
+    this.#doubts.wentBack(doubt.from);
+  }
+
+  #report(doubt: Doubt): Promise<boolean> {
+    const { lateWrites, clock } = this.#parts, { leaseId } = doubt;
+    return this.#tried(async (signal) => {
+      await lateWrites.report(this.#share, leaseId, "possible");
+      await this.#stored.update((each) => withoutLease(each, leaseId), signal);
+      this.#doubts.done(doubt, clock.monotonicMs());
     });
   }
 
-  #report({ leaseId, waitMs }: Doubt): Promise<boolean> {
-    return this.#tried(async (signal) => {
-      await this.#parts.lateWrites.report(this.#share, leaseId, "vanished");
-      await this.#stored.update((each) => withoutLease(each, leaseId), signal);
-      this.#dueMs.delete(`${leaseId} ${waitMs}`);
-    });
+  /** A router of an earlier release stores no holder, so any share may come from it or go to it. */
+  #warnOfUnfenced(): void {
+    const { levelLowest } = this.#parts.replicated.metadata.levels;
+    if (levelLowest >= fenceLevel) return;
+    log.warn(
+      "Partition moves beside a router of an earlier release: old records can arrive after newer ones",
+      this.#fields,
+    );
   }
 
   #restartPulls(): void {

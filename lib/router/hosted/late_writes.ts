@@ -1,5 +1,5 @@
 /**
- * Mends writes that may have arrived after those of a partition's next owner. The cursor of a connector goes back, so
+ * Mends writes that may have arrived after newer ones. The cursor of a connector goes back, so
  * that the newest records are written last. A source that cannot go back gets a gap or a warning.
  */
 import { log } from "../../base/log.ts";
@@ -67,23 +67,23 @@ export class ReplicatedLateWrites implements LateWrites {
     const reserved = saved.reserved + 1n;
     await cursors.save(sourceId, partition, { cursor, epoch, reserved });
     log.warn(
-      "Reading records again: a write of the partition's previous router may have arrived late",
+      "Reading records again: a write may have arrived after newer ones",
       { source: sourceId, partition },
     );
   }
 
   async report(
     { sourceId, partition }: Share,
-    leaseId: string,
-    holder: "reported" | "vanished",
+    id: string,
+    write: "seen" | "possible",
   ): Promise<void> {
     const { gaps, onLateWrite } = this.#parts;
     for (const entry of this.#entriesOf(sourceId)) {
-      // Each crash has a vanished holder, so only a sink that is known to overwrite makes it a gap.
-      const isGap = onLateWrite === "reread" && (holder === "reported" ||
+      // A late write is possible at each crash and timeout, so only a sink that is known to overwrite makes it a gap.
+      const isGap = onLateWrite === "reread" && (write === "seen" ||
         this.#writersBehind(entry).some(({ overwrites }) => overwrites));
       if (!isGap) {
-        log.warn("A write may have arrived after its partition had moved", {
+        log.warn("A write may have arrived after newer ones", {
           pipeline: entry.pipelineId,
           source: sourceId,
           partition,
@@ -91,9 +91,9 @@ export class ReplicatedLateWrites implements LateWrites {
         continue;
       }
       await gaps.keep(entry, partition, {
-        id: `late write ${leaseId}`,
+        id: `late write ${id}`,
         what:
-          `A write may have arrived after partition ${partition} had moved to another router, so a target can have an old record in place of a newer one`,
+          `A write of partition ${partition} may have arrived after newer ones, so a target can have an old record in place of a newer one`,
         wayOut:
           "Compare the targets with the source, or send the latest records again",
         onGap: "continue",

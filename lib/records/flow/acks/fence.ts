@@ -5,11 +5,17 @@
  */
 import type { Lease } from "../../../metadata/consensus/node_lease.ts";
 import { pullBeginMs } from "../../limits.ts";
+import type { CompiledStage } from "../../pipeline/types.ts";
+
+export type Writer = Pick<
+  CompiledStage,
+  "id" | "onlyAppends" | "overwrites" | "retry"
+>;
 
 /** A call with records of a fence. */
 export interface FencedCall {
   /** The stage, if a late arrival of the call can put an old record behind a newer one. */
-  readonly writer: object | undefined;
+  readonly writer: Writer | undefined;
   /** Ends a call that could wait forever. */
   readonly cancel: (() => void) | undefined;
 }
@@ -24,12 +30,15 @@ export class Fence {
   /** True if a write was still open after the end of the lease. */
   #hasOutlivedLease = false;
   readonly #calls: Set<FencedCall> = new Set();
-  /** The writers whose latest call has timed out. */
-  readonly #unanswered: Set<object> = new Set();
+  /** The ids of the writers whose latest call has got no answer. */
+  readonly #unanswered: Set<string> = new Set();
+  readonly #overtaken: (writer: Writer) => void;
   #isClosed = false;
 
-  constructor(lease: Lease) {
+  /** Calls `overtaken` at the first answer after a call without one, before the records of that answer settle. */
+  constructor(lease: Lease, overtaken: (writer: Writer) => void = () => {}) {
     this.lease = lease;
+    this.#overtaken = overtaken;
   }
 
   /** Asks the lease each time, because no timer has fired yet when a process wakes from a pause. */
@@ -68,7 +77,10 @@ export class Fence {
     // The next owner reads nothing in its first moments.
     const isLate = this.lease.leftMs() < -pullBeginMs;
     this.#hasOutlivedLease ||= isLate;
-    if (how === "answered") this.#unanswered.delete(writer);
-    else if (how === "unanswered" || isLate) this.#unanswered.add(writer);
+    if (how === "unanswered" || how === "failed" && isLate) {
+      this.#unanswered.add(writer.id);
+    }
+    if (how !== "answered" || this.isClosed) return;
+    if (this.#unanswered.delete(writer.id)) this.#overtaken(writer);
   }
 }

@@ -1,5 +1,6 @@
 /** Tells the fences of records when a call with them begins, and how it ends. */
-import { timedOutShare } from "../../limits.ts";
+import { UnansweredError } from "../../../base/errors.ts";
+import { timedOutShare, writeTimeoutShare } from "../../limits.ts";
 import type { CallEnd, Fence } from "../acks/fence.ts";
 import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
@@ -20,10 +21,11 @@ export function fencedCall(
   if (signal.aborted) cancel?.();
   if (cancel) signal.addEventListener("abort", cancel);
   const end = beginCall(stage, instance, fences, cancel);
-  const lateMs = clock.monotonicMs() + timeoutMs * timedOutShare;
+  const startMs = clock.monotonicMs();
   const ended = (how: CallEnd): void => {
     if (cancel) signal.removeEventListener("abort", cancel);
-    end(how);
+    const share = (clock.monotonicMs() - startMs) / timeoutMs;
+    end(hasTimedOut(stage, how === "answered", share) ? "unanswered" : how);
   };
   // All open fences of a router have the same lease.
   const { lease } = fences[0]!;
@@ -34,9 +36,29 @@ export function fencedCall(
   });
   answer.then(
     () => ended("answered"),
-    () => ended(clock.monotonicMs() >= lateMs ? "unanswered" : "failed"),
+    (error) => ended(mayStillRun(error) ? "unanswered" : "failed"),
   );
   return answer;
+}
+
+/**
+ * `share` is the part of its timeout that a call has taken. If only some requests of a connector time out, the
+ * connector still answers, so that the stage does not repeat the others.
+ */
+export function hasTimedOut(
+  { settings }: StageScope,
+  isAnswered: boolean,
+  share: number,
+): boolean {
+  if (!isAnswered) return share >= timedOutShare;
+  return share >= writeTimeoutShare &&
+    settings.selector.hosted?.kind === "connector";
+}
+
+/** A service goes on with a call although its connection is lost, or a proxy has given up. */
+function mayStillRun(error: unknown): boolean {
+  return error instanceof UnansweredError &&
+    (error.reason === "lost" || error.reason === "proxy");
 }
 
 /** Returns the function that ends the call. */

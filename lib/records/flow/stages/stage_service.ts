@@ -6,7 +6,7 @@
 import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
 import type { Fence } from "../acks/fence.ts";
-import { fencedCall, isWrite } from "./fenced_call.ts";
+import { fencedCall, hasTimedOut, isWrite } from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
@@ -19,7 +19,6 @@ import {
 import {
   breakersKeptMax,
   busyPauseMs,
-  timedOutShare,
   unavailableAfterFailures,
 } from "../../limits.ts";
 import { warnOfTimeouts } from "./record_reports.ts";
@@ -207,21 +206,30 @@ export class StageService<Kind extends ServedKind> {
       signal: run.signalFor(hasTimeout),
     }, fences).then((answer) => {
       calls.end(id);
+      this.#noteTimeout(call, true);
       answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
-      const isTimeout = hasTimeout && clock.monotonicMs() - call.startMs >=
-          settings.retry.attemptTimeoutMs * timedOutShare;
-      if (
-        isTimeout && isWrite(this.#stage, instance) && !settings.onlyAppends
-      ) {
-        warnOfTimeouts(this.#stage, ++this.#timedOutWrites);
-      }
+      this.#noteTimeout(call, false);
       failed(error, call, mayBeOthers);
     });
+  }
+
+  #noteTimeout(
+    { instance, startMs }: EndedCall<Kind>,
+    isAnswered: boolean,
+  ): void {
+    const stage = this.#stage, { run, settings, hasTimeout } = stage;
+    if (!hasTimeout || settings.onlyAppends || !isWrite(stage, instance)) {
+      return;
+    }
+    const ms = run.context.ports.clock.monotonicMs() - startMs;
+    if (hasTimedOut(stage, isAnswered, ms / settings.retry.attemptTimeoutMs)) {
+      warnOfTimeouts(stage, ++this.#timedOutWrites);
+    }
   }
 
   /** Notes an answered call with this number of records. */

@@ -32,6 +32,12 @@ Deno.test("a holder that has lost its share decides whether it is read again fro
   });
 });
 
+Deno.test("a reread from before a reset keeps the places of later doubts", () => {
+  const before = { leaseId: "a", from: at(1), waitMs: 0 };
+  const after = { leaseId: "b", from: { cursor: "7", epoch: 1 }, waitMs: 0 };
+  assertEquals(reread({ doubts: [before, after] }, before).doubts[1], after);
+});
+
 Deno.test("a reread never moves the cursor forward, whatever the order of takeovers and reports", () => {
   const random = seededRandom(1);
   let record = freeShare, cursor = 0, rereads = 0;

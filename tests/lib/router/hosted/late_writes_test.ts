@@ -2,8 +2,9 @@
  * Goal: each write that may have arrived late is followed by a reread, a gap or a warning, and no other move is.
  * Method: two tenures of one share over a replicated state. The test ends the first lease, and moves the cursor.
  */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { onWarning } from "../../../../lib/base/log.ts";
+import { runnable } from "../../../../lib/plan/compile.ts";
 import type { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
 import {
   pullBeginMs,
@@ -44,8 +45,17 @@ interface Move {
   /** More fields of the pipeline, and the stage that moves. */
   readonly more?: string;
   readonly stageId?: string;
-  /** How the last write of the old owner ends. With `vanished`, that router says nothing more. */
-  readonly write: "in time" | "answered" | "unanswered" | "vanished";
+  /**
+   * How the last write of the old owner ends. With `vanished`, that router says nothing more. With `retried`, the write
+   * times out, and its retry passes just before the move. With `retried later`, that happens to the next owner.
+   */
+  readonly write:
+    | "in time"
+    | "answered"
+    | "unanswered"
+    | "vanished"
+    | "retried"
+    | "retried later";
   /** The cursor at the takeover. */
   readonly cursor?: string | null;
   readonly onLateWrite?: OnLateWrite;
@@ -56,6 +66,11 @@ const moves: readonly [Move, string][] = [
   [{ sink: topic, write: "answered" }, "reread after 0 s"],
   [{ sink: logged, write: "unanswered" }, "reread after 3 s"],
   [{ sink: topic, write: "vanished" }, "reread after 30 s"],
+  [{ sink: topic, write: "retried" }, "reread after 3 s"],
+  [{ sink: topic, write: "retried later" }, "reread after 30 s"],
+  [{ sink: logged, write: "retried later" }, "nothing"],
+  [{ source: slot, sink: index, write: "retried later" }, "gap after 30 s"],
+  [{ source: slot, sink: topic, write: "retried later" }, "warning after 30 s"],
   [{ sink: "sink: store", write: "vanished" }, "reread after 30 s"],
   [{ sink: logged, write: "vanished" }, "nothing"],
   [{ sink: upsert, write: "vanished" }, "nothing"],
@@ -83,15 +98,27 @@ const moves: readonly [Move, string][] = [
   ],
 ];
 
-Deno.test("a late write is followed by a reread, a gap or a warning, as its source and its sinks allow", async () => {
-  await using cluster = await StateCluster.start(2, steadyLead);
+Deno.test("a late write is followed by a reread, a gap or a warning, as its source and its sinks allow", () =>
+  assertOutcomes(2, moves));
+
+Deno.test("a router without other members reads again only for a sink that is known to overwrite", () =>
+  assertOutcomes(1, [
+    [{ sink: index, write: "retried later" }, "reread after 30 s"],
+    [{ sink: topic, write: "retried later" }, "nothing"],
+  ]));
+
+async function assertOutcomes(
+  members: number,
+  expected: typeof moves,
+): Promise<void> {
+  await using cluster = await StateCluster.start(members, steadyLead);
   const { replicated } = cluster.node(await cluster.raft.leader());
   const found = [];
-  for (const [at, [move]] of moves.entries()) {
+  for (const [at, [move]] of expected.entries()) {
     found.push([at, await outcomeOf(move, `p/${at}`, replicated)]);
   }
-  assertEquals(found, moves.map(([, outcome], at) => [at, outcome]));
-});
+  assertEquals(found, expected.map(([, outcome], at) => [at, outcome]));
+}
 
 async function outcomeOf(
   move: Move,
@@ -99,7 +126,9 @@ async function outcomeOf(
   replicated: ReplicatedState,
 ): Promise<string> {
   const { source = generated, sink, more, write, cursor = "before" } = move;
-  const { config } = planFrom({ in: source, out: sink }, undefined, more);
+  const plan = planFrom({ in: source, out: sink }, undefined, more);
+  const { config } = plan, compiled = runnable(plan);
+  assert(compiled.kind === "valid");
   await replicated.change("create", {
     createPipeline: {
       pipelineId,
@@ -138,22 +167,40 @@ async function outcomeOf(
 
   let leftMs = 1;
   const old = await tenureOf("old", () => leftMs);
-  const call = { writer: {}, cancel: undefined };
+  const writer = compiled.pipeline.stages.find(({ id }) => id === "out");
+  const call = { writer, cancel: undefined };
+  const retry = ({ fence }: Tenure): void => {
+    fence.callEnded(call, "unanswered");
+    fence.callEnded(call, "answered");
+  };
   await save(cursor ?? undefined);
   old.fence.callBegan(call);
-  if (write === "in time") old.fence.callEnded(call, "answered");
+  if (write === "in time" || write === "retried later") {
+    old.fence.callEnded(call, "answered");
+  }
+  if (write === "retried") retry(old);
   leftMs = -Infinity;
   const next = await tenureOf("next", () => 1);
   // A tenure without records or pulls would end.
   next.fence.records++;
+  if (write === "retried later") retry(next);
   await save("after");
 
   const warnings: string[] = [];
   const stopListening = onWarning((text) => warnings.push(text));
   if (write !== "vanished") {
-    if (write !== "in time") old.fence.callEnded(call, write);
+    if (write === "answered" || write === "unanswered") {
+      old.fence.callEnded(call, write);
+    }
     old.look();
     await old.ended;
+  }
+  if (write === "retried later") {
+    next.look();
+    // These requests queue behind those with which the tenure stores its doubt.
+    await cursors.load(sourceId, 0);
+    await save("after");
+    await time.advance(0);
   }
   let seconds = 0;
   for (; seconds < 60; seconds++) {

@@ -21,12 +21,14 @@ import { orders } from "../../../../fixtures/flow/world_source.ts";
 /** A stream whose lease ends after `leaseMs`. */
 function fenced(world: FlowWorld, leaseMs = Infinity) {
   const untilMs = world.time.monotonicMs() + leaseMs;
+  const overtaken: string[] = [];
   const fence = new Fence({
     id: "a",
     leftMs: () => untilMs - world.time.monotonicMs(),
-  });
+  }, ({ id }) => overtaken.push(id));
   return {
     fence,
+    overtaken,
     source: world.source({ sourceId: "orders", batchRecords: 100, fence }),
   };
 }
@@ -155,6 +157,39 @@ Deno.test("Fence knows whether a write may be late", async () => {
   assertEquals(await lateWrite(fails(1_000), Infinity), undefined);
   assertEquals(await lateWrite(fails(1_000), 500), "unanswered");
   assertEquals(await lateWrite(fails(30_000), Infinity), "unanswered");
+});
+
+Deno.test("Fence reports once that a call has overtaken calls that their service may still apply", async () => {
+  const overtakenAfter = async (failure: ReturnType<Service>) => {
+    const world = new FlowWorld();
+    let calls = 0;
+    world.serve(
+      "archive",
+      (records) => ++calls <= 2 ? failure : writesAll(records),
+    );
+    world.flow.setPipeline(fearing(straight(batches(1))));
+    const { fence, source, overtaken } = fenced(world);
+    source.push(orders(1, 3));
+    world.time.pass(120_000);
+    assertEquals([fence.records, fence.lateWrite], [0, undefined]);
+    await world.flow.close();
+    return overtaken.length;
+  };
+  const error = Code.Unavailable;
+  assertEquals(await overtakenAfter({ error, afterMs: 30_000 }), 1);
+  assertEquals(await overtakenAfter({ error, noAnswer: "lost" }), 1);
+  assertEquals(await overtakenAfter({ error, noAnswer: "proxy" }), 1);
+  assertEquals(await overtakenAfter({ error, noAnswer: "unsent" }), 0);
+  assertEquals(await overtakenAfter({ error }), 0);
+});
+
+Deno.test("Fence keeps a write without an answer although another lane gets one after the move", () => {
+  const fence = new Fence({ id: "a", leftMs: () => 1 });
+  const call = { writer: straight().stages.at(-1)!, cancel: undefined };
+  fence.close();
+  fence.callEnded(call, "unanswered");
+  fence.callEnded(call, "answered");
+  assertEquals(fence.lateWrite, "unanswered");
 });
 
 Deno.test("Fence has an open call until a sink has flushed its pending records", async () => {
