@@ -101,6 +101,7 @@ export async function runCommand<Options>(
     using files = new CredentialFiles(config, readerOf(config));
     const served = await make(await optionsOf(config, files.readFirst));
     void files.watch((renewal) => served.renew(renewal));
+    using _trims = (await import("./heap_trim.ts")).keepHeapTrimmed();
     return await serve(name, served);
   } catch (error) {
     return failed(config?.inOperatorsWords(error) ?? error);

@@ -1,0 +1,49 @@
+/**
+ * Returns the unused heap of a server's main thread to the system. Under the lightest steady load, V8
+ * lets the young generation grow to 64 MiB, and only a flag of `deno` itself could limit it. A full
+ * collection makes it small again.
+ */
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import {
+  heapLookMs,
+  heapSlackBytes,
+  heapTrimBytesMax,
+  heapTrimMs,
+} from "../base/limits.ts";
+
+export interface HeapSize {
+  readonly heapTotal: number;
+  readonly heapUsed: number;
+}
+
+/** The heap after its last trim, or at the start. */
+export interface Trim extends Pick<HeapSize, "heapTotal"> {
+  readonly atMs: number;
+}
+
+export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
+  return nowMs - last.atMs >= heapTrimMs &&
+    heap.heapTotal - last.heapTotal >= heapSlackBytes &&
+    heap.heapUsed <= heapTrimBytesMax;
+}
+
+/** Trims the heap whenever it has grown. */
+export function keepHeapTrimmed(): Disposable {
+  let last = heapNow();
+  const timer = setInterval(() => {
+    if (!needsTrim(Deno.memoryUsage(), last, performance.now())) return;
+    trimHeap();
+    last = heapNow();
+  }, heapLookMs);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
+
+export function trimHeap(): void {
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc()");
+}
+
+function heapNow(): Trim {
+  return { heapTotal: Deno.memoryUsage().heapTotal, atMs: performance.now() };
+}
