@@ -107,11 +107,13 @@ export function escaped(text: string): string {
 /** Width of `text` on a terminal: two columns for a wide character, one for a composed one. */
 function widthOf(text: string): number {
   if (/^[ -~]*$/.test(text)) return text.length;
+  graphemes ??= new Intl.Segmenter();
   return [...graphemes.segment(text)]
     .reduce((width, { segment }) => width + (wide.test(segment) ? 2 : 1), 0);
 }
 
-const graphemes = new Intl.Segmenter();
+/** It takes 10 ms to make, and most commands do not need it. */
+let graphemes: Intl.Segmenter | undefined;
 const wide =
   /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/u;
 

@@ -154,6 +154,8 @@ export interface ResolvedRouterOptions {
   readonly local?: {
     readonly server: ServiceHost;
     readonly reads: string | undefined;
+    /** True if nobody opens the data directory again, so that the metadata can stay in memory. */
+    readonly isTemporary: boolean;
     /** They have started before the router. */
     readonly workers: ConnectorWorkers;
   };

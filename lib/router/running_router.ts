@@ -7,12 +7,15 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
 import { FileBackups } from "../metadata/backup/file_backups.ts";
-import { openKvStore } from "../metadata/store/open_kv_store.ts";
+import {
+  openKvStore,
+  openMemoryStore,
+} from "../metadata/store/open_kv_store.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import { HttpServer } from "../monitor/http_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import { ClusterTraces } from "./cluster_traces.ts";
-import { Dashboard, type DashboardParts } from "./dashboard/dashboard.ts";
+import type { DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
 import { TailHandler } from "./handlers/tail_handler.ts";
 import { holdingSidecars } from "./holding_sidecars.ts";
@@ -167,9 +170,10 @@ export class RunningRouter {
   }
 
   async #openStore({ identity, first }: Membership): Promise<RaftStore> {
-    const directory = this.#options.dataDir;
+    const { dataDir: directory, local } = this.#options;
+    const open = local?.isTemporary ? openMemoryStore : openKvStore;
     return this.#started.add(
-      await openKvStore({ directory, identity, ...first ? { first } : {} }),
+      await open({ directory, identity, ...first ? { first } : {} }),
     );
   }
 
@@ -212,6 +216,7 @@ export class RunningRouter {
   ): Promise<string | undefined> {
     const { httpAddr } = this.#options;
     if (httpAddr === "") return undefined;
+    const { Dashboard } = await import("./dashboard/dashboard.ts");
     const dashboard = this.#started.add(new Dashboard(parts));
     const server = await HttpServer.listen(httpAddr, {
       pages: (request) => dashboard.answer(request),

@@ -71,6 +71,7 @@ export async function runOnce(call: Call): Promise<void> {
     await LocalRouter.start({
       dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
       creates: true,
+      isTemporary: dataDir === undefined,
       reads: replayed === undefined ? config.id : undefined,
       expects: written.pipeline,
     }),

@@ -94,14 +94,17 @@ async function makeDirectory(path: string): Promise<void> {
   }
 }
 
+export function requireKv(): void {
+  if (typeof Deno.openKv === "function") return;
+  throw new StorageError(
+    "kvMissing",
+    "Cannot open a store: Deno KV is off; start with --unstable-kv, or add " +
+      '"unstable": ["kv"] to deno.json',
+  );
+}
+
 function checkRuntime(): void {
-  if (typeof Deno.openKv !== "function") {
-    throw new StorageError(
-      "kvMissing",
-      "Cannot open a store: Deno KV is off; start with --unstable-kv, or add " +
-        '"unstable": ["kv"] to deno.json',
-    );
-  }
+  requireKv();
   const mode = environment("DENO_KV_DB_MODE");
   if (mode === undefined || mode === "disk") return;
   throw new StorageError(

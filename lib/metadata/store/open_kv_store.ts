@@ -5,7 +5,7 @@
  * commits.
  */
 import { requiredString } from "../../base/options.ts";
-import { openKvFile, usable } from "./kv_file.ts";
+import { openKvFile, requireKv, usable } from "./kv_file.ts";
 import type { KvStore } from "./kv_store.ts";
 import { openStore, type OpenStoreOptions } from "./open_store.ts";
 import { lostChanges } from "./recovery.ts";
@@ -46,6 +46,14 @@ export async function openKvStore(
     kv.close();
     throw error;
   }
+}
+
+/** Opens a new store that ends with its process, and never waits for a disk. */
+export async function openMemoryStore(
+  options: OpenStoreOptions,
+): Promise<KvStore> {
+  requireKv();
+  return await openStore(await Deno.openKv(":memory:"), options);
 }
 
 /** Refuses a store that has lost commits. */

@@ -24,6 +24,8 @@ export interface LocalRouterOptions {
   readonly dataDir: string;
   /** True if the directory may be new. @default false */
   readonly creates?: boolean;
+  /** True if the directory is removed after the run. @default false */
+  readonly isTemporary?: boolean;
   /** The id of the pipeline whose sources it opens. @default none */
   readonly reads?: string | undefined;
   /** The pipeline that it will run. Its Workers start while the router does. @default none */
@@ -53,7 +55,8 @@ export class LocalRouter implements AsyncDisposable {
 
   /** Rejects with Unavailable if another process uses the directory. */
   static async start(
-    { dataDir, creates = false, reads, expects }: LocalRouterOptions,
+    { dataDir, creates = false, isTemporary = false, reads, expects }:
+      LocalRouterOptions,
   ): Promise<LocalRouter> {
     if (!creates && !existsSync(`${dataDir}/${storeFile(dataDir).file}`)) {
       const rule = 'must be the data directory of "once" or of a router';
@@ -78,7 +81,7 @@ export class LocalRouter implements AsyncDisposable {
       const running = await RunningRouter.start(
         {
           ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-          local: { server, reads, workers },
+          local: { server, reads, isTemporary, workers },
         },
         (reason) => failed.abort(forExit(reason)),
         failed.signal,
