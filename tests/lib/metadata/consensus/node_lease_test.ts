@@ -52,7 +52,7 @@ Deno.test("NodeLease holds while it is renewed, and close() ends it at once", as
   await until(() => lease.held);
   assertEquals(liveOn(cluster, 1), [1]);
   const { generation } = cluster.node(1).replicated.state.nodes;
-  await cluster.pass(2 * nodeLeaseMs);
+  await cluster.time.advance(2 * nodeLeaseMs);
   assert(lease.held);
   assertEquals(cluster.node(1).replicated.state.nodes.generation, generation);
   assertEquals(changes, [true]);
@@ -72,7 +72,7 @@ Deno.test("NodeLease ends without contact to the cluster, before other nodes cou
   cluster.raft.isolate(away);
   while (leaving.lease.held) {
     assert(liveOn(cluster, leader).includes(away));
-    await cluster.pass(leaseSweepMs);
+    await cluster.time.advance(leaseSweepMs);
   }
   assertEquals(leaving.changes, [true, false]);
   await cluster.passUntil(() => !liveOn(cluster, leader).includes(away));

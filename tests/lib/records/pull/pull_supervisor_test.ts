@@ -91,7 +91,7 @@ Deno.test("PullSupervisor stops all pulls once other nodes may consider this nod
   const { state } = cluster.node(nodeId).replicated;
   await pulling(cluster, nodeId, async (_supervisor, pulls) => {
     cluster.raft.isolate(nodeId);
-    await cluster.pass(2 * nodeLeaseMs);
+    await cluster.time.advance(2 * nodeLeaseMs);
     assertEquals(state.nodes.pullOwner("ticks", 0)?.nodeId, nodeId);
     assertEquals(pulls(), 0);
     cluster.raft.heal();
