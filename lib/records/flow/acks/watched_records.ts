@@ -11,8 +11,8 @@ export interface Watcher {
   earlier?: Watcher | undefined;
   /** The slots of the records that wait for this outcome. */
   readonly duplicates?: { readonly slots: ReadonlySet<number> } | undefined;
-  /** The stage has made a dead letter of the record. */
-  deadLettered(stage: CompiledStage): void;
+  /** The record has ended at this stage without arriving: it is a dead letter, dropped or skipped. */
+  missed(stage: CompiledStage): void;
   /** The record is settled or rejected. The watcher must leave all work on other records to `later`. */
   ended(isSettled: boolean): void;
 }
@@ -41,9 +41,9 @@ export class WatchedRecords {
     return !behind.has(watchedSlot);
   }
 
-  deadLettered(slot: number, stage: CompiledStage): void {
+  missed(slot: number, stage: CompiledStage): void {
     for (let each = this.#watchers[slot]; each; each = each.earlier) {
-      each.deadLettered(stage);
+      each.missed(stage);
     }
   }
 

@@ -74,7 +74,7 @@ export class DeadLetterQueue {
     const { run, settings } = this.#stage;
     const nowMs = run.context.ports.clock.nowMs();
     const slot = buffer.slots[i]!;
-    run.context.tracker.watched.deadLettered(slot, settings);
+    run.context.tracker.watched.missed(slot, settings);
     const replay = run.context.replays.get(slot);
     if (replay !== undefined) replay.failure = failure;
     const lineage = buffer.lineageOf(i);

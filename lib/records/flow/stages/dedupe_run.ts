@@ -1,7 +1,7 @@
 /**
  * Runs a dedupe stage. The first record with a key passes unchanged, and the key is remembered when that record
  * is settled. A duplicate of a record in flight waits here for the outcome, because its ack would promise what
- * no sink has yet. If the first record is rejected or becomes a dead letter, the next duplicate takes its place.
+ * no sink has yet. If the first record does not arrive, the next duplicate takes its place.
  */
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
@@ -77,7 +77,7 @@ class First implements Watcher {
   readonly digest: Digest;
   readonly identity: number;
   readonly #owner: Owner;
-  #isDead = false;
+  #isMissed = false;
 
   constructor(owner: Owner, slot: number, digest: Digest, identity: number) {
     this.#owner = owner;
@@ -86,12 +86,12 @@ class First implements Watcher {
     this.identity = identity;
   }
 
-  deadLettered(stage: CompiledStage): void {
-    this.#isDead ||= this.#owner.behind.has(stage);
+  missed(stage: CompiledStage): void {
+    this.#isMissed ||= this.#owner.behind.has(stage);
   }
 
   ended(isSettled: boolean): void {
-    this.#owner.ended(this, isSettled && !this.#isDead);
+    this.#owner.ended(this, isSettled && !this.#isMissed);
   }
 }
 

@@ -98,12 +98,16 @@ export class Lane<Kind extends ServedKind> {
 
   /** Settles the records in these slots, except those in a running call. */
   skip(slots: ReadonlySet<number>): void {
-    this.#stage.skipped(Uint32Array.from(this.queue.takeOut(slots)));
+    const queued = Uint32Array.from(this.queue.takeOut(slots));
+    this.#missed(queued);
+    this.#stage.skipped(queued);
     const { slots: own } = this.batch;
     const isSkipped = (position: number) => slots.has(own[position]!);
     if (this.busy || !this.#calls.some(isSkipped)) return;
     this.#retries?.endInquiry();
-    this.#settle(Uint32Array.from(this.#calls.takeOut(isSkipped)));
+    const retried = Uint32Array.from(this.#calls.takeOut(isSkipped));
+    this.#missed(this.batch.slotsOf(retried));
+    this.#settle(retried);
     this.#finish();
     if (this.#calls.isEmpty) this.#resume();
   }
@@ -303,6 +307,14 @@ export class Lane<Kind extends ServedKind> {
     this.#stage.run.settle(this.batch.slotsOf(positions));
   }
 
+  /** These records will be settled without arriving, so no dedupe stage may remember their keys. */
+  #missed(slots: Uint32Array): void {
+    const { run, settings } = this.#stage;
+    for (const slot of slots) {
+      run.context.tracker.watched.missed(slot, settings);
+    }
+  }
+
   /** Counts and settles records that end here without reaching a sink. */
   #end(positions: Uint32Array, how: "filtered" | "dropped"): void {
     if (positions.length === 0) return;
@@ -325,6 +337,7 @@ export class Lane<Kind extends ServedKind> {
         batch.firstFailureMs.get(position),
       );
     }
+    if (dropped.length > 0) this.#missed(batch.slotsOf(dropped));
     this.#end(dropped, "dropped");
     this.#finish();
     return pause;

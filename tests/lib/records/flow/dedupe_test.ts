@@ -61,6 +61,7 @@ class World extends FlowWorld {
       split: "transform: split",
       same: "transform: same",
       archive: "sink: archive, queue_records: 5, batch: { max_records: 5 }",
+      lossy: "sink: archive, on_unavailable: drop",
       other: "sink: other",
     }).filter(([id]) => edges.includes(id))
       .map(([id, work]) => `{ id: ${id}, ${work} }`);
@@ -243,4 +244,37 @@ Deno.test("dedupe loses no key and never hangs under random outages, edits and d
     );
     assertEquals(lost, [], `seed ${seed}`);
   }
+});
+
+Deno.test("dedupe remembers no key of a record that another router has settled", () => {
+  const world = new World();
+  world.send("b");
+  world.isDown = true;
+  const gone = world.source();
+  gone.push(
+    [...Array(12).keys()].map((n) =>
+      order(n + 1, { partition: 1, payload: bytes(`k${n}`) })
+    ),
+  );
+  world.time.pass(5_000);
+  gone.session.close();
+  world.committed.set("orders/1", 12n);
+  world.flow.positionChanged("orders", 1);
+  world.time.pass(5_000);
+  world.isDown = false;
+  world.time.pass(60_000);
+  // The first record was in a retry, and the last one in the queue.
+  world.send("k0 k11");
+  world.assertEnd("b1 k02 k113");
+});
+
+Deno.test("dedupe remembers no key of a record that was dropped in an outage", () => {
+  const world = new World();
+  world.edit("orders -> new -> lossy");
+  world.isDown = true;
+  world.send("a");
+  world.isDown = false;
+  world.time.pass(60_000);
+  world.send("a a");
+  world.assertEnd("a2");
 });
