@@ -160,8 +160,6 @@ export const letterCountRetryMs = 1_000;
 export const letterCountTimeoutMs = 5_000;
 /** Pipelines in such a report. The dead letters of the others count only in its sum. */
 export const countedPipelinesMax = 2_000;
-/** Time for another router to accept a connection, for a call about its dead letters. */
-export const holderConnectTimeoutMs = 2_000;
 /** Time for the removal of a router after its dead letters have moved. It stores no new ones meanwhile. */
 export const leavingShutMs = 15_000;
 /** Replays that are at sidecars at the same time. Each is a call of its own. */

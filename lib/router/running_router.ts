@@ -202,7 +202,6 @@ export class RunningRouter {
       traces: new ClusterTraces({ ...node, flow, letters, dial }),
       sidecars: holdingSidecars(state, dial),
       reachable,
-      dial,
       backups: await FileBackups.open(`${dataDir}/backups`),
       messageBytesMax: this.#options.local ? Infinity : dial.messageBytesMax,
       caughtUp: () => supervisor.caughtUp(),

@@ -59,6 +59,7 @@ export interface StartedRecords {
   readonly counts: LetterCounts;
   readonly producers: DistantProducers;
   readonly hosted: HostedLifecycle;
+  readonly peers: Peers;
   /** Absent for a router without ports. */
   readonly placement: RouterPlacement | undefined;
   readonly activity: FlowActivity;
@@ -161,6 +162,7 @@ export async function startRecords(
     pulls,
     supply,
     letters,
+    peers: targets.peers,
     counts: new LetterCounts({
       identity,
       replicated,
@@ -220,7 +222,7 @@ async function openTargets(
     local?.workers ?? new ConnectorWorkers(grants),
   );
   const values = new ValueCounts();
-  const peers = local ? undefined : new Peers(node, dial);
+  const peers = new Peers(node, dial);
   const host = {
     values,
     local,
@@ -230,7 +232,7 @@ async function openTargets(
       functionSecrets(written, grants),
     workers,
     leaseLeftMs: (id: string) => pulls().leaseLeftMs(id),
-    peers,
+    peers: local ? undefined : peers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
     memoryOf: (stage: StageName) =>
@@ -239,7 +241,7 @@ async function openTargets(
   const { messageBytesMax } = dial;
   const pullsChanged = (): void => pulls().changed();
   const keys = started.add(new DedupeFiles(dataDir, replicated.state));
-  const placement = peers && started.add(
+  const placement = local ? undefined : started.add(
     new RouterPlacement({
       replicated,
       host: { ...host, peers },
@@ -274,6 +276,7 @@ async function openTargets(
     outlets,
     hosted,
     keys,
+    peers,
     placement,
     lifecycle,
     directory,

@@ -29,7 +29,6 @@ import {
 } from "../../records/dead_letters/dead_letter_handler.ts";
 import { audit } from "../handlers/audit.ts";
 import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
-import { OtherHolders } from "./other_holders.ts";
 
 const { methods } = deadLetterService;
 
@@ -71,7 +70,12 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
     if (other === undefined) return await this.#parts.own.get(request);
     // The role of a router may list dead letters, but not get them.
     const filter = { deadLetterIds: [requiredString("dead_letter_id", id)] };
-    const found = this.#answers(other, methods.list, { filter }, context);
+    const found = this.#parts.peers.stream(
+      other,
+      methods.list,
+      { filter },
+      context.signal,
+    );
     for await (const letter of found) return letter;
     throw notStored(id);
   }
@@ -123,13 +127,15 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   }
 
   listHolders(): LetterHolders {
-    const holders = this.#memberIds().map((id) => {
-      const count = this.#parts.counts.of(id);
-      return {
-        nodeId: BigInt(id),
-        ...count !== undefined && { count: BigInt(count) },
-      };
-    });
+    const holders = this.#parts.peers.members.toSorted((a, b) => a - b).map(
+      (id) => {
+        const count = this.#parts.counts.of(id);
+        return {
+          nodeId: BigInt(id),
+          ...count !== undefined && { count: BigInt(count) },
+        };
+      },
+    );
     return { holders };
   }
 
@@ -157,45 +163,37 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   ): Promise<O | undefined> {
     const other = this.#other(request.filter?.nodeId);
     if (other === undefined) return undefined;
-    await using others = new OtherHolders(this.#parts, signal);
-    return await others.call(other, method, request as MessageInit<I>);
+    const asking = { signal, timeoutMs: undefined };
+    return await this.#parts.peers.call(
+      other,
+      method,
+      request as MessageInit<I>,
+      asking,
+    );
   }
 
   #stream<I extends Filtered, O>(
     method: Method<I, O, "server_stream">,
     request: I,
-    context: Context,
+    { signal }: Context,
   ): AsyncIterable<O> | undefined {
     const other = this.#other(request.filter?.nodeId);
-    return other === undefined
-      ? undefined
-      : this.#answers(other, method, request as MessageInit<I>, context);
-  }
-
-  async *#answers<I, O>(
-    nodeId: number,
-    method: Method<I, O, "server_stream">,
-    request: MessageInit<I>,
-    { signal }: Context,
-  ): AsyncGenerator<O, void, void> {
-    await using others = new OtherHolders(this.#parts, signal);
-    yield* others.stream(nodeId, method, request);
+    return other === undefined ? undefined : this.#parts.peers.stream(
+      other,
+      method,
+      request as MessageInit<I>,
+      signal,
+    );
   }
 
   /** The id of another member. Undefined for this router. */
   #other(nodeId: bigint | undefined): number | undefined {
     const id = Number(nodeId ?? this.#parts.nodeId);
     if (id === this.#parts.nodeId) return undefined;
-    if (this.#memberIds().includes(id)) return id;
+    if (this.#parts.peers.members.includes(id)) return id;
     throw new ConveyorError(
       Code.NotFound,
       `Cannot find node ${nodeId}: it is not a member`,
     );
-  }
-
-  #memberIds(): number[] {
-    return this.#parts.replicated.metadata.members
-      .filter(({ removed }) => !removed).map(({ id }) => id)
-      .sort((a, b) => a - b);
   }
 }

@@ -15,21 +15,22 @@ import {
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
-import type { Dial } from "../../net/rpc/dial.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
 import type { IndexedLetter } from "../../records/dead_letters/letter_index.ts";
 import { wholeLetter } from "../../records/dead_letters/letter_message.ts";
 import { portions } from "../../records/dead_letters/letter_reader.ts";
 import { lettersAtOnceMax } from "../../records/limits.ts";
 import { leavingShutMs } from "../limits.ts";
+import type { Peers } from "../placement/peers.ts";
 import { type LetterCounts, lettersText } from "./letter_counts.ts";
-import { OtherHolders } from "./other_holders.ts";
 
 const { keep, move, stats } = lettersService.methods;
 
-export interface LetterMoverParts extends RouterPlace {
-  readonly dial: Dial;
+export interface LetterMoverParts {
+  readonly nodeId: number;
+  readonly replicated: ReplicatedState;
+  readonly peers: Peers;
   readonly letters: KvDeadLetters;
   readonly counts: LetterCounts;
 }
@@ -48,15 +49,19 @@ export class LetterMover {
     nodeId: number,
     signal: AbortSignal,
   ): AsyncGenerator<MovedDeadLetters, void, void> {
-    await using others = new OtherHolders(this.#parts, signal);
-    if (nodeId === this.#parts.nodeId) return yield* this.#moveOwn(others);
+    if (nodeId === this.#parts.nodeId) return yield* this.#moveOwn(signal);
     try {
-      yield* others.stream(nodeId, move, { nodeId: BigInt(nodeId) });
+      yield* this.#parts.peers.stream(
+        nodeId,
+        move,
+        { nodeId: BigInt(nodeId) },
+        signal,
+      );
     } catch (error) {
       if (signal.aborted || hasCode(error, Code.FailedPrecondition)) {
         throw error;
       }
-      await this.#requireNone(nodeId, others, asConveyorError(error), signal);
+      await this.#requireNone(nodeId, asConveyorError(error), signal);
     }
   }
 
@@ -80,10 +85,12 @@ export class LetterMover {
   }
 
   async *#moveOwn(
-    others: OtherHolders,
+    signal: AbortSignal,
   ): AsyncGenerator<MovedDeadLetters, void, void> {
-    const { nodeId, letters, counts } = this.#parts;
-    const targets = this.#targets();
+    const { nodeId, letters, counts, peers } = this.#parts;
+    // The newest router comes first, because it is the last to be replaced.
+    const targets = peers.live.filter((id) => peers.members.includes(id))
+      .sort((a, b) => b - a);
     let reason = "they are in a replay; wait for its end";
     try {
       await letters.shut(leavingShutMs);
@@ -91,7 +98,7 @@ export class LetterMover {
         for (const some of portions(slice, lettersAtOnceMax)) {
           let count = 0n;
           await this.#steps.run([""], async () => {
-            count = await this.#moveSome(some, targets, others);
+            count = await this.#moveSome(some, targets, signal);
           });
           if (count > 0n) yield { nodeId: BigInt(targets[0]!), count };
         }
@@ -110,13 +117,13 @@ export class LetterMover {
   async #moveSome(
     some: readonly IndexedLetter[],
     targets: number[],
-    others: OtherHolders,
+    signal: AbortSignal,
   ): Promise<bigint> {
     const { letters } = this.#parts;
     const ids = some.map(({ id }) => id).filter((id) => letters.hold(id));
     if (ids.length === 0) return 0n;
     try {
-      await this.#copy(ids, targets, others);
+      await this.#copy(ids, targets, signal);
     } catch (error) {
       for (const id of ids) letters.release(id);
       throw error;
@@ -126,22 +133,11 @@ export class LetterMover {
     return BigInt(ids.length);
   }
 
-  /** The newest router comes first, because it is the last to be replaced. */
-  #targets(): number[] {
-    const { nodeId, replicated: { metadata, state } } = this.#parts;
-    const live = state.nodes.list().filter(({ expired }) => !expired);
-    return metadata.members
-      .filter(({ id, removed }) =>
-        !removed && id !== nodeId && live.some((each) => each.nodeId === id)
-      )
-      .map(({ id }) => id).sort((a, b) => b - a);
-  }
-
   /** Copies to the first target with room, and takes those without room off the list. */
   async #copy(
     ids: readonly string[],
     targets: number[],
-    others: OtherHolders,
+    signal: AbortSignal,
   ): Promise<void> {
     const read = await Array.fromAsync(this.#parts.letters.list({ ids }));
     const request = {
@@ -151,7 +147,10 @@ export class LetterMover {
     let reason = "no other router is running";
     for (; targets.length > 0; targets.shift()) {
       try {
-        return void await others.call(targets[0]!, keep, request);
+        return void await this.#parts.peers.call(targets[0]!, keep, request, {
+          signal,
+          timeoutMs: undefined,
+        });
       } catch (error) {
         reason = `router ${targets[0]} did not take them: ${messageOf(error)}`;
         // After another error the router may have them, and a second router would get them too.
@@ -164,13 +163,15 @@ export class LetterMover {
   /** For a router that cannot move its dead letters. */
   async #requireNone(
     nodeId: number,
-    others: OtherHolders,
     { code, message }: ConveyorError,
     signal: AbortSignal,
   ): Promise<void> {
-    const { replicated, counts } = this.#parts;
+    const { replicated, counts, peers } = this.#parts;
     if (code === Code.Unimplemented) {
-      const { count } = await others.call(nodeId, stats, {});
+      const { count } = await peers.call(nodeId, stats, {}, {
+        signal,
+        timeoutMs: undefined,
+      });
       if (count === 0n) return;
       const reason =
         "its version cannot move them; update it, or replay or discard them";

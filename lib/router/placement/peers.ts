@@ -1,13 +1,18 @@
-/** Calls the other routers of the cluster by their node ids. */
+/** Calls the other routers of the cluster by their node ids. Pings end a call to a router that has frozen. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import { type Method, rawMethod } from "../../../proto/service.ts";
-import { Code, UnansweredError } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import {
   otherRouters,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
+import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { askMs } from "./limits.ts";
 
@@ -26,7 +31,7 @@ export class Peers {
 
   constructor(place: RouterPlace, dial: ConnectOptions) {
     this.#place = place;
-    this.#dial = { ...dial, connectTimeoutMs: askMs };
+    this.#dial = { ...dial, ...quickPings, connectTimeoutMs: askMs };
   }
 
   /** The ids of all members, with this router. */
@@ -56,7 +61,7 @@ export class Peers {
       rawMethod(method),
       method.request.encode(request),
       { signal, timeoutMs },
-    );
+    ).catch(rethrow);
     return method.response.decode(answer);
   }
 
@@ -73,7 +78,11 @@ export class Peers {
       method.request.encode(request),
       AbortSignal.any([signal, this.#closing.signal]),
     );
-    for await (const answer of answers) yield method.response.decode(answer);
+    try {
+      for await (const answer of answers) yield method.response.decode(answer);
+    } catch (error) {
+      rethrow(error);
+    }
   }
 
   /** Ends the calls that have no signal of their own. Idempotent. */
@@ -89,4 +98,12 @@ export class Peers {
     if (!obstacle) return url!;
     throw new UnansweredError("unsent", Code.Unavailable, obstacle);
   }
+}
+
+/** Takes the name of the method out of another router's answer. The caller of this router adds its own. */
+function rethrow(cause: unknown): never {
+  if (cause instanceof UnansweredError) throw cause;
+  const { code, message, details } = asConveyorError(cause);
+  const reason = message.replace(/^Cannot call "\/[^"]+": /, "");
+  throw new ConveyorError(code, reason, { details, cause });
 }
