@@ -339,8 +339,9 @@ export const functionRateMax = 100_000;
 export const functionEveryMsMin = 10;
 export const functionEveryMsMax = 7 * 24 * 3_600_000;
 
-/** Keys that a dedupe stage remembers. Above this it forgets the oldest key, whose duplicates then pass. */
+/** Keys that a dedupe stage remembers for each router. Above this it forgets the oldest key, whose duplicates then pass. */
 export const dedupeKeys = 1_000_000;
+/** The most for one router, and for all routers together. */
 export const dedupeKeysMax = 10_000_000;
 /** Fields of a key, and the time for which it is remembered. A pipeline with more is refused. */
 export const dedupeFieldsMax = 32;

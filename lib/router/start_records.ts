@@ -240,7 +240,9 @@ async function openTargets(
   };
   const { messageBytesMax } = dial;
   const pullsChanged = (): void => pulls().changed();
-  const keys = started.add(new DedupeFiles(dataDir, replicated.state));
+  const keys = started.add(
+    new DedupeFiles(dataDir, replicated.state, () => peers.members.length || 1),
+  );
   const placement = local ? undefined : started.add(
     new RouterPlacement({
       replicated,

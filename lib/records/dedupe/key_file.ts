@@ -89,7 +89,7 @@ export class KeyFile implements KeyMemory {
     if (this.table.evicted === 0) return;
     log.warn(
       "Dedupe stage has no room for the keys of all routers, and forgets the oldest early: raise max_keys",
-      { path: this.#path, maxKeys: limits.keysMax },
+      { path: this.#path, room: limits.keysMax },
     );
   }
 

@@ -5,7 +5,7 @@ import { entryBytes, KeyTable, timeOfEntry } from "./key_table.ts";
 
 /**
  * Builds a new table in steps, so that the old one can work between them. The last step also takes the
- * keys that the old table has got meanwhile. `max_keys` then keeps the newest keys of both routers.
+ * keys that the old table has got meanwhile. A full table keeps the newest keys of both routers.
  */
 export function* mergedKeys(
   own: KeyTable,

@@ -10,17 +10,25 @@ import { dedupeStagesIn } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { KeyFile } from "../../records/dedupe/key_file.ts";
 import type { KeyLimits } from "../../records/dedupe/key_table.ts";
-import type { KeyMemory, KeyPort } from "../../records/flow/ports.ts";
+import type { KeyPort } from "../../records/flow/ports.ts";
+import { dedupeKeysMax } from "../../records/limits.ts";
 
 const namePattern = /^[\da-f]{32}\.keys(\.new)?$/;
 
 export class DedupeFiles implements KeyPort {
   readonly #folder: string;
   readonly #state: { readonly pipelines: PipelinesView };
+  readonly #routers: () => number;
   /** By name. A file is opened when its stage gets the first record, or when routers exchange keys. */
   readonly #files: Map<string, KeyFile | undefined> = new Map();
 
-  constructor(dataDir: string, state: { readonly pipelines: PipelinesView }) {
+  /** `routers` returns the number of members. */
+  constructor(
+    dataDir: string,
+    state: { readonly pipelines: PipelinesView },
+    routers: () => number,
+  ) {
+    this.#routers = routers;
     this.#folder = `${dataDir}/dedupe`;
     this.#state = state;
     unlessMissing(this.#folder, () => {
@@ -30,24 +38,21 @@ export class DedupeFiles implements KeyPort {
     });
   }
 
-  memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory {
-    const file = this.open(pipelineId, stageId, limits);
+  /** The stage gets the keys of all routers, so it has room for `max_keys` of each. */
+  memoryOf(pipelineId: string, stageId: string, each: KeyLimits): KeyFile {
+    const { createdAtMs = 0 } = this.#state.pipelines.get(pipelineId) ?? {};
+    const name = nameOf(pipelineId, createdAtMs, stageId);
+    const keysMax = Math.min(each.keysMax * this.#routers(), dedupeKeysMax);
+    const limits = { withinMs: each.withinMs, keysMax };
+    const file = this.#files.get(name) ??
+      new KeyFile(`${this.#folder}/${name}`, limits, systemClock);
     file.table.limits = limits;
+    this.#files.set(name, file);
     return file;
   }
 
   get isEmpty(): boolean {
     return this.#files.size === 0;
-  }
-
-  /** A file that is open already keeps its limits. */
-  open(pipelineId: string, stageId: string, limits: KeyLimits): KeyFile {
-    const { createdAtMs = 0 } = this.#state.pipelines.get(pipelineId) ?? {};
-    const name = nameOf(pipelineId, createdAtMs, stageId);
-    const file = this.#files.get(name) ??
-      new KeyFile(`${this.#folder}/${name}`, limits, systemClock);
-    this.#files.set(name, file);
-    return file;
   }
 
   /** Removes the files of stages that no longer exist. */

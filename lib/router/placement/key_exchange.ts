@@ -157,7 +157,7 @@ export class KeyExchange {
     const { hosted } = storedPlan(pipeline).pipeline?.stages
       .find(({ id }) => id === stageId)?.selector ?? {};
     return hosted?.kind === "dedupe"
-      ? this.#parts.files.open(pipeline.pipelineId, stageId, hosted)
+      ? this.#parts.files.memoryOf(pipeline.pipelineId, stageId, hosted)
       : undefined;
   }
 }

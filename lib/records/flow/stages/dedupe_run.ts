@@ -249,7 +249,7 @@ export class DedupeRun {
     if (table.evicted === evicted) return;
     this.#warn(
       "Dedupe stage is full and forgets its oldest keys early: raise max_keys",
-      { maxKeys: table.limits.keysMax },
+      { maxKeys: this.#settings.keysMax },
     );
   }
 
