@@ -5,6 +5,7 @@ import * as cluster from "./cluster/cluster.ts";
 import { createToken } from "./cluster/tokens.ts";
 import type { Command } from "./command.ts";
 import { connectorsCommand } from "./connectors/connectors.ts";
+import { scopes } from "./letters/holders.ts";
 import * as letters from "./letters/letters.ts";
 import { recopyCommand } from "./mirrors/mirrors.ts";
 import { verifyCommand } from "./mirrors/verify.ts";
@@ -37,6 +38,12 @@ const letterFlags: readonly Flag[] = [
     help: "only failures before this time",
   },
 ];
+const scope: Flag = {
+  name: "scope",
+  value: "SCOPE",
+  choices: scopes,
+  help: "cluster (default), or named: only the routers in --router",
+};
 const partition: Flag = {
   name: "partition",
   value: "P",
@@ -139,14 +146,14 @@ export const commands: readonly Command[] = [
   {
     name: "letters",
     help: "count dead letters by pipeline, stage and error",
-    flags: letterFlags,
+    flags: [...letterFlags, scope],
     run: letters.count,
   },
   {
     name: "letters list",
     words: ["[ID…]"],
     help: "list dead letters, oldest first",
-    flags: [...letterFlags, {
+    flags: [...letterFlags, scope, {
       name: "limit",
       value: "N",
       help: "largest number to list (default: 100)",
@@ -164,7 +171,7 @@ export const commands: readonly Command[] = [
     name: "letters replay",
     words: ["[ID…]"],
     help: "send dead letters through their pipelines again",
-    flags: [...letterFlags, all, fromSource, {
+    flags: [...letterFlags, scope, all, fromSource, {
       name: "file",
       short: "f",
       value: "FILE",
@@ -184,7 +191,7 @@ export const commands: readonly Command[] = [
     name: "letters discard",
     words: ["[ID…]"],
     help: "delete dead letters for good",
-    flags: [...letterFlags, all],
+    flags: [...letterFlags, scope, all],
     run: letters.discard,
   },
   ...gapCommands,

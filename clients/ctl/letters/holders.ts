@@ -26,6 +26,9 @@ interface Found extends Holder {
 /** How many routers have done the work. */
 export type Answered = "all" | "some" | "none";
 
+/** All routers of the cluster, or only the routers in `--router`. */
+export const scopes = ["cluster", "named"] as const;
+
 /** Calls `work` for each router. If a router fails, reports it and continues with the next. */
 export async function onEachHolder(
   call: Call,
@@ -38,29 +41,30 @@ export async function onEachHolder(
     call.fail(new ConveyorError(code, explain(message), { cause }));
     failed++;
   };
-  const { found, unreached } = await findHolders(call, clients, fail);
+  const all = await findHolders(call, clients, fail);
+  const isNamed = call.flags.text("scope") === "named";
+  const found = all.filter((each) => each !== undefined)
+    .filter(({ at }) => !isNamed || at.nodeId === undefined);
   for (const holder of found) {
     await work(holder).then(
       () => answered++,
       (error) => fail(holder.explain, error),
     );
   }
-  if (unreached > 0) {
+  if (!isNamed && found.length < all.length) {
     call.note(
-      `This shows ${found.length} of the ${
-        found.length + unreached
-      } routers of the cluster; name all with --router to see the rest`,
+      `This shows ${found.length} of the ${all.length} routers of the cluster; name all with --router to see the rest`,
     );
   }
   return answered === 0 ? "none" : failed > 0 ? "some" : "all";
 }
 
-/** A router of an earlier version passes no call on, so the other routers can stay `unreached`. */
+/** A router of an earlier version passes no call on, so the other routers can be undefined. */
 async function findHolders(
   { session }: Call,
   clients: AsyncDisposableStack,
   fail: (explain: Found["explain"], cause: unknown) => void,
-): Promise<{ found: readonly Found[]; unreached: number }> {
+): Promise<readonly (Found | undefined)[]> {
   /** Both are by cluster and node id. */
   const named = new Map<string, Found>();
   const others = new Map<string, Found | undefined>();
@@ -87,9 +91,7 @@ async function findHolders(
       fail(explain, error);
     }
   }
-  const all = [...new Map([...others, ...named]).values()];
-  const found = all.filter((each) => each !== undefined);
-  return { found, unreached: all.length - found.length };
+  return [...new Map([...others, ...named]).values()];
 }
 
 function missing(nodeId: bigint, count: bigint | undefined): Found["explain"] {
