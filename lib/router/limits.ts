@@ -160,6 +160,8 @@ export const letterCountRetryMs = 1_000;
 export const letterCountTimeoutMs = 5_000;
 /** Pipelines in such a report. The dead letters of the others count only in its sum. */
 export const countedPipelinesMax = 2_000;
+/** Time for the last report of a stopping router. Then it stops without it. */
+export const lastLetterCountMs = 1_000;
 /** Time for the removal of a router after its dead letters have moved. It stores no new ones meanwhile. */
 export const leavingShutMs = 15_000;
 /** Replays that are at sidecars at the same time. Each is a call of its own. */

@@ -3,7 +3,7 @@
  * processes, which are replaced, killed in the middle of a move, and robbed of their files.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { ClusterClient, DeadLetterClient } from "@conveyor/grpc";
+import { ClusterClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import { assertSays, ctl } from "../fixtures/process/ctl.ts";
 import {
   RouterCluster,
@@ -202,6 +202,72 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
   assertSays(
     await at(two, "letters", "discard", "--all"),
     "1 dead letters discarded\n",
+  );
+});
+
+Deno.test("a repeated move stores the dead letters once that a kill has left on both routers", async () => {
+  await using cluster = await RouterCluster.start(2);
+  const [one, two] = cluster.nodes as [RouterNode, RouterNode];
+  const { folder } = cluster;
+  await cluster.apply(pipeline(folder, true));
+  await push(cluster, one, 3);
+  const restartWith = async (from: string, to: string): Promise<void> => {
+    assertEquals(await one.stop(), 0);
+    for (const name of ["letters.kv", "letters.mark"]) {
+      await Deno.copyFile(`${from}/${name}`, `${to}/${name}`);
+    }
+    one.start();
+    await one.ready();
+  };
+  const move = async (): Promise<void> => {
+    await using letters = await DeadLetterClient.connect(one.url);
+    const moved = await Array.fromAsync(letters.move(1n));
+    assertEquals(moved, [{ nodeId: 2n, count: 3n }]);
+    await reported(two, [0, 3]);
+  };
+  await restartWith(`${folder}/1`, folder);
+  await reported(one, [3, 0]);
+  await move();
+  // The earlier files are those of a router that was killed before it deleted its copies.
+  await restartWith(folder, `${folder}/1`);
+  await reported(one, [3, 3]);
+  await move();
+  assertEquals(await json(one, "gaps"), []);
+});
+
+Deno.test("--scope named keeps a command to the named routers, and a router reports its number when it stops", async () => {
+  await using cluster = await RouterCluster.start(3);
+  const [one, two, three] = cluster.nodes as [
+    RouterNode,
+    RouterNode,
+    RouterNode,
+  ];
+  await cluster.apply(pipeline(cluster.folder, true));
+  await Promise.all([push(cluster, one, 2), push(cluster, two, 4)]);
+  await reported(one, [2, 4, 0]);
+  const named = ["--all", "--scope", "named"];
+  const replayed = await at(one, "letters", "replay", ...named);
+  assertMatch(replayed.stdout, /\n0 settled, 2 kept\n$/);
+  const discard = (...args: string[]) => at(one, "letters", "discard", ...args);
+  assertSays(await discard(...named), "2 dead letters discarded\n");
+  assertSays(await discard("--all"), "4 dead letters discarded\n");
+
+  {
+    await using source = await SourceClient.connect(three.url, "people");
+    await source.push([{ id: { partition: 3, sequenceNumber: 1n } }]);
+    assertEquals(await three.stop(), 0);
+  }
+  assertMatch(
+    (await at(one, "nodes", "remove", "3")).stderr,
+    /^Cannot move 1 dead letter away from node 3/,
+  );
+  assertSays(
+    await at(one, "nodes", "add", "4", "127.0.0.1:1"),
+    'node 4 added without a vote; give it one with "nodes promote"\n',
+  );
+  assertMatch(
+    (await at(one, "nodes", "remove", "4")).stderr,
+    /^Warning: node 4 does not answer/,
   );
 });
 

@@ -92,6 +92,11 @@ async function moveLetters(
     for await (const { nodeId: to, count } of letters.move(nodeId)) {
       moved.set(to, (moved.get(to) ?? 0n) + count);
     }
+    await letters.stats({ nodeId }).catch(() =>
+      note(
+        `Warning: node ${nodeId} does not answer, and has reported no dead letters. If it has some, they are lost`,
+      )
+    );
   } catch (error) {
     const { code, message } = asConveyorError(error);
     if (code === Code.FailedPrecondition && mayLose) {

@@ -8,7 +8,7 @@
 import { messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
-import { pause } from "../../base/pause.ts";
+import { inTime, pause } from "../../base/pause.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
@@ -16,6 +16,7 @@ import { letterStageId } from "../../records/pipeline/letter_stage.ts";
 import type { ReplicatedGaps } from "../hosted/replicated_gaps.ts";
 import {
   countedPipelinesMax,
+  lastLetterCountMs,
   letterCountMs,
   letterCountRetryMs,
   letterCountTimeoutMs,
@@ -80,7 +81,10 @@ export class LetterCounts {
     }
   }
 
+  /** A router is often stopped for good, so it first reports the dead letters of its last moments. */
   async close(): Promise<void> {
+    if (this.#running === undefined) return;
+    await inTime(lastLetterCountMs, this.report().catch(() => {}));
     this.#closing.abort();
     await this.#running;
   }
