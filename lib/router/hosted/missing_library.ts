@@ -4,6 +4,9 @@ import { Code, messageOf } from "../../base/errors.ts";
 import { builtins } from "../../connector/builtin/connectors.ts";
 import { ObstacleError } from "../../records/flow/failure.ts";
 
+/** Begins the reason of a connector whose import has failed. */
+export const loadFailure = "cannot load it";
+
 /** Throws the error of a driver's import. If a library is missing, it says how to install it. */
 export function nameMissingLibrary(cause: unknown): never {
   const [, name = ""] =

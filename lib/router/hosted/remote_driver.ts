@@ -42,7 +42,7 @@ import {
   type Tenant,
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
-import { nameMissingLibrary } from "./missing_library.ts";
+import { loadFailure, nameMissingLibrary } from "./missing_library.ts";
 import { explained } from "./plain_errors.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import type { ValueCounts } from "./value_counts.ts";
@@ -161,7 +161,7 @@ export class RemoteDriver implements Tenant {
       .catch((error) => {
         // A Worker remembers a failed import, so only a new one can try again.
         this.#worker.retire();
-        const reason = `cannot load it: ${hide(error.message)}`;
+        const reason = `${loadFailure}: ${hide(error.message)}`;
         const { obstacle } = failureOf(asConveyorError(error));
         this.crashed({ reason, group, isShared: false, obstacle });
       });

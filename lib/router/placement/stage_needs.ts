@@ -1,11 +1,11 @@
 /** Finds out whether this router has the secrets, grants and libraries of a stage. No server is asked. */
-import { asConveyorError, messageOf } from "../../base/errors.ts";
+import { messageOf } from "../../base/errors.ts";
 import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
 import type { LocalFiles } from "../../connector/facts.ts";
 import type { HostedStage } from "../../plan/hosted_stages.ts";
-import { failureOf } from "../../records/flow/failure.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
+import { loadFailure } from "../hosted/missing_library.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
@@ -62,6 +62,6 @@ async function requireLibraries(
   await load.catch((error) => {
     loads.delete(name);
     // A slow start or a crash of the thread is no lack.
-    if (failureOf(asConveyorError(error)).obstacle) throw error;
+    if (messageOf(error).includes(loadFailure)) throw error;
   });
 }
