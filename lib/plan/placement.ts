@@ -65,6 +65,17 @@ export function homeOf(
   return left?.length ? left : undefined;
 }
 
+/** The only router that had the files of a stage, if it is no longer a member. */
+export function removedHome(
+  homes: FileHomes | undefined,
+  stageId: string,
+  members: readonly number[],
+): number | undefined {
+  const [only, ...others] =
+    homes?.stages.find((each) => each.stageId === stageId)?.nodeIds ?? [];
+  return others.length > 0 || members.includes(only!) ? undefined : only;
+}
+
 /** Why a stage does not belong on a router. Undefined if it does. */
 export function elsewhereReason(
   placing: Placing,

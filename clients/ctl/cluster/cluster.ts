@@ -76,8 +76,35 @@ export async function removeNode(call: Call): Promise<void> {
   const loseDeadLetters = flags.isSet("lose-dead-letters");
   await using cluster = await session.cluster();
   await moveLetters(call, nodeId, loseDeadLetters);
+  // A removal needs no right to read pipelines.
+  const stranded = await strandedStages(call, nodeId).catch(() => []);
   await cluster.removeNode(nodeId, { loseDeadLetters });
+  for (const warning of stranded) call.note(warning);
   say(`node ${nodeId} removed`);
+}
+
+/** A warning for each stage that no router runs without this node. */
+async function strandedStages(
+  { session }: Call,
+  nodeId: bigint,
+): Promise<string[]> {
+  await using cluster = await session.cluster();
+  await using admin = await session.admin();
+  const others = (await cluster.status()).nodes.filter((node) =>
+    node.nodeId !== nodeId
+  );
+  return (await admin.describePipelines()).flatMap(({ config, status }) => {
+    const excluded = status.excludedRouters.filter((each) =>
+      each.nodeId !== nodeId
+    );
+    return [...Map.groupBy(excluded, (each) => each.stageId)]
+      .filter(([, routers]) => routers.length === others.length)
+      .map(([stageId, [first]]) =>
+        `Warning: no other router runs stage "${stageId}" of pipeline "${config.id}", so its records wait: ${
+          first!.reason
+        }`
+      );
+  });
 }
 
 /** The leader moves them too, but this call has no timeout, and works under a leader of an earlier version. */

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import { placementService } from "../../../proto/services.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
 import { askMs } from "./limits.ts";
-import { filesOf } from "./stage_needs.ts";
+import { exists, filesOf } from "./stage_needs.ts";
 
 const markName = /^\.conveyor-mark-[\da-f-]{36}$/;
 
@@ -55,10 +55,6 @@ export async function folderIdentity(
 ): Promise<string> {
   const { dev, ino } = await Deno.stat(await nearestFolder(stage, host));
   return `${dev}:${ino}`;
-}
-
-export function exists(path: string): Promise<boolean> {
-  return Deno.stat(path).then(() => true, () => false);
 }
 
 /** A sink creates its folder with the first record. Until then the folder above it counts. */

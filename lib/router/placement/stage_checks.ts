@@ -21,8 +21,7 @@ import type { Plan } from "../../plan/plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
-import { exists } from "./folder_marks.ts";
-import { filesOf, lackOf } from "./stage_needs.ts";
+import { lackOf, presenceOf } from "./stage_needs.ts";
 
 /** These errors last until someone changes the pipeline, the router's flags or the server. */
 const refusals: ReadonlySet<Code> = new Set([
@@ -97,18 +96,6 @@ async function checkStage(
     }
     return { ...check, fault: message };
   }
-}
-
-async function presenceOf(
-  stage: ConnectorStage,
-  host: ConnectorHost,
-  inCluster: boolean,
-): Promise<Presence> {
-  const { folder, path } = (await filesOf(stage, host))!;
-  if (!await exists(folder)) return Presence.None;
-  const hasFiles = inCluster &&
-    (await runStep(host, stage, "hasFiles") ?? await exists(path));
-  return hasFiles ? Presence.Files : Presence.Folder;
 }
 
 async function checkFunction(

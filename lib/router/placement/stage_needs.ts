@@ -1,9 +1,10 @@
-/** Finds out whether this router has the secrets, grants and libraries of a stage. No server is asked. */
-import { messageOf } from "../../base/errors.ts";
+/** Finds out whether this router has the secrets, grants, libraries and files of a stage. No server is asked. */
+import { messageOf, quote } from "../../base/errors.ts";
 import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
 import type { LocalFiles } from "../../connector/facts.ts";
 import type { HostedStage } from "../../plan/hosted_stages.ts";
+import { type Placing, Presence } from "../../plan/placement.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import { loadFailure } from "../hosted/missing_library.ts";
 import {
@@ -49,6 +50,38 @@ export async function filesOf(
   );
   requireAllowed(resolved, secrets, host);
   return specOf(stage)?.facts(resolvedOptions(resolved, secrets), stage).files;
+}
+
+/** Without `looksInside`, the result is at most `Folder`. */
+export async function presenceOf(
+  stage: ConnectorStage,
+  host: ConnectorHost,
+  looksInside = true,
+): Promise<Presence> {
+  const { folder, path } = (await filesOf(stage, host))!;
+  if (!await exists(folder)) return Presence.None;
+  const hasFiles = looksInside &&
+    (await runStep(host, stage, "hasFiles") ?? await exists(path));
+  return hasFiles ? Presence.Files : Presence.Folder;
+}
+
+/** A source needs its folder, and a lookup needs its file. A sink creates them. */
+export async function missingFiles(
+  stage: ConnectorStage,
+  { folder, role }: Placing,
+  host: ConnectorHost,
+): Promise<string | undefined> {
+  if (folder === undefined || role === "sink") return undefined;
+  const files = await filesOf(stage, host).catch(() => {});
+  if (files && await exists(role === "source" ? files.folder : files.path)) {
+    return undefined;
+  }
+  const what = role === "source" ? "the folder" : "its file in";
+  return `${what} ${quote(folder)} does not exist`;
+}
+
+export function exists(path: string): Promise<boolean> {
+  return Deno.stat(path).then(() => true, () => false);
 }
 
 async function requireLibraries(

@@ -8,7 +8,7 @@ import type {
   Pipeline,
   PipelineExclusions,
 } from "../../../proto/messages/state.ts";
-import { Code, hasCode, quote } from "../../base/errors.ts";
+import { Code, hasCode } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { nextTurn, pause } from "../../base/pause.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -20,6 +20,8 @@ import {
   isNamedFor,
   type Placing,
   placingOf,
+  Presence,
+  removedHome,
 } from "../../plan/placement.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type {
@@ -27,10 +29,10 @@ import type {
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
-import { askForSharing, exists, folderIdentity } from "./folder_marks.ts";
+import { askForSharing, folderIdentity } from "./folder_marks.ts";
 import { placesLookMs, reasonCharsMax, reportPipelinesMax } from "./limits.ts";
 import type { Peers } from "./peers.ts";
-import { filesOf, lackOf } from "./stage_needs.ts";
+import { lackOf, missingFiles, presenceOf } from "./stage_needs.ts";
 
 export interface StagePlacesParts {
   readonly replicated: ReplicatedState;
@@ -61,6 +63,8 @@ export interface PlacedStage {
   isElsewhere: boolean;
   /** True if a look has found no lack, and none can come while the process runs. */
   hasAll?: boolean;
+  /** True if a look has found files of the stage here, after the router that had them was removed. */
+  hasCopy?: boolean;
   /** Whether the folder with this identity is shared with the routers of the stage's home. */
   sharing?: { readonly folder: string; readonly isShared: boolean };
 }
@@ -221,12 +225,29 @@ export class StagePlaces {
     }
     // A router that lacks the grant for a folder cannot even find out whether it shares that folder.
     const lack = await lackOf(stage, host) ??
-      (elsewhere ? undefined : await missingFiles(own, host));
+      (elsewhere ? undefined : await this.#missingFiles(stored, own));
     own.hasAll = !lack && !placing.folder &&
       !JSON.stringify(stage).includes("${file:");
     if (lack === undefined) return elsewhere;
     const reason = lack.slice(0, reasonCharsMax);
     return { stageId: stage.stageId, reason, isLack: true };
+  }
+
+  /** If the router with the files was removed, the stage follows them. Otherwise each router would begin its own. */
+  async #missingFiles(
+    { homes }: Readonly<Pipeline>,
+    own: PlacedStage,
+  ): Promise<string | undefined> {
+    const { host } = this.#parts, stage = own.stage as ConnectorStage;
+    const removed = removedHome(homes, stage.stageId, host.peers.members);
+    if (removed !== undefined && !own.sharing?.isShared) {
+      own.hasCopy ||=
+        await presenceOf(stage, host).catch(() => {}) === Presence.Files;
+      if (!own.hasCopy) {
+        return `it has no copy of the files of the removed router ${removed}; copy them, or name a router in "routers" to begin new files`;
+      }
+    }
+    return await missingFiles(stage, own.placing, host);
   }
 
   #elsewhere(
@@ -336,20 +357,6 @@ export class StagePlaces {
       }
     }
   }
-}
-
-/** A source needs its folder, and a lookup needs its file. A sink creates them. */
-async function missingFiles(
-  { stage, placing: { folder, role } }: PlacedStage,
-  host: ConnectorHost,
-): Promise<string | undefined> {
-  if (folder === undefined || role === "sink") return undefined;
-  const files = await filesOf(stage as ConnectorStage, host).catch(() => {});
-  if (files && await exists(role === "source" ? files.folder : files.path)) {
-    return undefined;
-  }
-  const what = role === "source" ? "the folder" : "its file in";
-  return `${what} ${quote(folder)} does not exist`;
 }
 
 function logChange(
