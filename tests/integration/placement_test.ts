@@ -5,108 +5,9 @@
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { ctl } from "../fixtures/process/ctl.ts";
-import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { by, Machines } from "../fixtures/routers/machines.ts";
 import { until } from "../fixtures/time/until.ts";
-
-class Machines implements AsyncDisposable {
-  readonly root = Deno.makeTempDirSync();
-  readonly shared = `${this.root}/shared`;
-  cluster!: RouterCluster;
-  #pushes = 0;
-
-  async start(): Promise<this> {
-    Deno.mkdirSync(this.shared);
-    this.cluster = await RouterCluster.start(3, (id) => this.options(id));
-    await this.allLive();
-    return this;
-  }
-
-  options(id: number): { cwd: string; env: Record<string, string> } {
-    Deno.mkdirSync(this.at(id, ""), { recursive: true });
-    return { cwd: this.at(id, ""), env: {} };
-  }
-
-  at(id: number, path: string): string {
-    return `${this.root}/${id}/${path}`;
-  }
-
-  admin(id: number): Promise<AdminClient> {
-    return AdminClient.connect(this.cluster.nodes[id - 1]!.url);
-  }
-
-  /** Only a router with a lease is checked. */
-  allLive(): Promise<void> {
-    const stages = { read: by("generate", {}), out: by("log", {}) };
-    return until(async () => {
-      const said = await this.apply("probe", stages, 1, false);
-      await using admin = await this.admin(1);
-      await admin.deletePipeline("probe");
-      return said === "";
-    });
-  }
-
-  /** Creates a chain of stages, and returns the warnings. */
-  async apply(
-    id: string,
-    stages: Record<string, object>,
-    through = 1,
-    enabled = true,
-  ): Promise<string> {
-    await using admin = await this.admin(through);
-    const warnings: string[] = [];
-    await admin.createPipeline({
-      id,
-      enabled,
-      stages: Object.entries(stages).map(([id, stage]) => ({ id, ...stage })),
-      edges: [Object.keys(stages).join(" -> ")],
-    }, { onWarning: (text) => warnings.push(text) });
-    return warnings.join("\n");
-  }
-
-  async push(to: number, sourceId: string, ids: number[]): Promise<void> {
-    const { url } = this.cluster.nodes[to - 1]!;
-    await using source = await SourceClient.connect(url, sourceId);
-    await source.push(ids.map((id) => ({
-      id: { sequenceNumber: BigInt(++this.#pushes) },
-      payload: new TextEncoder().encode(JSON.stringify({ id })),
-    })));
-  }
-
-  /** The excluded routers of a pipeline as "STAGE@ROUTER". */
-  async excluded(pipelineId: string): Promise<string> {
-    await using admin = await this.admin(1);
-    const { status } = (await admin.getPipeline(pipelineId))!;
-    return status.excludedRouters.map((each) =>
-      `${each.stageId}@${each.nodeId}`
-    )
-      .join(" ");
-  }
-
-  async pulls(id: number): Promise<number> {
-    await using admin = await this.admin(id);
-    return Object.entries(await admin.metrics())
-      .filter(([name]) => /^conveyor_pulls\b/.test(name))
-      .reduce((sum, [, value]) => sum + value, 0);
-  }
-
-  async deleteAll(): Promise<void> {
-    await using admin = await this.admin(1);
-    for (const { id } of await admin.listPipelines()) {
-      await admin.deletePipeline(id, true);
-    }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.cluster?.[Symbol.asyncDispose]();
-    await Deno.remove(this.root, { recursive: true });
-  }
-}
-
-function by(name: string, options: object, routers?: number[]): object {
-  return { connector: { name, options: JSON.stringify(options) }, routers };
-}
 
 function append(path: string, ids: readonly number[]): void {
   const text = ids.map((id) => `{"id":${id}}\n`).join("");
@@ -254,6 +155,14 @@ async function rollingRestart(machines: Machines): Promise<void> {
     store: by("file", { path: "pinned.json" }),
   });
   await machines.push(1, "hooks", [0]);
+  // Each router fills its own room.
+  const full = `${machines.shared}/full.jsonl`;
+  await machines.apply("full", {
+    read: { source: "full" },
+    once: { dedupe: { ...once.dedupe, maxKeys: 2 } },
+    store: by("file", { path: full }),
+  });
+  for (const id of [1, 2, 3]) await machines.push(id, "full", [id, 10 * id]);
   const ids = [0];
   const sendAllAndOne = async (to: number): Promise<void> => {
     ids.push(ids.length);
@@ -279,6 +188,8 @@ async function rollingRestart(machines: Machines): Promise<void> {
     await node.ready();
     await sendAllAndOne(next);
   }
+  await machines.push(1, "full", [1, 10, 2, 20, 3, 30]);
+  assertEquals(idsIn(full), "1 10 2 20 3 30");
 }
 
 async function newRouter(machines: Machines): Promise<void> {
@@ -297,6 +208,83 @@ async function newRouter(machines: Machines): Promise<void> {
       name.startsWith(".conveyor")
     ),
   );
+}
+
+async function poorRouter(machines: Machines): Promise<void> {
+  const root = new URL("../../", import.meta.url);
+  const { imports } = JSON.parse(
+    Deno.readTextFileSync(new URL("deno.json", root)),
+  );
+  for (const [name, target] of Object.entries<string>(imports)) {
+    if (target.startsWith(".")) imports[name] = new URL(target, root).href;
+  }
+  const map = machines.at(4, "imports.json");
+  Deno.writeTextFileSync(
+    map,
+    JSON.stringify({ imports: { ...imports, ioredis: "./missing.js" } }),
+  );
+  const node = machines.cluster.nodes[3]!;
+  await node.stop();
+  node.start({ ...machines.options(4), deno: ["-A", "--import-map", map] }, [
+    "--connector-dirs",
+    "granted",
+  ]);
+  await node.ready();
+  await machines.allLive();
+  const read = by("generate", { count: 1 });
+  const out = `${machines.shared}/granted.jsonl`;
+  for (const name of "stuvwxyz") {
+    assertMatch(
+      await machines.apply(name, { read, store: by("file", { path: out }) }, 4),
+      /cannot run on router 4: .*--connector-dirs/,
+    );
+  }
+  await until(() => linesIn(out).length === 8);
+  const store = by("redis", { url: "redis://127.0.0.1:1", stream: "s" });
+  assertMatch(
+    await machines.apply("cache", { read, store }),
+    /cannot run on router 4: .*cannot load it: .*missing\.js/,
+  );
+  await until(async () => await machines.excluded("cache") === "store@4");
+  const { stdout } = await machines.cluster.ctl("status", "s");
+  assertMatch(stdout, /router 4 cannot run it: .*--connector-dirs/);
+  assertEquals(await machines.pulls(4), 0);
+}
+
+async function removedRouter(machines: Machines): Promise<void> {
+  const stages = (name: string, routers?: number[]) => ({
+    read: { source: name },
+    store: by("file", { path: `${name}.json` }, routers),
+  });
+  for (const name of ["kept", "lost"]) {
+    await machines.apply(name, stages(name), 3);
+    await machines.push(1, name, [1]);
+  }
+  await until(async () =>
+    await machines.excluded("kept") === "store@1 store@2 store@4"
+  );
+  const { code, stderr } = await machines.cluster.ctl("nodes", "remove", "3");
+  assertEquals(code, 0);
+  assertMatch(
+    stderr,
+    /^Warning: no other router runs stage "store" of pipeline "kept", .* files are on router 3/,
+  );
+  Deno.renameSync(machines.at(3, "kept.json"), machines.at(2, "kept.json"));
+  await until(async () => {
+    await using admin = await machines.admin(1);
+    const { status } = (await admin.getPipeline("kept"))!;
+    return status.stageStatuses.store!.trouble.includes(
+      "router 1 cannot run it: it has no copy of the files of the removed router 3",
+    );
+  });
+  await machines.apply("lost", stages("lost", [1]));
+  for (const name of ["kept", "lost"]) await machines.push(1, name, [2]);
+  const found = (name: string) =>
+    [1, 2].map((id) => idsIn(machines.at(id, name)));
+  assertEquals([found("kept.json"), found("lost.json")], [["", "1 2"], [
+    "2",
+    "",
+  ]]);
 }
 
 Deno.test("stages run on the routers that can run them", async (t) => {
@@ -319,5 +307,14 @@ Deno.test("stages run on the routers that can run them", async (t) => {
   await t.step(
     "a router that joins gets the keys, and runs only stages whose folder it shares",
     () => newRouter(machines),
+  );
+  await machines.deleteAll();
+  await t.step(
+    "a router that lacks a grant or a library takes no partition, and is named",
+    () => poorRouter(machines),
+  );
+  await t.step(
+    "a stage follows the files of a removed router",
+    () => removedRouter(machines),
   );
 });
