@@ -16,17 +16,14 @@ export interface OpenSource extends AsyncDisposable {
 
 /** A source whose slot exists. Disposing of it removes the slot. */
 export async function openSource(
-  { sql, url }: PostgresServer,
+  server: PostgresServer,
   stage: StageContext,
   given: object,
 ): Promise<OpenSource> {
-  const options = optionsOf(postgresSource, { url, ...given });
+  const options = optionsOf(postgresSource, { url: server.url, ...given });
   const reader = await driver.open(options, stage) as Reader;
   const read = async (cursor?: string) => {
-    await until(async () =>
-      (await sql`select from pg_replication_slots where active and slot_type = 'logical'`)
-        .length === 0
-    );
+    await untilNoReader(server);
     return new Reading(reader, cursor);
   };
   await using first = await read();
@@ -43,4 +40,11 @@ export async function openSource(
       await driver.remove!(options, stage);
     },
   };
+}
+
+export function untilNoReader({ sql }: PostgresServer): Promise<void> {
+  return until(async () =>
+    (await sql`select from pg_replication_slots where active and slot_type = 'logical'`)
+      .length === 0
+  );
 }

@@ -1,9 +1,14 @@
 /** The `postgres` source after edits of its options, its publication and its server. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
 import { postgresSource } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
+import type { Reader } from "../../../lib/connector/contract.ts";
+import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,
+  Reading,
   stageOf,
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
@@ -11,7 +16,7 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
-import { openSource } from "./slot.ts";
+import { openSource, untilNoReader } from "./slot.ts";
 
 testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {
   await using server = await PostgresServer.start(18);
@@ -28,6 +33,85 @@ testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {
     await using reading = await source.read(read!.cursor);
     await reading.until(/changed from "old" to "new"/);
   });
+
+  const refusal = async (given: object): Promise<string> =>
+    (await rejection(
+      driver.check!(optionsOf(postgresSource, { url, ...given }), stage),
+      Code.FailedPrecondition,
+    )).message;
+
+  await t.step(
+    "the advice for a publication of the user loses no change",
+    async () => {
+      await sql`create table kept (id int primary key)`;
+      await sql`create publication theirs for table kept`;
+      await sql`create publication older for table kept`;
+      await using first = await open({ publication: "older", slot: "theirs" });
+      await sql`insert into kept values (1), (2), (3)`;
+      let [{ cursor }] = await first.take(1) as [CursorRecord];
+      const readsOn = async (
+        publication: string,
+        id: number,
+      ): Promise<void> => {
+        const options = optionsOf(postgresSource, {
+          url,
+          publication,
+          slot: "theirs",
+        });
+        await untilNoReader(server);
+        await using reading = new Reading(
+          await driver.open(options, stage) as Reader,
+          cursor,
+        );
+        const [record] = await reading.take(1);
+        assertEquals(
+          [JSON.parse(textOf(record!.payload)).after, reading.gaps],
+          [{ id }, []],
+        );
+        cursor = record!.cursor;
+      };
+      const given = { tables: ["kept"], slot: "theirs" };
+      const [, advised] = /replace "tables" with publication: (\w+)/.exec(
+        await refusal(given),
+      )!;
+      await readsOn(advised!, 2);
+      await sql`drop publication theirs`;
+      assertMatch(
+        await refusal(given),
+        /If an older publication has the tables/,
+      );
+      await readsOn("older", 3);
+      await untilNoReader(server);
+      await sql`select pg_drop_replication_slot('theirs')`;
+    },
+  );
+
+  await t.step(
+    "the advice for the slot of another pipeline loses no change",
+    async () => {
+      const given = { tables: ["kept"], slot: "handed" };
+      await using _ = await openSource(server, {
+        ...stage,
+        pipelineId: "earlier",
+      }, given);
+      await sql`insert into kept values (4)`;
+      const [, advised] = /disable it and run: (.*)/.exec(
+        await refusal(given),
+      )!;
+      await sql.unsafe(advised!);
+      await untilNoReader(server);
+      await using reading = new Reading(
+        await driver.open(
+          optionsOf(postgresSource, { url, ...given }),
+          stage,
+        ) as Reader,
+      );
+      const [record] = await reading.take(1);
+      assertEquals([JSON.parse(textOf(record!.payload)).after, reading.gaps], [{
+        id: 4,
+      }, []]);
+    },
+  );
 
   await t.step("a table that was briefly unpublished is a gap", async () => {
     await using source = await open({ tables: ["plain"], slot: "brief" });

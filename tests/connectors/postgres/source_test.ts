@@ -205,6 +205,13 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
       await using second = new Reading(source.reader);
       const { message } = await rejection(second.next(), Code.Unavailable);
       assertStringIncludes(message, "is active for PID");
+
+      // The message advises to stop the other reader.
+      await sql`insert into texts (body) values ('later')`;
+      await reading[Symbol.asyncDispose]();
+      await using third = new Reading(source.reader, records.at(-1)!.cursor);
+      const [later] = await third.take(1);
+      assertEquals([jsonOf(later!).after.body, third.gaps], ["later", []]);
     },
   );
 
