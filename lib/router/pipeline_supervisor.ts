@@ -153,10 +153,8 @@ export class PipelineSupervisor {
   #take(event: StateEvent): void {
     switch (event.kind) {
       case "pipelineChanged":
-        if (event.change === "deleted") {
-          this.#delete(event.pipeline.pipelineId);
-        }
-        this.#setPresent(event.pipeline.pipelineId);
+        if (event.change === "deleted") this.#delete(event.pipelineId);
+        this.#setPresent(event.pipelineId);
         return this.#pipelines.pullsChanged();
       case "serviceAdded":
       case "serviceModified":

@@ -11,6 +11,8 @@ import {
   type RecordOutcome,
   StageType,
 } from "@conveyor/grpc";
+import { trimHeap } from "../../lib/cli/heap_trim.ts";
+import { routerParts } from "../../lib/router/router_parts.ts";
 import {
   line,
   numberOf,
@@ -165,4 +167,20 @@ Deno.test("after an update records go to the newly selected service, however lon
   assertEquals(statuses(await first), { Accepted: 2_000 });
   assertEquals(statuses(await second), { Accepted: 500 });
   assertEquals([before.length, after.length], [2_000, 500]);
+});
+
+Deno.test("a router frees the versions of a pipeline that updates have replaced", async () => {
+  await using setup = await RouterSetup.start();
+  const admin = await setup.admin();
+  const { pipelines } = routerParts.get(setup.router)!.replicated.state;
+  await admin.createPipeline(line("store"));
+  // The compiled pipeline and its stages live as long as this entry of the state.
+  const replaced: WeakRef<object>[] = [];
+  for (let round = 0; round < 10; round++) {
+    replaced.push(new WeakRef(pipelines.get("line")!));
+    await admin.updatePipeline("line", line(`store-${round}`));
+  }
+  await admin.updatePipeline("line", line("store"));
+  trimHeap();
+  assertEquals(replaced.flatMap((each, at) => each.deref() ? [at] : []), []);
 });

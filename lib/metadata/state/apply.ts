@@ -85,11 +85,14 @@ const reducers: {
 };
 
 /** A command that changes a pipeline, and enters its history. */
-function recorded<C extends Signed>(
+function recorded<C extends Signed & { readonly pipelineId: string }>(
   change: (pipelines: Pipelines, command: C, at: AppliedAt) => Outcome,
 ): Reducer<C> {
-  return ({ pipelines, pipelineChanges }, command, at) =>
-    pipelineChanges.record(change(pipelines, command, at), command, at.atMs);
+  return ({ pipelines, pipelineChanges }, command, at) => {
+    const before = pipelines.get(command.pipelineId);
+    const outcome = change(pipelines, command, at);
+    return pipelineChanges.record(outcome, before, command, at.atMs);
+  };
 }
 
 /** Carries out a serialized command, or refuses it with the reason. */

@@ -123,8 +123,8 @@ export class Assignments implements Aggregate, AssignmentsView {
   /** Marks the pipelines whose placement an event can change. */
   markAffected(event: StateEvent, pipelines: PipelinesView): void {
     if (event.kind === "pipelineChanged") {
-      this.#marked.add(event.pipeline.pipelineId);
-      this.#changedPipelines.add(event.pipeline.pipelineId);
+      this.#marked.add(event.pipelineId);
+      this.#changedPipelines.add(event.pipelineId);
     } else if (event.kind === "sidecarChanged") {
       const { sidecar, before } = event;
       if (!this.#changedSidecars.has(sidecar.sidecarId)) {

@@ -20,14 +20,12 @@ import type {
   GroupMember,
   JoinGroup,
   LeaveGroup,
-  Pipeline,
   ReleasePartitions,
   SnapshotEntry,
 } from "../../../proto/messages/state.ts";
 import { isSameList, nextMembers } from "./handing_over.ts";
 import { NameIndex } from "./name_index.ts";
 import { OrderedTable } from "./ordered_table.ts";
-import { outlineOf } from "./pipeline_outline.ts";
 import type { PipelinesView } from "./pipelines.ts";
 import { badId, done, noRoomFor, notFound, refuse } from "./rules.ts";
 import type { ServicesView } from "./services.ts";
@@ -196,7 +194,7 @@ export class Groups implements Aggregate, GroupsView {
         break;
       }
       case "pipelineChanged":
-        for (const group of this.#servedBy(event.pipeline, event.before)) {
+        for (const group of this.#serving(event.stageIds)) {
           if (partitionsOf(group, pipelines) !== group.partitions) {
             this.#marked.add(group.groupId);
           }
@@ -284,17 +282,9 @@ export class Groups implements Aggregate, GroupsView {
     this.#table.set(group.groupId, { ...group, members });
   }
 
-  /** The groups that serve a stage of a pipeline, before or after its change. */
-  #servedBy(
-    pipeline: Readonly<Pipeline>,
-    before: Readonly<Pipeline> | undefined,
-  ): Readonly<Group>[] {
-    const ids = new Set<string>();
-    for (const each of before ? [pipeline, before] : [pipeline]) {
-      for (const { id } of outlineOf(each).stages) {
-        for (const groupId of this.#byStage.ids(id)) ids.add(groupId);
-      }
-    }
+  /** The groups that serve one of these stages. */
+  #serving(stageIds: readonly string[]): Readonly<Group>[] {
+    const ids = new Set(stageIds.flatMap((id) => [...this.#byStage.ids(id)]));
     return [...ids].map((id) => this.#table.get(id)!);
   }
 

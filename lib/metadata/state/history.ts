@@ -4,6 +4,7 @@
  * Only commands with an author are recorded. Below level 3 a command has none.
  */
 import type {
+  Pipeline,
   PipelineChange,
   SnapshotEntry,
 } from "../../../proto/messages/state.ts";
@@ -47,15 +48,16 @@ export class History implements Aggregate, HistoryView {
     return this.#byPipeline.get(pipelineId) ?? [];
   }
 
-  /** Records what a command did to a pipeline, and returns its outcome. */
+  /** Records what a command did to the pipeline `before`, and returns its outcome. */
   record(
     outcome: Outcome,
+    before: Readonly<Pipeline> | undefined,
     { author, restoredVersion = 0 }: Signed,
     atMs: number,
   ): Outcome {
     const [event] = outcome.kind === "done" ? outcome.events : [];
     if (author === "" || event?.kind !== "pipelineChanged") return outcome;
-    const { change: kind, pipeline: { pipelineId, version }, before } = event;
+    const { change: kind, pipelineId, version } = event;
     const replaced = kind === "updated" || kind === "deleted"
       ? before!.config
       : new Uint8Array(0);

@@ -203,9 +203,14 @@ function changed(
   pipeline: Readonly<Pipeline>,
   before: Readonly<Pipeline> | undefined,
 ): Done {
-  return done([{ kind: "pipelineChanged", change, pipeline, before }], {
-    pipeline: { version: pipeline.version },
-  });
+  const { pipelineId, version } = pipeline;
+  const stages = [pipeline, before ?? pipeline]
+    .flatMap((each) => outlineOf(each).stages);
+  const stageIds = [...new Set(stages.map(({ id }) => id))];
+  return done(
+    [{ kind: "pipelineChanged", change, pipelineId, version, stageIds }],
+    { pipeline: { version } },
+  );
 }
 
 function badConfig(config: Uint8Array): Refused | undefined {

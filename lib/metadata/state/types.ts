@@ -13,7 +13,6 @@ import type {
 import type { PipelineAssignment } from "../../../proto/messages/sidecar.ts";
 import type {
   Answer,
-  Pipeline,
   Refusal,
   Service,
   Sidecar,
@@ -79,13 +78,15 @@ export type StateEvent =
     readonly before: RegisteredService;
   }
   | { readonly kind: "serviceRemoved"; readonly service: RegisteredService }
+  /** Events are kept for long, so this one has no configuration. That would keep its compiled pipeline too. */
   | {
     readonly kind: "pipelineChanged";
     readonly change: "created" | "updated" | "enabled" | "disabled" | "deleted";
-    /** If it was deleted, its last value. */
-    readonly pipeline: Readonly<Pipeline>;
-    /** Undefined if the pipeline was created. */
-    readonly before: Readonly<Pipeline> | undefined;
+    readonly pipelineId: string;
+    /** If it was deleted, its last version. */
+    readonly version: number;
+    /** The stages that it has, or had before the change. */
+    readonly stageIds: readonly string[];
   }
   | {
     readonly kind: "offsetsCommitted";

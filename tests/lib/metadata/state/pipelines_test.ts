@@ -27,7 +27,13 @@ Deno.test("Pipelines.create() stores the configuration as version 1 and sends an
   assertEquals(answer.pipeline, { version: 1 });
   assertEquals(machine.state.pipelines.get("p"), pipeline);
   assertEquals(events, [
-    { kind: "pipelineChanged", change: "created", pipeline, before: undefined },
+    {
+      kind: "pipelineChanged",
+      change: "created",
+      pipelineId: "p",
+      version: 1,
+      stageIds: [],
+    },
   ]);
 });
 
@@ -49,7 +55,6 @@ Deno.test("Pipelines.create() refuses an id in use, an invalid id and an invalid
 Deno.test("Pipelines.update() raises the version, and refuses an unexpected one", () => {
   const machine = created(true);
   machine.atMs += 5;
-  const before = machine.state.pipelines.get("p")!;
   const update = { pipelineId: "p", config: new Uint8Array([9]) };
   const { answer, events } = machine.run({
     updatePipeline: { ...update, enabled: false, expectedVersion: 1 },
@@ -59,7 +64,13 @@ Deno.test("Pipelines.update() raises the version, and refuses an unexpected one"
   assertEquals(pipeline.updatedAtMs - pipeline.createdAtMs, 5);
   assertEquals(pipeline.enabled, false);
   assertEquals(events, [
-    { kind: "pipelineChanged", change: "updated", pipeline, before },
+    {
+      kind: "pipelineChanged",
+      change: "updated",
+      pipelineId: "p",
+      version: 2,
+      stageIds: [],
+    },
   ]);
   const stale = { ...update, expectedVersion: 1 };
   assertEquals(
