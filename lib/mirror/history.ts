@@ -81,7 +81,7 @@ export class History {
   beganCopy(position: string): Promise<void> {
     this.#raise("since", position);
     if (this.#accepted) this.#accepted.copyStart ??= position;
-    return this.#save();
+    return this.save();
   }
 
   /**
@@ -137,12 +137,13 @@ export class History {
         mirrorRememberMs * Math.max(1, this.#markCount / mirrorMarksPerSave),
         signal,
       );
-      await this.#save().catch(() => {});
+      await this.save().catch(() => {});
     } while (!signal.aborted && this.#saved !== JSON.stringify(this.#written));
     this.#saving = undefined;
   }
 
-  async #save(): Promise<void> {
+  /** Resolves when the cluster has all of it. */
+  async save(): Promise<void> {
     const text = this.#sent = JSON.stringify(this.#written);
     await this.#stage.memory?.save(historyName, text);
     this.#saved = text;

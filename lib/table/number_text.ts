@@ -122,6 +122,14 @@ function significantDigits(text: string): string {
   return text.replace(/[-.]|e.*/gi, "").replace(/^0+|0+$/g, "");
 }
 
+/** `1.50` becomes `1.5`, and `1.00` becomes `1`. Any text that is no decimal with a point stays. */
+export function withoutZeros(text: string): string {
+  if (!/^-?\d+\.\d+$/.test(text)) return text;
+  let end = text.length;
+  while (text[end - 1] === "0") end--;
+  return text.slice(0, text[end - 1] === "." ? end - 1 : end);
+}
+
 /** The value of `NaN`, `inf` or `-Infinity`, as Python, DuckDB and PostgreSQL spell them. */
 export function nonFiniteIn(
   bytes: Uint8Array,

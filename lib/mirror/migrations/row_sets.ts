@@ -1,6 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** Tests rows against the conditions of a partition, for a target that cannot compare such values itself. */
-import type { RowSet } from "../../data/table_change.ts";
+import type {
+  RowSet,
+  SourceColumn,
+  SourceTable,
+} from "../../data/table_change.ts";
 
 /** `textOf` gives the source's text of a column of the row's key. */
 export function hasRow(
@@ -13,6 +17,28 @@ export function hasRow(
     const { from, below } = condition;
     return (from === undefined || !isBelow(text, from)) &&
       (below === undefined || isBelow(text, below));
+  });
+}
+
+/** The same conditions for a target that has other texts. `textOf` must keep the order of values. */
+export function mapValues(
+  rows: RowSet,
+  { columns }: SourceTable,
+  textOf: (column: SourceColumn, text: string) => string,
+): RowSet {
+  return rows.map((condition) => {
+    const { column } = condition;
+    const found = columns.find(([name]) => name === column)!;
+    const map = (text: string): string => textOf(found, text);
+    if ("among" in condition) {
+      return { column, among: condition.among.map(map) };
+    }
+    const { from, below } = condition;
+    return {
+      column,
+      ...from !== undefined && { from: map(from) },
+      ...below !== undefined && { below: map(below) },
+    };
   });
 }
 

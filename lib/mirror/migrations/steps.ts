@@ -265,7 +265,7 @@ function partitionsOf(
 }
 
 /** Has at most 63 bytes with a tag of 8, which every target takes. */
-function asideName(name: string, tag: string): string {
+export function asideName(name: string, tag: string): string {
   const { read } = new TextEncoder().encodeInto(name, new Uint8Array(40));
   return `${name.slice(0, read)}_old_${tag}`;
 }

@@ -20,8 +20,12 @@ export class Marks {
   }
 
   /** A restore makes a write fail, or falls into a pause. A copied row may be the repair of a lost one. */
-  async isIntact(table: TableName, isCopied: boolean): Promise<boolean> {
-    const store = this.#store, target = store.targetOf(table);
+  async isIntact(
+    table: TableName,
+    target: string,
+    isCopied: boolean,
+  ): Promise<boolean> {
+    const store = this.#store;
     const nowMs = systemClock.monotonicMs(),
       intactMs = this.#intactMs.get(target);
     const isDue = intactMs === undefined ||
@@ -44,6 +48,12 @@ export class Marks {
   forget(table: TableName): void {
     this.#written.delete(this.#store.targetOf(table));
     this.#history.mark(table, undefined);
+  }
+
+  /** Resolves when no router expects a mark of these tables. */
+  async forgetNow(...tables: readonly TableName[]): Promise<void> {
+    for (const table of tables) this.forget(table);
+    await this.#history.save();
   }
 
   /** The batch is durable. */

@@ -4,6 +4,7 @@
  */
 import type { SourceTables, TableName } from "../../connector/contract.ts";
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
+import type { StoreEditor } from "./store_editor.ts";
 
 export interface MirrorStore extends Disposable {
   /** Names the server in errors. */
@@ -14,6 +15,8 @@ export interface MirrorStore extends Disposable {
   readonly deletes?: DeleteLog;
   /** Only for a target with transactions. It runs all steps of a batch as one. */
   atomically?(work: () => Promise<void>): Promise<void>;
+  /** Without it, each migration costs a copy. */
+  readonly editor?: StoreEditor;
   /** Only for a target that a late write can harm. */
   readonly timeoutWarning?: string;
   targetOf(table: TableName): string;
@@ -65,7 +68,7 @@ export interface DeleteLog {
   advance(mirror: string, origin: string, position: string): Promise<void>;
 }
 
-/** Says which mirror writes a target. The target stores it as JSON, so its form never changes. */
+/** Says which mirror writes a target. The target stores it as JSON, so its form only gets new optional members. */
 export interface Claim {
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
   readonly mirror: string;
@@ -77,6 +80,23 @@ export interface Claim {
   readonly hasCopy: boolean;
   /** The fields that a function has added. Unlike a dropped column, a missing one is NULL. */
   readonly fields?: readonly string[] | undefined;
+  /** The columns of the key, as the target has them. */
+  readonly key?: readonly SourceColumn[] | undefined;
+  /** A digest of the last step of a migration that has begun. */
+  readonly step?: string | undefined;
+  /** The columns that get their new types at the end of the next copy. */
+  readonly retyped?: readonly string[] | undefined;
+  /** Set while the changes go to another target, which then takes this name. This one gets the name `aside`. */
+  readonly next?: Readonly<Record<"target" | "aside", string>> | undefined;
+  /** True in that other target until its copy begins. */
+  readonly awaitsCopy?: boolean | undefined;
+  readonly asides?: readonly Aside[] | undefined;
+}
+
+/** An earlier copy of the table. It must lose the values of a column that is excluded later. */
+interface Aside {
+  readonly target: string;
+  readonly columns: readonly (readonly [now: string, there: string])[];
 }
 
 export type Key = readonly string[];
@@ -91,6 +111,8 @@ export interface StoredRow {
 export interface Refusal {
   readonly row: StoredRow;
   readonly reason: string;
+  /** Changes the target so that it takes the row. Its time grows with the table. */
+  readonly mend?: () => Promise<void>;
 }
 
 /** A domain over `boolean` has the server's letters. */

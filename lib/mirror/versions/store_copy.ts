@@ -1,18 +1,26 @@
 /** The copy of one table in a `MirrorStore`. Its claim says who owns it, and turns positions into versions. */
 import { systemClock } from "../../base/clock.ts";
+import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import type { TableName } from "../../connector/contract.ts";
-import type { SourceTable, TableNotice } from "../../data/table_change.ts";
+import type {
+  RowSet,
+  SourceTable,
+  TableNotice,
+} from "../../data/table_change.ts";
 import { withFields } from "../changes/rows.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import { mirrorOriginGapBytes, mirrorTargetAgeMs } from "../limits.ts";
-import { tableLabel } from "../stops.ts";
+import { tableLabel, tableStop } from "../stops.ts";
 import type { TableCopy, TableWriter } from "../target.ts";
+import { isClaimOf } from "./claims.ts";
+import { removeRows } from "./row_removal.ts";
 import type { Claim, StoreTable } from "./store.ts";
 import type { StoreTarget } from "./store_driver.ts";
 import { StoreWriter } from "./store_writer.ts";
 
 export class StoreCopy implements TableCopy, StoreTable {
-  readonly target: string;
+  /** Gets the changes. While a table with a new key is built, that is not the place that readers know. */
+  target: string;
   /** The source's table with the fields that a function has added. Set once the target fits it. */
   source!: SourceTable;
   columns: readonly string[] = [];
@@ -20,18 +28,31 @@ export class StoreCopy implements TableCopy, StoreTable {
   readonly #table: TableName;
   readonly #foundMs = systemClock.monotonicMs();
   #claim: Claim | undefined;
+  #next: Claim["next"];
 
-  constructor(parent: StoreTarget, table: TableName, claim: Claim | undefined) {
+  /** `next` is the claim of the table that is being built. */
+  constructor(
+    parent: StoreTarget,
+    table: TableName,
+    claim: Claim | undefined,
+    next: Claim | undefined,
+  ) {
     this.#parent = parent;
     this.#table = table;
-    this.#claim = claim;
-    this.target = parent.store.targetOf(table);
+    this.#next = claim?.next;
+    this.target = claim?.next?.target ?? parent.store.targetOf(table);
+    // If someone has removed the new table, it has no rows of any origin.
+    this.#claim = claim?.next
+      ? {
+        ...next ?? { ...claim, origin: "" },
+        source: claim.source,
+        next: undefined,
+      }
+      : claim;
   }
 
   get isOwn(): boolean {
-    const claim = this.#claim, { schema, name } = this.#table;
-    return claim?.mirror === this.#parent.session.name &&
-      claim.source[0] === schema && claim.source[1] === name;
+    return isClaimOf(this.#claim, this.#parent.session.name, this.#table);
   }
 
   get isStale(): boolean {
@@ -70,7 +91,7 @@ export class StoreCopy implements TableCopy, StoreTable {
       return `The ${this.#label} is missing, or has not got the rows that the source has copied`;
     }
     return notice?.kind === "copy" ||
-        await this.#parent.marks.isIntact(table, isCopied)
+        await this.#parent.marks.isIntact(table, this.target, isCopied)
       ? undefined
       : `The ${this.#label} has lost changes, as after a restore`;
   }
@@ -86,18 +107,47 @@ export class StoreCopy implements TableCopy, StoreTable {
 
   beginCopy({ table }: ChangeCursor): Promise<void> {
     this.#parent.marks.forget(table);
-    return this.#fit(table, { ...this.#claim!, hasCopy: true });
+    return this.#fit(table, {
+      ...this.#claim!,
+      hasCopy: true,
+      awaitsCopy: undefined,
+    });
   }
 
-  async sweep({ table, position }: ChangeCursor, since: string): Promise<void> {
-    const { store, marks, session } = this.#parent;
-    if (!this.source) await this.#fit(table, this.#claim!);
-    this.#parent.reach(position, true);
-    const mark = await session.takeTime(
-      `removing old rows of table ${tableLabel(table)}`,
-      store.removeBelow(this, this.versionAt(since)),
+  async sweep(
+    changes: ChangeCursor,
+    since: string,
+    kept: readonly RowSet[] = [],
+  ): Promise<void> {
+    await this.removeOld(changes, since, kept);
+    const { retyped, awaitsCopy } = this.#claim!;
+    if (awaitsCopy || !retyped && !this.#next) return;
+    await this.#parent.session.takeTime(
+      `migrating the ${this.#label}`,
+      this.#finishMigration(changes.table),
     );
-    marks.wrote(table, mark);
+  }
+
+  async removeOld(
+    { table, position }: ChangeCursor,
+    since: string,
+    kept: readonly RowSet[] = [],
+  ): Promise<void> {
+    const parent = this.#parent, { store, marks, session } = parent;
+    if (!this.source) await this.#fit(table, this.#claim!);
+    parent.reach(position, true);
+    const version = this.versionAt(since);
+    // The rows of a partition from before a new key are in the table that was set aside.
+    const oldOutside = kept.filter((rows) =>
+      rows.every(({ column }) => table.key.includes(column))
+    );
+    await session.takeTime(
+      `removing old rows of table ${tableLabel(table)}`,
+      oldOutside.length > 0
+        ? removeRows(parent, this, version, { oldOutside })
+        : store.removeBelow(this, version)
+          .then((mark) => marks.wrote(table, mark)),
+    );
   }
 
   async open(changes: ChangeCursor): Promise<TableWriter> {
@@ -121,6 +171,40 @@ export class StoreCopy implements TableCopy, StoreTable {
     return `${this.#parent.store.noun} ${JSON.stringify(this.target)}`;
   }
 
+  /** Gives the columns their new types, or swaps the new table in. */
+  async #finishMigration(table: SourceTable): Promise<void> {
+    const { store, marks, session } = this.#parent, editor = store.editor!;
+    const claim = this.#claim!, next = this.#next;
+    await marks.forgetNow(table);
+    for (const column of table.columns) {
+      if (!claim.retyped?.includes(column[0])) continue;
+      await editor.retype(this.target, column, "after copy").catch((error) => {
+        if (hasCode(error, Code.Unavailable)) throw error;
+        session.stage.log.warn("Column of a mirror keeps a wider type", {
+          table: tableLabel(table),
+          column: column[0],
+          reason: messageOf(error),
+        });
+      });
+    }
+    if (next) {
+      const place = store.targetOf(table);
+      await editor.swap(place, next.target, next.aside).catch((error) => {
+        if (hasCode(error, Code.Unavailable)) throw error;
+        throw tableStop(
+          table,
+          `${
+            messageOf(error)
+          }. Mend that, and the mirror swaps the ${this.#label} in`,
+        );
+      });
+      this.#parent.reportAside({ [store.noun]: place, now: next.aside });
+      this.target = place;
+      this.#next = undefined;
+    }
+    await this.#fit(table, { ...claim, retyped: undefined, step: undefined });
+  }
+
   /** The versions of a new origin lie above all that the target has or has had. */
   async #newClaim({ table, position }: ChangeCursor): Promise<Claim> {
     const { store, session } = this.#parent, old = this.#claim;
@@ -140,6 +224,9 @@ export class StoreCopy implements TableCopy, StoreTable {
       offset: `${greater(bytes, 0n) << 32n}`,
       hasCopy: false,
       fields: old?.fields,
+      retyped: old?.retyped,
+      awaitsCopy: old?.awaitsCopy,
+      asides: old?.asides,
     };
   }
 
@@ -148,7 +235,10 @@ export class StoreCopy implements TableCopy, StoreTable {
       !table.columns.some(([name]) => name === field)
     );
     const source = withFields(table, fields ?? []),
-      claim = { ...given, fields };
+      key = table.key.map((name) =>
+        table.columns.find((it) => it[0] === name)!
+      ),
+      claim = { ...given, fields, key };
     const others = await this.#parent.store.fit(this.target, source, claim);
     this.#claim = claim;
     this.source = source;

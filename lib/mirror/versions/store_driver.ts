@@ -1,4 +1,5 @@
 /** The driver of a mirror whose target is a `MirrorStore`. */
+import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import type {
   SinkDriver,
   SourceTables,
@@ -7,17 +8,20 @@ import type {
 } from "../../connector/contract.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import { mirrorReadKeysMax } from "../limits.ts";
+import type { MigrationStep } from "../migrations/steps.ts";
 import type { MirrorOptions } from "../options.ts";
 import { checkMirror } from "../owners.ts";
 import { MirrorSession } from "../session.ts";
+import { TableWait } from "../stops.ts";
 import type { MirrorTarget, TableCopy } from "../target.ts";
 import { mirrorWriter } from "../writer.ts";
 import { Marks } from "./marks.ts";
 import type { MirrorStore } from "./store.ts";
 import { StoreCopy } from "./store_copy.ts";
 import type { StoreListing } from "./store_inspector.ts";
+import { StoreMigration } from "./store_migration.ts";
 
-/** Without `listingOf`, `verify` refuses the mirror. */
+/** Without `listingOf`, `verify` refuses the mirror, and it cannot tell the rows of partitions apart. */
 export function storeDriver<
   Options extends MirrorOptions,
   Store extends MirrorStore,
@@ -39,7 +43,10 @@ export function storeDriver<
       mirrorWriter(
         options,
         stage,
-        (session) => new StoreTarget(session, storeOf(options, stage)),
+        (session) => {
+          const store = storeOf(options, stage);
+          return new StoreTarget(session, store, listingOf?.bind(null, store));
+        },
       ),
     ...listingOf && {
       inspect: async (options, stage) => {
@@ -62,7 +69,11 @@ export class StoreTarget implements MirrorTarget {
   #reached = "";
   #hasDeleted = false;
 
-  constructor(readonly session: MirrorSession, readonly store: MirrorStore) {
+  constructor(
+    readonly session: MirrorSession,
+    readonly store: MirrorStore,
+    readonly listing?: () => StoreListing | Promise<StoreListing>,
+  ) {
     this.serverName = store.serverName;
     this.sharedWayOut =
       `Use {{schema}} and {{table}} in the option "${store.noun}", or exclude one of them`;
@@ -79,11 +90,43 @@ export class StoreTarget implements MirrorTarget {
   }
 
   async find(table: TableName): Promise<TableCopy> {
-    const { store } = this;
-    return new StoreCopy(
-      this,
-      table,
-      await store.claimOf(store.targetOf(table)),
+    const { store } = this, claim = await store.claimOf(store.targetOf(table));
+    const next = claim?.next && await store.claimOf(claim.next.target);
+    return new StoreCopy(this, table, claim, next);
+  }
+
+  async migrate(
+    changes: ChangeCursor,
+    step: MigrationStep,
+  ): Promise<"done" | "copy"> {
+    const { session, store: { editor } } = this, { table } = changes;
+    if (!editor) return "copy";
+    const label = this.labelOf(
+      step.kind === "rename table" ? step.from : table,
+    );
+    const outcome = await session.takeTime(
+      `migrating ${label}`,
+      new StoreMigration(this, editor, changes, step).run(),
+    ).catch((error) => {
+      if (error instanceof TableWait || hasCode(error, Code.Unavailable)) {
+        throw error;
+      }
+      throw new TableWait(
+        table,
+        `the step "${step.kind}" has failed: ${
+          messageOf(error)
+        }. Mend that, or remove ${label} to get a new copy`,
+      );
+    });
+    await editor.commit?.();
+    return outcome;
+  }
+
+  /** `names` says what has got which name. */
+  reportAside(names: Readonly<Record<string, string>>): void {
+    this.session.stage.log.warn(
+      "Data that only the target has was set aside: remove it if you do not need it",
+      names,
     );
   }
 

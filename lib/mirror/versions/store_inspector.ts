@@ -5,21 +5,32 @@ import type {
   MirrorInspector,
 } from "../../connector/inspection.ts";
 import type { BatchView } from "../../data/batch_view.ts";
-import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
-import { isFloat } from "../../table/data_type.ts";
+import type {
+  RowSet,
+  SourceColumn,
+  SourceTable,
+} from "../../data/table_change.ts";
+import { isFloat, isNumeric } from "../../table/data_type.ts";
+import { withoutZeros } from "../../table/number_text.ts";
 import { columnType } from "../../table/postgres_types.ts";
 import { mirrorReadBytesMax, mirrorReadKeysMax } from "../limits.ts";
 import { ExpectedRows } from "../verify/expected.ts";
 import type { MirrorStore, StoredRow } from "./store.ts";
 
-/** What only `verify` needs of a store. */
+/** What `verify` needs of a store. A mirror needs it to find the rows of a partition. */
 export interface StoreListing {
   /** Those of the columns that can be read. Undefined if the target is missing. */
   readable(
     target: string,
     columns: readonly string[],
   ): Promise<readonly string[] | undefined>;
-  keys(target: string, table: SourceTable, after?: string): Promise<KeyPage>;
+  /** It may leave out the keys that are not among the `wanted` rows, whose values are stored texts. */
+  keys(
+    target: string,
+    table: SourceTable,
+    after?: string,
+    wanted?: RowSet,
+  ): Promise<KeyPage>;
   close?(): Promise<void>;
 }
 
@@ -85,7 +96,7 @@ async function compare(
   });
 }
 
-/** A float can have other digits for the same number. */
+/** A float can have other digits for the same number, and a decimal other zeros at its end. */
 function isSame(
   column: SourceColumn,
   wanted: string | null,
@@ -93,7 +104,11 @@ function isSame(
 ): boolean {
   if (wanted === found) return true;
   const type = columnType(column);
-  if (!isFloat(type)) return false;
+  if (!isNumeric(type) || wanted === null) return false;
+  if (!isFloat(type)) {
+    return typeof found === "string" &&
+      withoutZeros(wanted) === withoutZeros(found);
+  }
   const [a, b] = [wanted, found].map(floatOf);
   if (a === undefined || b === undefined) return false;
   return type.kind === "float"

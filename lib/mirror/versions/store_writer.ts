@@ -1,4 +1,5 @@
 /** Collects the changes of one table, and writes them to a `MirrorStore` as whole rows with versions. */
+import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import { type Cells, type RowOperation, RowReader } from "../changes/rows.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import { mirrorReadBytesMax, mirrorReadKeysMax } from "../limits.ts";
@@ -46,7 +47,7 @@ export class StoreWriter implements TableWriter {
 
   truncate(): Promise<void> {
     this.#pending = [];
-    return this.#copy.sweep(this.#changes, this.#changes.position);
+    return this.#copy.removeOld(this.#changes, this.#changes.position);
   }
 
   async addField(name: string): Promise<void> {
@@ -74,19 +75,28 @@ export class StoreWriter implements TableWriter {
       if (!stored) continue;
       const { count, moved, others } = planWrites(slice, stored);
       for (const rows of [moved, others]) {
-        if (rows.length === 0) continue;
-        const result = await store.write(table, rows);
-        if (typeof result !== "bigint") {
-          throw this.#changes.moveTo((result.row as NewRow).record).refusal(
-            `${result.reason}. Mend ${
-              target.labelOf(table.source)
-            }, and the mirror goes on`,
-          );
-        }
-        target.marks.wrote(table.source, result);
+        if (rows.length > 0) await this.#write(rows);
       }
       at += count;
     }
+  }
+
+  async #write(rows: readonly NewRow[]): Promise<void> {
+    const { store, marks, session } = this.#target, { source } = this.#copy;
+    const result = await store.write(this.#copy, rows);
+    if (typeof result === "bigint") return marks.wrote(source, result);
+    const label = this.#target.labelOf(source);
+    const refusal = (reason: string) =>
+      this.#changes.moveTo((result.row as NewRow).record)
+        .refusal(`${reason}. Mend ${label}, and the mirror goes on`);
+    if (!result.mend) throw refusal(result.reason);
+    await session.takeTime(`widening ${label}`, result.mend()).catch(
+      (error) => {
+        if (hasCode(error, Code.Unavailable)) throw error;
+        throw refusal(`${result.reason}: ${messageOf(error)}`);
+      },
+    );
+    await this.#write(rows);
   }
 
   #keyIn(cells: Cells): Key {

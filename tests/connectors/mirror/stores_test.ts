@@ -41,7 +41,7 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     assertEquals(await rows("refused", ["id"]), ["1", "2"]);
   });
 
-  await t.step("keeps the 007 of a function, or stops for a key", async () => {
+  await t.step("keeps the 007 of a function, also in a key", async () => {
     const c = new Changes("zeros");
     c.table = { ...c.table, columns: [["id", "bigint"], ["n", "integer"]] };
     await using sink = await open("zeros");
@@ -49,7 +49,33 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
       [...c.start(), c.put({ id: 1, n: 7 }), c.put({ id: 2, n: "007" })],
     );
     assertEquals(await rows("zeros", ["id", "n"]), ["1,7", "2,007"]);
-    assertMatch(await stop(sink.write([c.put({ id: "07" })])), /cannot hold/);
+    await sink.write([c.put({ id: "01" }), c.remove(2)]);
+    assertEquals(await rows("zeros", ["id", "n"]), ["01,", "1,7"]);
+  });
+
+  await t.step("decimals compare, and widen without a loss", async () => {
+    const c = new Changes("prices");
+    const columns = [["id", "numeric(20,2)"], ["n", "numeric"]] as const;
+    c.table = { ...c.table, columns };
+    await using sink = await open("prices");
+    await sink.write([
+      ...c.start(),
+      c.put({ id: "9.90", n: "0.0000001" }),
+      c.put({ id: "11.00", n: "2" }),
+    ]);
+    file.exec(`create index by_n on public_prices (n);
+      create view best as select max(id), sum(id > 9), max(n) from public_prices`);
+    assertEquals(file.values("select * from best"), [[11, 2n, 2]]);
+    const long = "123456789012345678.91";
+    await sink.write([c.put({ id: long, n: long }), c.put({ id: "11.00" })]);
+    assertEquals(
+      await rows("prices", ["id", "n"]),
+      ["11.00,", `${long},${long}`, "9.90,0.0000001"],
+    );
+    assertEquals(
+      file.values("select count(*) from best, pragma_index_info('by_n')"),
+      [[1n]],
+    );
   });
 
   await pipelineSteps(t, target);
@@ -78,12 +104,34 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
   await t.step("does not store the text key 07 as the number 7", async () => {
     const c = new Changes("zeros");
     await using sink = await open("zeros");
-    await sink.write(c.start());
-    c.table = { ...c.table, columns: [["id", "text"]] };
-    assertMatch(
-      await stop(sink.write([...c.start(), c.copied({ id: "07" })])),
-      /cannot hold this key/,
-    );
+    await sink.write([...c.start(), c.put({ id: 7 }), c.put({ id: "07" })]);
+    assertEquals(await rows("zeros", ["id"]), ["07", "7"]);
+  });
+
+  await t.step("sums by month, and widens without a loss", async () => {
+    const c = new Changes("sums"), names = ["at", "n"];
+    const columns = [["at", "timestamp with time zone"], [
+      "n",
+      "numeric",
+    ]] as const;
+    c.table = { ...c.table, key: ["at"], columns };
+    const third = `0.${"3".repeat(20)}`;
+    const sums = () =>
+      sql("SELECT toYYYYMM(at), sum(n) FROM public_sums FINAL GROUP BY 1");
+    await using sink = await open("sums");
+    await sink.write([
+      ...c.start(),
+      c.put({ at: "2026-01-01T00:00:00Z", n: "9.5000000000000000" }),
+    ]);
+    await sink.write([c.put({ at: "2026-01-02T00:00:00Z", n: third })]);
+    assertEquals(await sums(), `202601\t9.8${"3".repeat(19)}`);
+    await sink.write([c.put({ at: "infinity", n: "NaN" })]);
+    await sink.write([c.put({ at: "2026-01-01T00:00:00Z", n: "1" })]);
+    assertEquals(await rows("sums", names), [
+      "2026-01-01 00:00:00.000000,1",
+      `2026-01-02 00:00:00.000000,${third}`,
+      "infinity,NaN",
+    ]);
   });
 
   await t.step("refuses a table that cannot be a copy", async () => {
@@ -110,11 +158,11 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     );
   await pipelineSteps(t, target, () =>
     hasTypes(
-      "String String Decimal(5, 2) Float32 Float64 DateTime64(6, 'UTC') Date32 Int32 UInt128 UInt8",
+      "String DateTime64(6, 'UTC') Decimal(5, 2) Float32 Float64 DateTime64(6, 'UTC') Date32 Int32 UInt128 UInt8",
     ));
   await t.step("only the columns that need it become text", () =>
     hasTypes(
-      "String String String Float64 Float64 String String String UInt128 UInt8 Float64",
+      "String DateTime64(6, 'UTC') String Float64 Float64 String String String UInt128 UInt8 Float64",
     ));
 });
 

@@ -1,6 +1,6 @@
 /** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
 import { messageOf } from "../../../base/errors.ts";
-import { identifier, namesOf } from "../../sql/clauses.ts";
+import { identifier } from "../../sql/clauses.ts";
 import type { NameRules } from "../../sql/column_names.ts";
 import { booleanWords, floatScale } from "../../sql/spelling.ts";
 import type { Catalog } from "../../sql/table.ts";
@@ -26,6 +26,7 @@ import {
   rowFault,
 } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
+import { recreate } from "./recreate.ts";
 import {
   creationOf,
   readCatalog,
@@ -38,8 +39,6 @@ const names: NameRules = {
   isUsable: (name) => name !== "",
   fold: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
 };
-
-const narrowTable = "_conveyor_narrow";
 
 export function tableStore(
   database: Database,
@@ -89,11 +88,10 @@ function add(
   }
 }
 
-/** SQLite cannot change the type of a column, so the rows move to a new table with the same indexes and triggers. */
 function widen(
   database: Database,
   table: string,
-  { name, columns, keys, names: allNames }: Catalog,
+  { name, columns, keys }: Catalog,
   change: TableChange,
 ): TableChange {
   const widened = change.widened
@@ -106,29 +104,11 @@ function widen(
     sql = sql.slice(0, start) + typedDefinition(each.name, each, isKey) +
       sql.slice(end);
   }
-  const dependents = database.all<{ sql: string }>(
-    `select sql from sqlite_schema where tbl_name = ? collate nocase
-      and type in ('index', 'trigger') and sql is not null`,
-    table,
+  const conversions = new Map(
+    widened.map((each) => [each.name, conversionOf(each)]),
   );
-  const rowId = ["rowid", "_rowid_", "oid"]
-    .filter((id) => !allNames.some((each) => names.fold(each) === id))
-    .slice(0, 1);
-  const values = columns.map((column) => {
-    const widening = widened.find((each) => each.name === column.name);
-    return widening ? conversionOf(widening) : identifier(column.name);
-  });
   try {
-    for (
-      const statement of [
-        `alter table ${name} rename to ${narrowTable}`,
-        sql,
-        `insert into ${name} (${[...rowId, ...namesOf(columns)]})
-          select ${[...rowId, ...values]} from ${narrowTable}`,
-        `drop table ${narrowTable}`,
-        ...dependents.map(({ sql }) => sql),
-      ]
-    ) database.run(statement);
+    recreate(database, table, sql, conversions);
   } catch (error) {
     const isFixed = rowFault(error) || isFailedExpression(error);
     throw isFixed ? new FixedColumn(messageOf(error)) : error;

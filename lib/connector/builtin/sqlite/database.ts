@@ -96,6 +96,12 @@ export class Database {
     }
   }
 
+  /** Commits the transaction of `write`, whose work goes on in a new one. */
+  async commitSoFar(): Promise<void> {
+    await this.#whenFree(() => this.prepared("commit").run());
+    await this.#whenFree(() => this.exec("begin immediate"));
+  }
+
   /**
    * As `write`, for work that replaces a table. Foreign keys do not act, and views and other tables keep
    * the name of a table that is renamed.

@@ -15,7 +15,10 @@ import {
   entryFor,
   fitsDigits,
   integers,
+  isFloat,
+  isInteger,
 } from "../../../../table/data_type.ts";
+import { withoutZeros } from "../../../../table/number_text.ts";
 import { columnType } from "../../../../table/postgres_types.ts";
 import { asDecimal, joined } from "../../../../table/widening.ts";
 import type { TableName } from "../../../contract.ts";
@@ -38,6 +41,8 @@ const types: ByType<string> = {
 };
 const numberKinds = ["short", "int", "long", "float", "double"] as const;
 const decimalDigitsMax = 76;
+/** For a decimal without a precision. The product of two values of the first type still has 20 whole digits. */
+const plainDecimals = ["Decimal(38, 9)", "Decimal(76, 38)"];
 
 export function targetOf(
   options: { readonly table: string },
@@ -46,11 +51,82 @@ export function targetOf(
   return targetName(options.table || "{{schema}}_{{table}}", table);
 }
 
-/** The type without `Nullable`. The type of a key cannot change later, so it is wide from the start. */
+/**
+ * The type without `Nullable`. A new type for a key moves all rows, so its integers are wide from the start.
+ * A float and a decimal without a scale have several texts for one value, so a key has neither type.
+ */
 export function typeOf(column: SourceColumn, isKey: boolean): string {
-  const type = nameOf(columnType(column));
-  if (!isKey || type === "UUID") return type;
-  return type.startsWith("Int") ? "Int64" : "String";
+  const type = columnType(column);
+  if (type.kind === "bigDecimal") return isKey ? "Int64" : plainDecimals[0]!;
+  if (isKey && isInteger(type)) return "Int64";
+  return isKey && isFloat(type) ? "String" : nameOf(type);
+}
+
+/** The types for a column that has values already. The best is first. */
+export function typesToTry(column: SourceColumn): readonly string[] {
+  return columnType(column).kind === "bigDecimal"
+    ? plainDecimals
+    : [typeOf(column, false)];
+}
+
+/** The type for a column that does not hold these texts. A decimal gets more digits while that helps. */
+export function widerType(
+  found: string,
+  column: SourceColumn | undefined,
+  texts: readonly string[],
+): string {
+  const kind = column && columnType(column).kind;
+  if (!found.startsWith("Decimal") || !/decimal$/i.test(kind ?? "")) {
+    return "String";
+  }
+  return nameOf(texts.reduce((type: DataType, text) => {
+    const [, whole, fraction = ""] =
+      /^-?(0|[1-9]\d*)(?:\.(\d+))?$/.exec(withoutZeros(text)) ?? [];
+    const { length: scale } = fraction;
+    return joined(
+      type,
+      whole ? decimalType(whole.length + scale, scale) : { kind: "mixed" },
+    );
+  }, numberNamed(found)));
+}
+
+/** The condition that a value keeps its text in this type. A float may get other digits. */
+export function fitCondition(value: string, type: string): string {
+  const cast = `accurateCastOrNull(toString(${value}), ${literal(type)})`;
+  if (type.startsWith("Float")) return `(${cast} IS NOT NULL)`;
+  const text = type.startsWith("Decimal")
+    ? `replaceRegexpOne(toString(${value}), '([.][0-9]*[1-9])0+$|[.]0+$', '\\\\1')`
+    : `toString(${value})`;
+  return `ifNull(toString(${cast}) = ${text}, 0)`;
+}
+
+export function modification(
+  name: string,
+  found: string,
+  inner: string,
+): string {
+  const type = found.includes("Nullable(") ? `Nullable(${inner})` : inner;
+  return `MODIFY COLUMN ${identifier(name)} ${type}`;
+}
+
+/** What follows the name in the server's CREATE statement of a table, with another name and type for one column. */
+export function withColumn(
+  creation: string,
+  [from, fromType]: readonly [name: string, type: string],
+  [to, toType]: readonly [name: string, type: string],
+): string {
+  const word = /'(?:[^'\\]|\\.)*'|`(?:[^`\\]|\\.)*`|\w+\(?|\(/gs;
+  const start = creation.matchAll(word).find(([text]) => text === "(")!.index;
+  return creation.slice(start)
+    .replace(
+      `${identifier(from)} ${fromType}`,
+      () => `${identifier(from)} ${toType}`,
+    )
+    .replace(
+      word,
+      (text) =>
+        text === from || text === identifier(from) ? identifier(to) : text,
+    );
 }
 
 /** The text that `toString` gives for the value. A float can have other digits for the same number. */
@@ -64,9 +140,8 @@ export function storedText(column: SourceColumn, text: string): string {
       ) ?? [];
     return day ? `${day} ${time}.${fraction.padEnd(6, "0")}` : text;
   }
-  return type.kind === "decimal" && fitsDigits(type, decimalDigitsMax) &&
-      /^-?\d+\.\d+$/.test(text)
-    ? text.replace(/\.?0*$/, "")
+  return type.kind === "decimal" && fitsDigits(type, decimalDigitsMax)
+    ? withoutZeros(text)
     : text;
 }
 
@@ -111,7 +186,7 @@ export function holderOf(
   }
   const { digits, scale } = asDecimal(number) ?? {};
   const pattern = digits === undefined ? patterns.get(type) : new RegExp(
-    `^-?0?\\d{0,${digits}}(?<=\\d)${scale ? `(\\.\\d{1,${scale}})?` : ""}$`,
+    `^-?0?\\d{0,${digits}}(?<=\\d)(\\.(?=\\d)\\d{0,${scale}}0*)?$`,
   );
   return pattern && ((text) => pattern.test(text));
 }

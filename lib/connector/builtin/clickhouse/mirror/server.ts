@@ -114,6 +114,8 @@ export class MirrorServer implements Disposable {
       ...!/^(CREATE|ALTER)/.test(statement) && { log_queries: "0" },
       // The next statement must see a new column. ClickHouse Cloud does not wait by default.
       alter_sync: this.#isBalanced ? "2" : "1",
+      ...statement.startsWith("ALTER") &&
+        { mutations_sync: this.#isBalanced ? "2" : "1" },
       ...defaults,
       ...Object.fromEntries(this.#options.settings),
       ...exactness,

@@ -5,7 +5,7 @@
 import { Code, type ConveyorError, hasCode } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { tableStop } from "../../../../mirror/stops.ts";
+import { mirrorStop, tableStop } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   Key,
@@ -18,6 +18,7 @@ import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import { checkDatabase } from "./database_check.ts";
+import { ClickHouseEditor } from "./editor.ts";
 import {
   commonType,
   createStatement,
@@ -26,10 +27,12 @@ import {
   identifier,
   innerType,
   literal,
+  modification,
   storedText,
   targetOf,
   typeOf,
   versionColumn,
+  widerType,
 } from "./layout.ts";
 import { MirrorServer } from "./server.ts";
 
@@ -44,15 +47,18 @@ interface Column {
   readonly isKey: boolean;
   /** True if the server computes the value. */
   readonly hasDefault: boolean;
+  /** True if no INSERT can give it another one. */
+  readonly isComputed: boolean;
 }
 
-type Columns = ReadonlyMap<string, Column>;
+export type Columns = ReadonlyMap<string, Column>;
 
 export class ClickHouseStore implements MirrorStore {
   readonly serverName: string;
   readonly noun = "table";
   readonly storedText = storedText;
   readonly server: MirrorServer;
+  readonly editor: ClickHouseEditor = new ClickHouseEditor(this);
   readonly #options: ClickHouseOptions;
   readonly #log: Log;
   /** The columns of each table, as they were read last. */
@@ -127,15 +133,20 @@ export class ClickHouseStore implements MirrorStore {
             }`,
         );
       }
-      // A key cannot change its type. A value that does not fit stops the mirror.
+      // A key gets another type only if a value needs it.
       const common = found.get(name)!.isKey ? inner : commonType(inner, wanted);
-      return common === inner ? [] : modification(name, type, common);
+      if (common === inner) return [];
+      if (common === "String") this.#warn(target, name, common);
+      return modification(name, type, common);
     });
     const comment = JSON.stringify(claim);
     if (found.get(versionColumn)!.comment !== comment) {
       changes.push(`COMMENT COLUMN ${versionColumn} ${literal(comment)}`);
     }
-    await this.#alter(target, source, changes);
+    if (changes.length > 0) {
+      await this.#migrate(source, `ALTER TABLE ${table} ${changes.join(", ")}`);
+      await this.describe(target);
+    }
     const known = [versionColumn, deletedColumn];
     known.push(...source.columns.map(([name]) => name));
     return [...found].flatMap(([name, { type, hasDefault }]) =>
@@ -153,10 +164,19 @@ export class ClickHouseStore implements MirrorStore {
     const texts = [versionColumn, ...key, ...columns].map((name) =>
       `toString(${identifier(name)})`
     );
+    // The server would refuse or round a key that its column cannot hold.
+    const found = this.#tables.get(target)!;
+    const holders = key.map((name) =>
+      holderOf(innerType(found.get(name)?.type ?? ""))
+    );
+    const possible = keys.filter((each) =>
+      each.every((text, k) => holders[k]?.(text) ?? true)
+    );
+    if (possible.length === 0) return [];
     const rows = await this.server.rows<string[]>(
       `SELECT ${texts} FROM ${this.sqlNameOf(target)} FINAL WHERE (${
         key.map(identifier)
-      }) IN (${keys.map((each) => `(${each.map(literal)})`)})`,
+      }) IN (${possible.map((each) => `(${each.map(literal)})`)})`,
       bytesMax,
     );
     return rows?.map((row) => ({
@@ -174,7 +194,6 @@ export class ClickHouseStore implements MirrorStore {
     const lines = rows.map(({ key, values }) =>
       values ?? inKey.map((k) => key[k] ?? null)
     );
-    const changes: string[] = [];
     for (const [n, name] of columns.entries()) {
       const { type, isKey } = this.#tables.get(target)!.get(name)!;
       const holds = holderOf(innerType(type)) ?? (() => true);
@@ -182,15 +201,29 @@ export class ClickHouseStore implements MirrorStore {
         line[n] !== null && !holds(line[n]!)
       );
       if (at < 0) continue;
-      if (isKey) {
-        const reason = `the key column ${
-          JSON.stringify(name)
-        } has the type ${type}, which cannot hold this key, and needs the type String`;
-        return { row: rows[at]!, reason };
-      }
-      changes.push(modification(name, type, "String"));
+      const texts = lines.flatMap((line) => line[n] ?? []);
+      const wider = widerType(
+        innerType(type),
+        source.columns.find(([each]) => each === name),
+        texts,
+      );
+      return {
+        row: rows[at]!,
+        reason: `the column ${JSON.stringify(name)} needs the type ${wider}`,
+        mend: async () => {
+          if (isKey) await this.editor.changeKey(target, name, name, wider);
+          else {
+            await this.change(
+              `ALTER TABLE ${this.sqlNameOf(target)} ${
+                modification(name, type, wider)
+              }`,
+            );
+          }
+          await this.describe(target);
+          this.#warn(target, name, wider);
+        },
+      };
     }
-    await this.#alter(target, source, changes);
     return await this.#insert(target, columns, rows, lines) ??
       rows.reduce((mark, { version }) => version > mark ? version : mark, 0n);
   }
@@ -267,25 +300,13 @@ export class ClickHouseStore implements MirrorStore {
     return await part(0, rows.length >> 1) ?? await part(rows.length >> 1);
   }
 
-  async #alter(
-    target: string,
-    source: SourceTable,
-    changes: readonly string[],
-  ): Promise<void> {
-    if (changes.length === 0) return;
-    const table = this.sqlNameOf(target);
-    await this.#migrate(source, `ALTER TABLE ${table} ${changes.join(", ")}`);
-    for (const change of changes) {
-      if (!/^MODIFY.*String\)*$/s.test(change)) continue;
-      this.#log.warn(
-        "Column of a mirror became text, to keep its values exact",
-        {
-          table,
-          change,
-        },
-      );
-    }
-    await this.describe(target);
+  #warn(table: string, column: string, type: string): void {
+    this.#log.warn(
+      `Column of a mirror became ${
+        type === "String" ? "text" : "wider"
+      }, to keep its values exact`,
+      { table, column, type },
+    );
   }
 
   async #migrate(source: SourceTable, statement: string): Promise<void> {
@@ -304,11 +325,7 @@ export class ClickHouseStore implements MirrorStore {
     source: SourceTable,
     found: Columns,
   ): Promise<void> {
-    const [[engine = ""] = []] = (await this.server.rows<string[]>(
-      `SELECT engine_full FROM system.tables WHERE database = ${
-        literal(this.#options.database)
-      } AND name = ${literal(target)}`,
-    ))!;
+    const engine = await this.tableFact(target, "engine_full");
     const sorted = [...found].filter(([, { isKey }]) => isKey);
     const fits = /^\w*ReplacingMergeTree\(/.test(engine) &&
       engine.includes(`${versionColumn}, ${deletedColumn})`) &&
@@ -326,6 +343,24 @@ export class ClickHouseStore implements MirrorStore {
     );
   }
 
+  /** Runs a statement of a migration. Its error names it. */
+  change(statement: string): Promise<void> {
+    return this.server.run(statement).catch((error: ConveyorError) => {
+      if (error.code === Code.Unavailable) throw error;
+      throw mirrorStop(`${error.message}, in: ${statement}`);
+    });
+  }
+
+  /** A column of `system.tables`. Empty if the table is missing. */
+  async tableFact(target: string, column: string): Promise<string> {
+    const rows = await this.server.rows<string[]>(
+      `SELECT ${column} FROM system.tables WHERE database = ${
+        literal(this.#options.database)
+      } AND name = ${literal(target)}`,
+    );
+    return rows![0]?.[0] ?? "";
+  }
+
   /** Empty if the table is missing. */
   async describe(target: string): Promise<Columns> {
     const rows = await this.server.rows<
@@ -338,14 +373,15 @@ export class ClickHouseStore implements MirrorStore {
     );
     const columns = new Map(rows!.map(([name, type, comment, key, kind]) => [
       name,
-      { type, comment, isKey: key === "1", hasDefault: kind !== "" },
+      {
+        type,
+        comment,
+        isKey: key === "1",
+        hasDefault: kind !== "",
+        isComputed: kind !== "" && kind !== "DEFAULT",
+      },
     ]));
     this.#tables.set(target, columns);
     return columns;
   }
-}
-
-function modification(name: string, found: string, inner: string): string {
-  const type = found.includes("Nullable(") ? `Nullable(${inner})` : inner;
-  return `MODIFY COLUMN ${identifier(name)} ${type}`;
 }

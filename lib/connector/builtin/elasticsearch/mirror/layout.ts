@@ -7,6 +7,7 @@ import { targetName } from "../../../../mirror/options.ts";
 import { booleanText, type Key } from "../../../../mirror/versions/store.ts";
 import {
   type ByType,
+  type DataType,
   entryFor,
   isFloat,
   isInteger,
@@ -18,6 +19,17 @@ import { documentIdBytesMax } from "../limits.ts";
 
 /** The document's version as 24 hex digits. No column has this field. */
 export const positionField = "_position";
+
+export interface Mappings {
+  readonly _meta?: {
+    /** The claim as text, because the server changes the order of fields. */
+    readonly conveyor?: string;
+    /** The columns that the source has or had, as JSON. */
+    readonly conveyor_columns?: string;
+  };
+  readonly _source?: SourceMapping;
+  readonly properties?: Readonly<Record<string, FieldMapping>>;
+}
 
 export interface FieldMapping {
   readonly type?: string;
@@ -97,7 +109,7 @@ export function mappingOf(
   column: SourceColumn,
   found: FieldMapping | undefined,
 ): FieldMapping | undefined {
-  const type = entryFor(types, columnType(column)) ?? "text";
+  const type = fieldType(columnType(column));
   const own: FieldMapping = type === "text" || type === "boolean"
     ? { type }
     : { type, ignore_malformed: true };
@@ -112,8 +124,58 @@ export function mappingOf(
     : { ...found, fields: { ...found.fields, [type]: own } };
 }
 
+/** A double would round the long ids that a decimal without a fraction often has. */
+function fieldType(type: DataType): string {
+  return type.kind === "decimal" && type.scale <= 0 && type.digits <= 18
+    ? "long"
+    : entryFor(types, type) ?? "text";
+}
+
+/** True if the field has no mapping, or one that `mappingOf` makes. */
+export function isOwnMapping(found: FieldMapping | undefined): boolean {
+  if (!found) return true;
+  const { type = "", fields = {}, ...rest } = found;
+  const settings = Object.entries(rest).join();
+  const isPlain = type === "keyword"
+    ? settings === `ignore_above,${keyword.ignore_above}`
+    : /^(text|boolean)$/.test(type)
+    ? settings === ""
+    : /^(long|double|date)$/.test(type) && settings === "ignore_malformed,true";
+  return isPlain &&
+    Object.entries(fields).every(([name, each]) =>
+      name === each.type && isOwnMapping(each)
+    );
+}
+
+export function columnsIn(mappings: Mappings | undefined): SourceColumn[] {
+  return JSON.parse(mappings?._meta?.conveyor_columns ?? "[]");
+}
+
+/** Replaces the column `name` by another one, or removes it. */
+export function withColumn(
+  mappings: Mappings,
+  name: string,
+  column?: SourceColumn,
+  mapping?: FieldMapping,
+): Mappings {
+  const columns = columnsIn(mappings).filter(([each]) => each !== name);
+  const { [fieldOf(name)]: _, ...others } = mappings.properties ?? {};
+  return {
+    ...mappings,
+    _meta: {
+      ...mappings._meta,
+      conveyor_columns: JSON.stringify(column ? [...columns, column] : columns),
+    },
+    properties: {
+      ...others,
+      ...column && mapping && { [fieldOf(column[0])]: mapping },
+    },
+  };
+}
+
 /** The patterns of the fields that an index keeps in `_source`. */
 export interface SourceMapping {
+  readonly enabled?: boolean;
   readonly includes?: readonly string[];
   readonly excludes?: readonly string[];
 }

@@ -3,6 +3,7 @@ import { systemClock } from "../../../../base/clock.ts";
 import { Code, type ConveyorError } from "../../../../base/errors.ts";
 import { mediaTypes } from "../../../../formats/format.ts";
 import { mirrorRequestMs } from "../../../../mirror/limits.ts";
+import { mirrorStop } from "../../../../mirror/stops.ts";
 import {
   type Answer,
   answerError,
@@ -14,6 +15,20 @@ import { HttpClient, urlBelow } from "../../../http/http_client.ts";
 import { itemsOf, wordsOf } from "../bulk_answer.ts";
 import type { ElasticsearchOptions } from "../definition.ts";
 import { tryWrite } from "../index_check.ts";
+import type { Mappings } from "./layout.ts";
+
+export interface Index {
+  /** Differs from the name of the target if that is an alias. */
+  readonly name: string;
+  readonly aliases: Readonly<Record<string, object>>;
+  readonly mappings: Mappings;
+  readonly settings: Readonly<Record<string, unknown>>;
+}
+
+interface Hit {
+  readonly _id: string;
+  readonly sort?: readonly (string | null)[];
+}
 
 export class MirrorServer implements Disposable {
   readonly #url: string;
@@ -43,6 +58,32 @@ export class MirrorServer implements Disposable {
       throw answerError(answer, Code.Unavailable);
     }
     return result;
+  }
+
+  /** Undefined if the index is missing. */
+  async index(target: string): Promise<Index | undefined> {
+    const found = await this.ask<Record<string, Omit<Index, "name">>>(
+      "GET",
+      `${encodeURIComponent(target)}?flat_settings=true`,
+    );
+    const [first, second] = Object.entries(found ?? {});
+    if (!second) return first && { ...first[1], name: first[0] };
+    throw mirrorStop(
+      `${JSON.stringify(target)} stands for several indexes, but a mirror ` +
+        'needs one for each table. Change the option "index"',
+    );
+  }
+
+  /** Sees all earlier writes. Empty if the index is missing. */
+  async search(target: string, body: object): Promise<readonly Hit[]> {
+    const index = encodeURIComponent(target);
+    await this.ask("POST", `${index}/_refresh`);
+    const found = await this.ask<{ hits: { hits: readonly Hit[] } }>(
+      "POST",
+      `${index}/_search?allow_partial_search_results=false`,
+      { ...body, _source: false },
+    );
+    return found?.hits.hits ?? [];
   }
 
   /**

@@ -3,6 +3,7 @@
  * forgets the version of a delete after a minute, so one more index keeps the position of the last one.
  */
 import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type { Log } from "../../../../base/log.ts";
 import {
   type SourceColumn,
   type SourceTable,
@@ -24,13 +25,15 @@ import { digest } from "../../../digest.ts";
 import { textOf } from "../../../http/http_answer.ts";
 import type { ElasticsearchOptions } from "../definition.ts";
 import { mirrorRemovedDocumentsMax } from "../limits.ts";
+import { ElasticsearchEditor } from "./editor.ts";
 import {
+  columnsIn,
   documentId,
-  type FieldMapping,
   fieldOf,
   jsonWriter,
   keepsField,
   mappingOf,
+  type Mappings,
   positionField,
   type SourceMapping,
   storedText,
@@ -39,28 +42,11 @@ import {
 import { errorOf, MirrorServer } from "./server.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = storeDriver(
-  (options) => new ElasticsearchStore(options),
+  (options, { log }) => new ElasticsearchStore(options, log),
   async (store) => (await import("./inspector.ts")).listingOf(store),
 );
 
 const logIndex = "conveyor-mirrors";
-
-interface Mappings {
-  readonly _meta?: {
-    /** The claim as text, because the server changes the order of fields. */
-    readonly conveyor?: string;
-    /** The columns that the source has or had, as JSON. */
-    readonly conveyor_columns?: string;
-  };
-  readonly _source?: SourceMapping;
-  readonly properties?: Readonly<Record<string, FieldMapping>>;
-}
-
-interface Hits {
-  readonly hits: {
-    readonly hits: readonly { _id: string; sort?: (string | null)[] }[];
-  };
-}
 
 type Fields = Readonly<Record<string, string | null | undefined>>;
 
@@ -71,6 +57,8 @@ export class ElasticsearchStore implements MirrorStore {
   readonly timeoutWarning =
     'Write got no answer. If the server runs it after more than "gc_deletes", a deleted row can come back: run "conveyor verify --repair" when the server is well';
   readonly server: MirrorServer;
+  readonly editor: ElasticsearchEditor;
+  readonly #log: Log;
   readonly #options: ElasticsearchOptions;
   /** The columns of each index, by name. */
   readonly #columns = new Map<string, ReadonlyMap<string, SourceColumn>>();
@@ -104,10 +92,12 @@ export class ElasticsearchStore implements MirrorStore {
     },
   };
 
-  constructor(options: ElasticsearchOptions) {
+  constructor(options: ElasticsearchOptions, log: Log) {
+    this.#log = log;
     this.#options = options;
     this.serverName = new URL(options.url).origin;
     this.server = new MirrorServer(options);
+    this.editor = new ElasticsearchEditor(this.server);
   }
 
   targetOf(table: TableName): string {
@@ -126,7 +116,10 @@ export class ElasticsearchStore implements MirrorStore {
   }
 
   async highestVersion(target: string): Promise<bigint | undefined> {
-    const [hit] = await this.#search(target, {
+    if (await this.#isRemnant(target, await this.#mappingsOf(target))) {
+      return undefined;
+    }
+    const [hit] = await this.server.search(target, {
       size: 1,
       sort: { [positionField]: { order: "desc", unmapped_type: "keyword" } },
     });
@@ -138,7 +131,16 @@ export class ElasticsearchStore implements MirrorStore {
     source: SourceTable,
     claim: Claim,
   ): Promise<string[]> {
-    const found = await this.#mappingsOf(target);
+    let found = await this.#mappingsOf(target);
+    if (await this.#isRemnant(target, found)) {
+      const now = `${target}_old_${crypto.randomUUID().slice(0, 8)}`;
+      await this.editor.move(target, now);
+      this.#log.warn("Index without a claim was set aside", {
+        index: target,
+        now,
+      });
+      found = undefined;
+    }
     const known = new Map(Object.entries(found?.properties ?? {}));
     const fields = source.columns.map(([name]) => fieldOf(name));
     this.#sources.set(target, found?._source ?? {});
@@ -146,9 +148,8 @@ export class ElasticsearchStore implements MirrorStore {
       const mapping = mappingOf(column, known.get(fields[n]!));
       return mapping ? [[fields[n]!, mapping] as const] : [];
     });
-    const dropped =
-      (JSON.parse(found?._meta?.conveyor_columns ?? "[]") as SourceColumn[])
-        .filter(([name]) => !fields.includes(fieldOf(name)));
+    const dropped = columnsIn(found)
+      .filter(([name]) => !fields.includes(fieldOf(name)));
     const columns = [...source.columns, ...dropped];
     this.#columns.set(target, new Map(columns.map((each) => [each[0], each])));
     const own = {
@@ -236,8 +237,9 @@ export class ElasticsearchStore implements MirrorStore {
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
     const labels = columns.map((name) => `${JSON.stringify(fieldOf(name))}:`);
+    const known = this.#columns.get(target);
     const writers = columns.map((name) =>
-      jsonWriter(this.#columns.get(target)!.get(name)!)
+      jsonWriter(known?.get(name) ?? [name, "text"])
     );
     const actions = rows.map(({ key, version, values }) => {
       const id = documentId(key);
@@ -262,7 +264,7 @@ export class ElasticsearchStore implements MirrorStore {
   ): Promise<bigint> {
     const newer = { range: { [positionField]: { gte: hexOf(version) } } };
     for (let previous = "", mark = 0n;;) {
-      const ids = (await this.#search(target, {
+      const ids = (await this.server.search(target, {
         size: mirrorRemovedDocumentsMax,
         query: { bool: { must_not: newer } },
         sort: "_doc",
@@ -296,7 +298,7 @@ export class ElasticsearchStore implements MirrorStore {
     const has = async () => (await this.server.markOf(target) ?? mark) >= mark;
     if (await has()) return true;
     // The statistics lack a shard that is down. The search then throws.
-    await this.#search(target, { size: 1 });
+    await this.server.search(target, { size: 1 });
     return await has();
   }
 
@@ -304,29 +306,24 @@ export class ElasticsearchStore implements MirrorStore {
     this.server[Symbol.dispose]();
   }
 
-  /** Sees all earlier writes. Empty if the index is missing. */
-  async #search(target: string, body: object): Promise<Hits["hits"]["hits"]> {
-    const index = encodeURIComponent(target);
-    await this.server.ask("POST", `${index}/_refresh`);
-    const found = await this.server.ask<Hits>(
-      "POST",
-      `${index}/_search?allow_partial_search_results=false`,
-      { ...body, _source: false },
-    );
-    return found?.hits.hits ?? [];
+  /**
+   * True for an index that a write of a mirror has created, because someone had deleted the real one. It has
+   * no claim, and the server has guessed its mappings.
+   */
+  async #isRemnant(
+    target: string,
+    found: Mappings | undefined,
+  ): Promise<boolean> {
+    if (found?._meta?.conveyor || !found?.properties?.[positionField]) {
+      return false;
+    }
+    const query = { bool: { must_not: { exists: { field: positionField } } } };
+    return found.properties[positionField].type === "text" &&
+      (await this.server.search(target, { size: 1, query })).length === 0;
   }
 
   async #mappingsOf(target: string): Promise<Mappings | undefined> {
-    const found = await this.server.ask<Record<string, { mappings: Mappings }>>(
-      "GET",
-      `${encodeURIComponent(target)}/_mapping`,
-    );
-    const [first, second] = Object.values(found ?? {});
-    if (!second) return first?.mappings;
-    throw mirrorStop(
-      `${JSON.stringify(target)} stands for several indexes, but a mirror ` +
-        'needs one for each table. Change the option "index"',
-    );
+    return (await this.server.index(target))?.mappings;
   }
 }
 

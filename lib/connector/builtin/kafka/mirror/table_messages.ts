@@ -3,13 +3,14 @@ import { textIn } from "../../../../../proto/text_cache.ts";
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../../data/json_scan.ts";
-import type { SourceTable } from "../../../../data/table_change.ts";
+import type { RowSet, SourceTable } from "../../../../data/table_change.ts";
 import {
   type Cells,
   omitted,
   RowReader,
   sqlNull,
 } from "../../../../mirror/changes/rows.ts";
+import { hasRow, mapValues } from "../../../../mirror/migrations/row_sets.ts";
 import type { SinkOptions } from "../definition.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import { envelopeEnd, type Occasion, schemasOf } from "./debezium_envelope.ts";
@@ -41,6 +42,7 @@ export class TableMessages {
   /** The source's text of each column that the last value does not hold exactly. */
   readonly inexact: Map<string, string> = new Map();
   readonly #batch: BatchView;
+  readonly #table: SourceTable;
   readonly #labels: readonly DataView[];
   readonly #keyColumns: readonly number[];
   readonly #debezium:
@@ -65,6 +67,7 @@ export class TableMessages {
     );
     const constant = (text: string) => viewOf(encoder.encode(text));
     this.#batch = batch;
+    this.#table = table;
     this.#labels = table.columns.map(([name]) =>
       constant(`${JSON.stringify(name)}:`)
     );
@@ -113,6 +116,33 @@ export class TableMessages {
       } else out.range(view, start, end);
     }
     return out.text(this.#keyHead.byteLength > 0 ? "}}" : "}");
+  }
+
+  /** Returns a test whether the JSON of a key is among these rows. Its columns may have had other names. */
+  keyTest(sets: readonly RowSet[]): (key: Uint8Array) => boolean {
+    const { names } = this.reader;
+    const places = this.#keyColumns.map((n) => names[n]!);
+    const plain = (json: string): string =>
+      json[0] === '"' ? JSON.parse(json) : json;
+    const inKeys = sets
+      .filter((rows) => rows.every(({ column }) => places.includes(column)))
+      .map((rows) =>
+        !this.#debezium || this.#hasAvroKeys
+          ? rows
+          : mapValues(rows, this.#table, ([name], text) => {
+            const json = this.#converted(text, names.indexOf(name));
+            return this.#hasLost ? text : plain(json);
+          })
+      );
+    return (key) => {
+      const payload = this.#payloadOf(key);
+      const texts = [...(payload && membersOf(payload))?.values() ?? []]
+        .map((json) => plain(textIn(json, 0, json.length).trim()));
+      return texts.length === places.length &&
+        inKeys.some((rows) =>
+          hasRow(rows, (name) => texts[places.indexOf(name)]!)
+        );
+    };
   }
 
   /** `before` can be the key of a message. `stored` has the values that `after` omits. */

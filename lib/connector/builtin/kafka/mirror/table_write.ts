@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import type { SourceTable } from "../../../../data/table_change.ts";
+import type { RowSet, SourceTable } from "../../../../data/table_change.ts";
 import { ChangeReader } from "../../../../mirror/changes/change_reader.ts";
 import {
   type Cells,
@@ -22,7 +22,13 @@ import { murmur2 } from "../outgoing_messages.ts";
 import type { TableEncoders } from "./avro_messages.ts";
 import type { DebeziumOp, Occasion } from "./debezium_envelope.ts";
 import { keyText, type StoredMessage } from "./partition_log.ts";
-import { checksumOf, exactHeader, positionIn, stampText } from "./stamp.ts";
+import {
+  checksumOf,
+  exactHeader,
+  positionIn,
+  type Stamp,
+  stampText,
+} from "./stamp.ts";
 import { type StoredRow, TableMessages } from "./table_messages.ts";
 import type { KafkaTarget } from "./target.ts";
 import { fullIdentity, type MirrorTopic, type Partition } from "./topics.ts";
@@ -32,6 +38,14 @@ const inexactValue: ValueWarning = {
   text:
     `The type in the message cannot hold a value exactly. The header "${exactHeader}" of the message has its text`,
 };
+
+type IsOld = (stamp: Stamp | undefined) => boolean;
+
+/** Rows of the source's partitions. Either they are removed, or all others are. */
+interface Choice {
+  readonly rows: readonly RowSet[];
+  readonly areRemoved: boolean;
+}
 
 export class TableWrite implements TableWriter {
   readonly #target: KafkaTarget;
@@ -98,30 +112,46 @@ export class TableWrite implements TableWriter {
     return this.#target.producer.flush();
   }
 
-  /** Deletes each key that has had no message since this position. */
-  async sweep(since: string): Promise<void> {
+  /** Deletes each key that has had no message since this position, unless it is among the `kept` rows. */
+  sweep(since: string, kept: readonly RowSet[] = []): Promise<void> {
+    return this.#remove(
+      (stamp) => positionIn(this.#origin, stamp) < since,
+      kept.length > 0 ? { rows: kept, areRemoved: false } : undefined,
+    );
+  }
+
+  /** Deletes the keys of a partition of the source. */
+  drop(rows: RowSet): Promise<void> {
+    return this.#remove(() => true, { rows: [rows], areRemoved: true });
+  }
+
+  async #remove(isOld: IsOld, choice: Choice | undefined): Promise<void> {
     this.#position = this.#changes.position;
     this.#stored.clear();
     if (this.#target.avro) await this.#register();
     await this.flush();
-    await this.#takeTime("removing old keys from", this.#deleteOld(since));
+    await this.#takeTime(
+      "removing old keys from",
+      this.#deleteOld(isOld, choice),
+    );
   }
 
-  async #deleteOld(since: string): Promise<void> {
-    const { producer } = this.#target, key = this.#key;
+  async #deleteOld(isOld: IsOld, choice: Choice | undefined): Promise<void> {
+    const { producer, avro } = this.#target, key = this.#key;
+    const isAmong = this.#messages.keyTest(choice?.rows ?? []);
     for (const partition of this.#topic.partitions) {
       if (this.#hasPassed(partition)) continue;
       for await (
-        const keys of partition.log.oldKeys((stamp) =>
-          positionIn(this.#origin, stamp) < since
-        )
+        const keys of partition.log.oldKeys(isOld)
       ) {
         for (const text of keys) {
+          const bytes = Buffer.from(text, "latin1");
+          if (choice) {
+            const json = avro?.hasKeys ? await avro.decoded(bytes) : bytes;
+            if (isAmong(json ?? bytes) !== choice.areRemoved) continue;
+          }
           key.length = 0;
-          this.#deleteKey(
-            partition,
-            key.raw(Buffer.from(text, "latin1")).written,
-          );
+          this.#deleteKey(partition, key.raw(bytes).written);
           if (producer.isFull) await producer.flush();
         }
       }

@@ -7,9 +7,11 @@ import { quote } from "../../../../base/errors.ts";
 import {
   announcesCopy,
   type Notice,
+  type RowSet,
   type TableNotice,
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
 import { requireOwnable, sharedCopy } from "../../../../mirror/owners.ts";
 import type { MirrorSession } from "../../../../mirror/session.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
@@ -27,6 +29,8 @@ import {
   FencedProducer,
   RefusedMessage,
 } from "./fenced_producer.ts";
+import { outdatesMessages } from "./migration.ts";
+import { checksumOf } from "./stamp.ts";
 import { TableWrite } from "./table_write.ts";
 import {
   createTopic,
@@ -81,7 +85,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
   }
 
   /** If all rows follow, the topic may be a new one. */
-  async find(table: TableName, notice?: Notice): Promise<TableCopy> {
+  async find(table: TableName, notice?: Notice): Promise<TopicCopy> {
     const name = topicName(this.options, table), known = this.topics.get(name);
     if (known && !(announcesCopy(notice) && isSame(known.table, table))) {
       return new TopicCopy(this, table, known);
@@ -112,6 +116,30 @@ export class KafkaTarget implements MirrorTarget, Mirror {
       const topic = topicName(options, changes.table);
       throw brokerFault({ ...options, topic }, error);
     });
+  }
+
+  async migrate(
+    changes: ChangeCursor,
+    step: MigrationStep,
+  ): Promise<"done" | "copy"> {
+    const { table } = changes, topic = topicName(this.options, table);
+    if (step.kind === "drop partition" && !step.keepsRows) {
+      const { rows } = step.partition;
+      if (!rows?.every(({ column }) => table.key.includes(column))) {
+        return "copy";
+      }
+      const copy = await this.find(table);
+      const isWritable = copy.isOwn && !copy.otherOwner &&
+        !await copy.loss(changes);
+      if (isWritable) await copy.open(changes).drop(rows);
+    } else if (step.kind === "empty column") {
+      this.session.stage.log.warn(
+        "Earlier messages keep the values of an excluded column until Kafka compacts the topic",
+        { topic, column: step.name },
+      );
+    }
+    const isPlainJson = this.options.envelope === "none" && !this.avro;
+    return outdatesMessages(step, isPlainJson) ? "copy" : "done";
   }
 
   close(): void {
@@ -167,8 +195,15 @@ class TopicCopy implements TableCopy {
     const { history } = this.#target.session, topic = this.#topic;
     // Another router may have written since the last producer.
     await history.load(table.origin);
-    if (topic && hasId(topic, history.markOf(table) ?? topic.id)) {
-      return undefined;
+    const mark = history.markOf(table), origin = checksumOf(table.origin);
+    if (topic && hasId(topic, mark ?? topic.id)) {
+      const hasOrigin = mark !== undefined || !this.isOwn ||
+        topic.partitions.some((each) => each.origin === origin);
+      return hasOrigin
+        ? undefined
+        : `The topic ${
+          quote(this.#name)
+        } has not got the rows that the source has copied since it started again`;
     }
     return `The topic ${quote(this.#name)} ${
       topic ? "was deleted and created again" : "is missing"
@@ -206,8 +241,12 @@ class TopicCopy implements TableCopy {
     );
   }
 
-  sweep(changes: ChangeCursor, since: string): Promise<void> {
-    return this.open(changes).sweep(since);
+  sweep(
+    changes: ChangeCursor,
+    since: string,
+    kept?: readonly RowSet[],
+  ): Promise<void> {
+    return this.open(changes).sweep(since, kept);
   }
 
   open(changes: ChangeCursor): TableWrite {

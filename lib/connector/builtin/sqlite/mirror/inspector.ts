@@ -4,7 +4,7 @@ import { inspectionKeys } from "../../../../mirror/limits.ts";
 import type { StoreListing } from "../../../../mirror/versions/store_inspector.ts";
 import type { KeyPage } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { textOf, type Value, valueOf } from "./layout.ts";
+import { columnsNamed, textOf, type Value, valueOf } from "./layout.ts";
 import type { SqliteStore } from "./store.ts";
 
 export function listingOf(store: SqliteStore): StoreListing {
@@ -17,16 +17,18 @@ export function listingOf(store: SqliteStore): StoreListing {
         ? columns.filter((name) => found.has(name))
         : undefined;
     },
-    keys: (...page) => database.read(() => keysOf(store, ...page)),
+    keys: (target, table, after) =>
+      database.read(() => keysOf(store, target, table, after)),
   };
 }
 
 function keysOf(
   store: SqliteStore,
   target: string,
-  { key }: SourceTable,
+  table: SourceTable,
   after?: string,
 ): KeyPage {
+  const { key } = table, columns = columnsNamed(table, key);
   const found = store.affinities(target), names = key.map(identifier);
   const from = `select ${names} from ${identifier(target)} where`;
   const hasNull = names.map((name) => `${name} is null`).join(" or ");
@@ -36,14 +38,16 @@ function keysOf(
     );
     select.setReturnArrays(true);
     return (select.all(...values) as unknown as Value[][]).map((row) =>
-      row.map(textOf)
+      row.map((value, k) => textOf(value, columns[k]))
     );
   };
   const last: string[] = JSON.parse(after ?? "[]");
   const keys = rowsOf(
     `not (${hasNull})` +
       (after ? `and (${names}) > (${names.map(() => "?")})` : ""),
-    last.map((text, k) => valueOf(found.get(key[k]!)!, text) ?? text),
+    last.map((text, k) =>
+      valueOf(found.get(key[k]!)!, text, columns[k]!) ?? text
+    ),
   ) as string[][];
   return {
     keys,

@@ -1,40 +1,63 @@
-/** The columns of a SQLite mirror. A type without an exact twin in SQLite, such as `numeric`, is text. */
-import type { SourceColumn } from "../../../../data/table_change.ts";
-import { type ByType, entryFor } from "../../../../table/data_type.ts";
+/** The columns of a SQLite mirror. They have the types of a load, and a column becomes text if a value does not fit. */
+import type {
+  SourceColumn,
+  SourceTable,
+} from "../../../../data/table_change.ts";
+import { isFloat } from "../../../../table/data_type.ts";
 import { columnType } from "../../../../table/postgres_types.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { significand } from "../../../sql/precision.ts";
+import { typeName } from "../column_types.ts";
 import type { Affinity } from "../table.ts";
 
 export type Value = string | bigint | number | Uint8Array | null;
 
 export const versionColumn = "_conveyor_version";
 
-const types: ByType<Affinity> = {
-  boolean: "integer",
-  short: "integer",
-  int: "integer",
-  long: "integer",
-  float: "real",
-  double: "real",
-  bytes: "blob",
-};
 const booleans = new Map([["t", "1"], ["true", "1"], ["f", "0"], [
   "false",
   "0",
 ]]);
 
-export function typeOf(column: SourceColumn): Affinity {
-  return entryFor(types, columnType(column)) ?? "text";
+/** A REAL would forget the zeros of `1.50`, which belong to the text of a key without a scale. */
+export function typeOf(column: SourceColumn, isKey: boolean): Affinity {
+  const type = columnType(column);
+  return type.kind === "boolean" || isKey && type.kind === "bigDecimal"
+    ? "integer"
+    : typeName(type).toLowerCase() as Affinity;
+}
+
+/** The statement of a table with another type for one column. Undefined if it has no plain definition of that column. */
+export function withType(
+  creation: string,
+  { name, type }: Readonly<Record<"name" | "type", string>>,
+  now: Affinity,
+): string | undefined {
+  const spellings = [identifier(name), `\`${name}\``, `[${name}]`, name];
+  const definition = new RegExp(
+    `(?<=[(,]\\s*(?:${spellings.map(RegExp.escape).join("|")})\\s+)${
+      RegExp.escape(type)
+    }(?!\\w)`,
+    "i",
+  );
+  return definition.test(creation)
+    ? creation.replace(definition, now)
+    : undefined;
 }
 
 /** The text that `textOf` gives for the stored value. A float can have other digits for the same number. */
 export function storedText(column: SourceColumn, text: string): string {
   if (columnType(column).kind === "boolean") return booleans.get(text) ?? text;
   // A column of the type REAL drops the sign of zero.
-  return text === "-0" && typeOf(column) === "real" ? "0" : text;
+  return text === "-0" && isFloat(columnType(column)) ? "0" : text;
 }
 
 /** What to bind for a text. Undefined if the column would change it. */
-export function valueOf(affinity: Affinity, text: string): Value | undefined {
+export function valueOf(
+  affinity: Affinity,
+  text: string,
+  column: SourceColumn,
+): Value | undefined {
   if (affinity === "text") return text;
   if (affinity === "blob") {
     return text.length % 2 === 0 && /^\\x[\da-f]*$/.test(text)
@@ -43,18 +66,52 @@ export function valueOf(affinity: Affinity, text: string): Value | undefined {
   }
   if (affinity === "real") {
     if (text === "NaN") return text;
-    return /^-?(Infinity|(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?)$/.test(text)
-      ? Number(text)
-      : undefined;
+    if (!/^-?(Infinity|(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?)$/.test(text)) {
+      return undefined;
+    }
+    const value = Number(text);
+    const isExact = isFloat(columnType(column)) ||
+      text.length <= 15 && !text.includes("e") ||
+      significand(`${value}`) === significand(text);
+    return isExact ? value : undefined;
   }
   if (!/^(0|-?[1-9]\d{0,18})$/.test(text)) return undefined;
   const integer = BigInt(text);
   return BigInt.asIntN(64, integer) === integer ? integer : undefined;
 }
 
-export function textOf(value: Value): string | null {
+/** A decimal has the form that the source gives it, so that a key keeps its text if its column becomes text. */
+export function textOf(value: Value, column?: SourceColumn): string | null {
   if (value instanceof Uint8Array) return `\\x${value.toHex()}`;
-  return value === null ? null : `${value}`;
+  if (value === null) return null;
+  const type = typeof value === "number" && column && columnType(column);
+  if (!type || type.kind !== "decimal" && type.kind !== "bigDecimal") {
+    return `${value}`;
+  }
+  return decimalText(value as number, "scale" in type ? type.scale : 0);
+}
+
+/** The shortest digits of a double without an exponent, with at least `scale` of them after the point. */
+function decimalText(value: number, scale: number): string {
+  const [, sign, first, rest = "", exponent] =
+    /^(-?)(\d)(?:\.(\d+))?e(.+)$/.exec(value.toExponential()) ?? [];
+  if (!first) return `${value}`;
+  const point = Number(exponent) + 1, at = Math.max(point, 1);
+  const digits = `${"0".repeat(at - point)}${first}${rest}`
+    .padEnd(at + Math.max(scale, 0), "0");
+  return `${sign}${digits.slice(0, at)}${at < digits.length ? "." : ""}${
+    digits.slice(at)
+  }`;
+}
+
+/** A column that only the target has counts as text. */
+export function columnsNamed(
+  { columns }: SourceTable,
+  names: readonly string[],
+): SourceColumn[] {
+  return names.map((name) =>
+    columns.find(([each]) => each === name) ?? [name, "text"]
+  );
 }
 
 /** A version has more than 64 bits. These texts sort as their numbers do. */

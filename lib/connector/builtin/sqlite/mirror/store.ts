@@ -3,8 +3,10 @@
  * claims, the position of each mirror's last delete, and the number of writes to each table.
  */
 import { quote } from "../../../../base/errors.ts";
-import type { Log } from "../../../../base/log.ts";
-import type { SourceTable } from "../../../../data/table_change.ts";
+import type {
+  SourceColumn,
+  SourceTable,
+} from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
 import { tableStop } from "../../../../mirror/stops.ts";
 import type {
@@ -22,7 +24,9 @@ import { identifier } from "../../../sql/clauses.ts";
 import { Database, labelOf, rowFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { type Affinity, creationOf, readCatalog } from "../table.ts";
+import { SqliteEditor } from "./editor.ts";
 import {
+  columnsNamed,
   storedText,
   textOf,
   typeOf,
@@ -49,8 +53,8 @@ export class SqliteStore implements MirrorStore {
   readonly noun = "table";
   readonly storedText = storedText;
   readonly database: Database;
+  readonly editor: SqliteEditor;
   readonly #template: string;
-  readonly #log: Log;
 
   readonly deletes: DeleteLog = {
     position: (mirror, origin) =>
@@ -70,7 +74,7 @@ export class SqliteStore implements MirrorStore {
     this.database = new Database(path, stage, "create", "foreign_keys = off");
     this.serverName = labelOf(path);
     this.#template = table || "{{schema}}_{{table}}";
-    this.#log = stage.log;
+    this.editor = new SqliteEditor(this.database, stage.log);
   }
 
   targetOf(table: TableName): string {
@@ -122,8 +126,11 @@ export class SqliteStore implements MirrorStore {
     claim: Claim,
   ): Promise<string[]> {
     const { database } = this, { columns, key } = source;
-    const definitions = columns.map((column) =>
-      `${identifier(column[0])} ${typeOf(column)}`
+    const types = columns.map((column) =>
+      typeOf(column, key.includes(column[0]))
+    );
+    const definitions = columns.map(([name], n) =>
+      `${identifier(name)} ${types[n]}`
     );
     const creation = creationOf(
       target,
@@ -133,16 +140,9 @@ export class SqliteStore implements MirrorStore {
     if (!readCatalog(database, target)) database.exec(creation);
     const [primary] = readCatalog(database, target)!.keys;
     const found = this.affinities(target);
-    const misfits = columns.flatMap((column) =>
-      [undefined, "text", "blob", typeOf(column)].includes(found.get(column[0]))
-        ? []
-        : [column[0]]
-    );
     if (
       !primary?.isPlain || primary.columns.length !== key.length ||
-      key.some((name) =>
-        !primary.columns.includes(name) || misfits.includes(name)
-      )
+      key.some((name) => !primary.columns.includes(name))
     ) {
       throw tableStop(
         source,
@@ -155,20 +155,23 @@ export class SqliteStore implements MirrorStore {
       if (!found.has(name)) database.exec(`${add} ${definitions[n]}`);
     });
     if (!found.has(versionColumn)) database.exec(`${add} ${versionDefinition}`);
-    for (const name of misfits) this.#makeText(target, name);
-    await this.#run(
-      "replace into _conveyor_claims values (?, ?)",
-      target,
-      JSON.stringify(claim),
-    );
+    columns.forEach((column, n) => {
+      const holdsAll = [undefined, "text", "blob", types[n]]
+        .includes(found.get(column[0]));
+      if (holdsAll || this.editor.convert(target, column, types[n]!)) return;
+      this.editor.makeText(target, column);
+    });
+    await this.editor.setClaim(target, claim);
     return [];
   }
 
   read(
-    { target, source: { key }, columns }: StoreTable,
+    { target, source, columns }: StoreTable,
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<readonly StoredRow[] | undefined> {
+    const { key } = source, keyColumns = columnsNamed(source, key);
+    const sources = columnsNamed(source, columns);
     return this.database.read(() => {
       const found = this.affinities(target), rows: StoredRow[] = [];
       const version = found.has(versionColumn) ? versionColumn : "''";
@@ -180,10 +183,12 @@ export class SqliteStore implements MirrorStore {
       select.setReturnArrays(true);
       let bytes = 0;
       for (const texts of keys) {
-        const wanted = keyValues(found, key, texts);
+        const wanted = keyValues(found, keyColumns, texts);
         const row = wanted && select.get(...wanted) as unknown as Value[];
         if (!row) continue;
-        const [version, ...values] = row.map(textOf);
+        const [version, ...values] = row.map((value, n) =>
+          textOf(value, sources[n - 1])
+        );
         for (const value of values) bytes += value?.length ?? 0;
         if (bytes > bytesMax) return undefined;
         rows.push({ key: texts, version: versionOf(version!), values });
@@ -193,11 +198,11 @@ export class SqliteStore implements MirrorStore {
   }
 
   write(
-    { target, source: { key }, columns }: StoreTable,
+    table: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
     return Promise.try(() =>
-      this.#write(target, key, columns, rows) ?? this.#nextMark(target)
+      this.#write(table, rows) ?? this.#nextMark(table.target)
     );
   }
 
@@ -230,11 +235,11 @@ export class SqliteStore implements MirrorStore {
   }
 
   #write(
-    target: string,
-    key: readonly string[],
-    columns: readonly string[],
+    { target, source, columns }: StoreTable,
     rows: readonly StoredRow[],
   ): Refusal | undefined {
+    const { key } = source, keyColumns = columnsNamed(source, key);
+    const sources = columnsNamed(source, columns);
     const table = identifier(target), found = this.affinities(target);
     const types = columns.map((name) => found.get(name)!);
     const names = [...columns, versionColumn].map(identifier);
@@ -257,20 +262,17 @@ export class SqliteStore implements MirrorStore {
     ];
     for (const row of ordered) {
       const values = row.values?.map((text, n) =>
-        text === null ? null : valueOf(types[n]!, text)
+        text === null ? null : valueOf(types[n]!, text, sources[n]!)
       );
-      const misfit = columns[values?.indexOf(undefined) ?? -1];
-      if (misfit !== undefined && key.includes(misfit)) {
-        const reason = `the key column ${
-          quote(misfit)
-        } cannot hold this key, and needs the type text`;
-        return { row, reason };
+      const misfit = sources[values?.indexOf(undefined) ?? -1];
+      if (misfit) {
+        return {
+          row,
+          reason: `the column ${quote(misfit[0])} needs the type text`,
+          mend: () => Promise.try(() => this.editor.makeText(target, misfit)),
+        };
       }
-      if (misfit !== undefined) {
-        this.#makeText(target, misfit);
-        return this.#write(target, key, columns, rows);
-      }
-      const bound = values as Value[] ?? keyValues(found, key, row.key);
+      const bound = values as Value[] ?? keyValues(found, keyColumns, row.key);
       try {
         if (bound) {
           (values ? put : remove).run(...bound, versionText(row.version));
@@ -289,20 +291,6 @@ export class SqliteStore implements MirrorStore {
       target,
     );
     return BigInt(row!.count);
-  }
-
-  /** SQLite cannot change the type of a column, so a new column takes its place. */
-  #makeText(target: string, name: string): void {
-    const table = identifier(target), column = identifier(name);
-    this.database.exec(`
-      alter table ${table} add column _conveyor_text text;
-      update ${table} set _conveyor_text = ${column};
-      alter table ${table} drop column ${column};
-      alter table ${table} rename column _conveyor_text to ${column}`);
-    this.#log.warn("Column of a mirror became text, to keep its values exact", {
-      table: target,
-      column: name,
-    });
   }
 
   /** Undefined if the file or the table is missing. */
@@ -331,11 +319,11 @@ function matching(key: readonly string[]): string {
 /** Undefined if no row can have this key. */
 function keyValues(
   found: ReadonlyMap<string, Affinity>,
-  key: readonly string[],
+  key: readonly SourceColumn[],
   texts: Key,
 ): Value[] | undefined {
-  const values = key.map((name, k) =>
-    valueOf(found.get(name) ?? "text", texts[k]!)
+  const values = key.map((column, k) =>
+    valueOf(found.get(column[0]) ?? "text", texts[k]!, column)
   );
   return values.includes(undefined) ? undefined : values as Value[];
 }

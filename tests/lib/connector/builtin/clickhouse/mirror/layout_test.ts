@@ -4,6 +4,8 @@ import {
   holderOf,
   storedText,
   typeOf,
+  widerType,
+  withColumn,
 } from "../../../../../../lib/connector/builtin/clickhouse/mirror/layout.ts";
 
 Deno.test("typeOf() is text unless ClickHouse has the type, and is wide for a key", () => {
@@ -11,11 +13,17 @@ Deno.test("typeOf() is text unless ClickHouse has the type, and is wide for a ke
     const [type, plain, key] of [
       ["smallint", "Int16", "Int64"],
       ["uuid", "UUID", "UUID"],
-      ["numeric(76,2)", "Decimal(76, 2)", "String"],
+      ["numeric(76,2)", "Decimal(76, 2)", "Decimal(76, 2)"],
+      ["numeric", "Decimal(38, 9)", "Int64"],
+      ["real", "Float32", "String"],
       ["numeric(77,2)", "String", "String"],
       ["numeric(2,5)", "String", "String"],
       ["numeric(5,2)[]", "String", "String"],
-      ["timestamp(3) with time zone", "DateTime64(6, 'UTC')", "String"],
+      [
+        "timestamp(3) with time zone",
+        "DateTime64(6, 'UTC')",
+        "DateTime64(6, 'UTC')",
+      ],
     ] as const
   ) {
     assertEquals([false, true].map((is) => typeOf(["c", type], is)), [
@@ -62,4 +70,26 @@ Deno.test("holderOf() refuses what the server would wrap or round", () => {
     ] as const
   ) assertEquals([...held, ...others].filter(holderOf(type)!), [...held]);
   assertEquals(holderOf("DateTime"), undefined);
+});
+
+Deno.test("widerType() adds digits while ClickHouse has them", () => {
+  assertEquals(
+    ["0.0123456789000", "1".repeat(30), "1".repeat(68), "NaN", "007"]
+      .map((text) =>
+        widerType("Decimal(38, 9)", ["n", "numeric"], ["1", text])
+      ),
+    ["Decimal(39, 10)", "Decimal(39, 9)", "String", "String", "String"],
+  );
+  assertEquals(widerType("Int64", ["id", "numeric"], ["1.50"]), "String");
+});
+
+Deno.test("withColumn() leaves texts, functions and the table's name", () => {
+  assertEquals(
+    withColumn(
+      "CREATE TABLE d.`a (b` (`day` Date32, `n` Int8 COMMENT 'day') PARTITION BY day(day) ORDER BY (day, n)",
+      ["day", "Date32"],
+      ["$&", "String"],
+    ),
+    "(`$&` String, `n` Int8 COMMENT 'day') PARTITION BY day(`$&`) ORDER BY (`$&`, n)",
+  );
 });

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import {
   documentId,
   fieldOf,
+  isOwnMapping,
   keepsField,
   mappingOf,
   targetOf,
@@ -46,5 +47,17 @@ Deno.test("keepsField() follows the patterns of _source", () => {
     }, { includes: ["id"] }]
       .map((source) => keepsField(source, "body")),
     [true, true, true, false, false],
+  );
+});
+
+Deno.test("isOwnMapping() tells the mirror's mappings from those of a user", () => {
+  for (const type of ["uuid", "text", "boolean", "date", "numeric(18,0)"]) {
+    const own = mappingOf(["c", type], undefined);
+    assertEquals(isOwnMapping(mappingOf(["c", "real"], own) ?? own), true);
+  }
+  assertEquals(
+    [{ type: "ip" }, { type: "long" }, { type: "text", analyzer: "german" }]
+      .filter(isOwnMapping),
+    [],
   );
 });
