@@ -83,7 +83,6 @@ export class LetterCounts {
 
   /** A router is often stopped for good, so it first reports the dead letters of its last moments. */
   async close(): Promise<void> {
-    if (this.#running === undefined) return;
     await inTime(lastLetterCountMs, this.report().catch(() => {}));
     this.#closing.abort();
     await this.#running;
