@@ -122,6 +122,22 @@ async function localFiles(machines: Machines): Promise<void> {
     await machines.push(id, "logs", [id]);
     assertEquals(idsIn(machines.at(id, "own.json")), `${id}`);
   }
+  await using admin = await machines.admin(1);
+  const warnings: string[] = [];
+  for (const path of ["dead.jsonl", `${machines.shared}/dead.jsonl`]) {
+    await admin.putPipeline({
+      id: "dead",
+      stages: [{ id: "read", source: "s" }, { id: "show", ...by("log", {}) }],
+      edges: ["read -> show"],
+      deadLetter: {
+        connector: { name: "file", options: JSON.stringify({ path }) },
+      },
+    }, { onWarning: (text) => warnings.push(text) });
+  }
+  assertMatch(
+    warnings.join("\n"),
+    /^.*routers 1, 2 and 3 do not share the folder "."\. Each writes its own dead letters.*$/,
+  );
   await assertRejects(
     () =>
       machines.apply("far", {

@@ -94,7 +94,7 @@ export async function checkOnAllRouters(
       home,
       [...checks.keys()].filter((id) => !checks.get(id)!.lack),
     ) ??
-      await namedWarning(stage as ConnectorStage, plan, checks, host);
+      await splitWarning(stage as ConnectorStage, plan, checks, host);
     for (const text of [...result.warnings, ...sharing ? [sharing] : []]) {
       warnings.push(`Stage ${quote(stageId)}: ${text}`);
     }
@@ -152,20 +152,30 @@ async function findHome(
   return await sharersOf(stage, choice.nodeId, host);
 }
 
-/** Routers that a source names must share its folder, because they share its cursor. */
-async function namedWarning(
+/** The routers that a source names share its cursor, and every router writes dead letters. So they should share the folder. */
+async function splitWarning(
   stage: ConnectorStage,
   plan: Plan,
   checks: Checks,
   host: ConnectorHost,
 ): Promise<string | undefined> {
   const { folder, named, role } = placingOf(plan, stage.stageId);
+  const [used, outcome] = stage.stageId === letterStageId
+    ? [
+      plan.reading.letterSink?.facts.files?.folder,
+      'Each writes its own dead letters there, and "nodes remove" does not move them. Use a shared folder or a server',
+    ]
+    : [
+      role === "source" && named.length > 0 ? folder : undefined,
+      'One of them reads at a time, and only its own files. Name one router in "routers"',
+    ];
   const able = [...checks.keys()].filter((id) => !checks.get(id)!.lack);
-  if (!folder || role !== "source" || !named[0] || !able[1]) return undefined;
+  if (!used || able.length < 2) return undefined;
   const sharers = await sharersOf(stage, able[0]!, host);
   if (able.every((id) => sharers.includes(id))) return undefined;
-  return `${routersText(able)} do not share the folder ${quote(folder)}. ` +
-    'One of them reads at a time, and only its own files. Name one router in "routers"';
+  return `${routersText(able)} do not share the folder ${
+    quote(used)
+  }. ${outcome}`;
 }
 
 /** The routers that share the folder of a stage with one router, and that router. */
