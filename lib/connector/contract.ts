@@ -40,9 +40,10 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them. */
   countValues(kind: ValueWarningKind, count: number): void;
-  /** `memory`, `gaps` and `types` are absent if no router hosts the stage. */
+  /** `memory`, `gaps`, `feed` and `types` are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   readonly gaps?: SinkGaps;
+  readonly feed?: MirrorFeed;
   readonly types?: PipelineTypes;
 }
 
@@ -70,6 +71,14 @@ export interface SinkGaps {
   keep(gap: ReadGap): Promise<void>;
   /** Resolves when an operator has accepted all gaps of the stage. */
   pass(signal: AbortSignal): Promise<unknown>;
+}
+
+/** The source of a mirror. Each call can throw Unavailable. */
+export interface MirrorFeed {
+  /** Resolves with the names of the tables when the request is durable. */
+  recopy(wanted: Recopy): Promise<readonly string[]>;
+  /** False if a stage on the way can change the rows. */
+  isDirect(): Promise<boolean>;
 }
 
 /** Both names are as the server has them, without quotes. */
@@ -100,7 +109,12 @@ export type ValueWarningKind =
 export interface Recopy {
   /** Names or patterns. If there is none, all tables are copied. */
   readonly tables: readonly string[];
-  /** Only these rows, by the text of each column of their key. A row that is gone is sent as a delete. */
+  /** Only this table, as the records of the source name it. It may be gone. */
+  readonly table?: TableName & { readonly id?: string | undefined };
+  /**
+   * Only these rows, by the text of each column of their key. A row that is gone is sent as a delete. An empty
+   * list asks only for the notice of the table.
+   */
   readonly keys?: readonly (readonly string[])[];
 }
 

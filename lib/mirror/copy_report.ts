@@ -21,3 +21,17 @@ export interface TableReport {
   /** True if the table waits for its server or for an operator, and not for the pipeline. */
   readonly isBlocked?: boolean;
 }
+
+/** The name of the text in which a mirror lists the tables that it skips, as JSON. */
+export const waitsName = "waits";
+
+/** Later versions must read this form. */
+export interface StoredWait
+  extends Required<Pick<TableReport, "waitsFor" | "isBlocked">> {
+  readonly id?: string | undefined;
+  readonly schema: string;
+  readonly name: string;
+  /** The record at which the table was last tried. */
+  readonly origin: string;
+  readonly position: string;
+}

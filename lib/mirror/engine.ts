@@ -3,18 +3,24 @@
  * written, follows notices, and gives each row to the writer of its table.
  *
  * If the target lacks rows of a table, the mirror stops until an operator asks for a new copy. That request
- * is behind the table's records, so the engine then skips them until the new copy is announced.
+ * is behind the table's records, so the engine then skips them until the new copy is announced. It does the same
+ * for a table that waits.
  */
-import type { TableName } from "../connector/contract.ts";
+import { hasRouterBelow } from "../connector/sink/router_level.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import {
   announcesCopy,
   type SourceTable,
+  type TableNotice,
   tableText,
 } from "../data/table_change.ts";
 import { ChangeCursor } from "./cursor.ts";
+import { idOf, nameOf } from "./migrations/descriptions.ts";
+import { Migrator } from "./migrations/migrator.ts";
+import { keptRows } from "./migrations/steps.ts";
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
+import { mirrorStop, TableWait } from "./stops.ts";
 import type { MirrorTarget, TableCopy, TableWriter } from "./target.ts";
 
 type Writers = Map<SourceTable, TableWriter>;
@@ -22,6 +28,9 @@ type Writers = Map<SourceTable, TableWriter>;
 export class MirrorEngine {
   /** By the id of the table. `text` is the table's description when its copy was found. */
   readonly #copies = new Map<string, { text: string; copy: TableCopy }>();
+  /** The tables of the present batch, by their names. */
+  readonly #tables = new Map<string, SourceTable>();
+  readonly #migrator: Migrator;
   /** The origin whose history is loaded, and whether the present batch has loaded it. */
   #origin: string | undefined;
   #hasLoaded = false;
@@ -29,26 +38,36 @@ export class MirrorEngine {
   constructor(
     readonly session: MirrorSession,
     readonly target: MirrorTarget,
-  ) {}
+  ) {
+    this.#migrator = new Migrator(session, target);
+  }
 
-  /** Resolves when all records are durable. Some of them may have been written before. */
+  /**
+   * Resolves when all records are durable. Some of them may have been written before. After a TableWait, a new
+   * engine can write the batch without that table.
+   */
   async write(batch: BatchView, timeoutMs: number): Promise<void> {
-    const changes = new ChangeCursor(batch, timeoutMs);
+    const changes = new ChangeCursor(batch, timeoutMs),
+      { waits } = this.session;
+    const skipped = new Set<string>();
     this.#hasLoaded = false;
+    this.#tables.clear();
+    if (!waits.isEmpty) await waits.load();
     while (changes.index < batch.count) {
-      const { origin } = changes.moveTo(changes.index).table;
-      const skipped = new Set<string>();
-      await this.target.write(
-        changes,
-        () => this.#apply(changes, origin, skipped),
-      );
+      const first = changes.index, { origin } = changes.moveTo(first).table;
+      if (origin !== this.#origin) skipped.clear();
+      await this.target
+        .write(changes, () => this.#apply(changes, origin, first, skipped))
+        .catch((error) => this.#fail(changes, error));
+      await waits.keep();
     }
   }
 
-  /** Passes on the records from the cursor on that have this origin. */
+  /** Passes on the records from the cursor on that have this origin. It ends early before a migration. */
   async #apply(
     changes: ChangeCursor,
     origin: string,
+    first: number,
     skipped: Set<string>,
   ): Promise<void> {
     const { target } = this, { count } = changes.batch;
@@ -62,11 +81,19 @@ export class MirrorEngine {
       if (!writer) {
         const id = idOf(table);
         if (announcesCopy(notice)) skipped.delete(id);
-        if (skipped.has(id)) continue;
+        if (skipped.has(id) || !await this.#isWanted(changes, id)) continue;
         // A writer knows one description of its table.
         if (notice || opened.has(id)) {
           await flush(writers);
           opened.clear();
+        }
+        if (
+          notice?.kind === "table" &&
+          await this.#migrator.isDue(changes, notice)
+        ) {
+          if (changes.index > first) break;
+          await this.#migrator.follow(changes, notice);
+          this.#copies.clear();
         }
         const copy = await this.#enter(changes, id);
         if (!copy) skipped.add(id);
@@ -86,24 +113,40 @@ export class MirrorEngine {
     await flush(writers);
   }
 
+  /** False for a repeat from before a migration, and for a table that waits. A later notice tries that table again. */
+  async #isWanted(changes: ChangeCursor, id: string): Promise<boolean> {
+    const { table, notice } = changes, { history, waits } = this.session;
+    const { descriptions } = this.#migrator;
+    // Another router may have written before a read that announces its tables.
+    const isDue = notice?.kind === "table" && !this.#hasLoaded;
+    if (isDue || this.#origin !== table.origin) {
+      await Promise.all([history.load(table.origin), waits.load()]);
+      descriptions.forget();
+      this.#origin = table.origin;
+      this.#hasLoaded = true;
+    }
+    this.#tables.set(nameOf(table), table);
+    const wait = waits.get(id);
+    if (
+      wait?.origin === table.origin &&
+      (notice?.kind !== "table" || changes.position <= wait.position)
+    ) return false;
+    const entry = await descriptions.get(id, table.origin);
+    return !entry || !changes.isBefore(entry.at);
+  }
+
   /** Checks the table before a notice, or before its first row. Undefined if it waits for a new copy. */
   async #enter(
     changes: ChangeCursor,
     id: string,
   ): Promise<TableCopy | undefined> {
-    const { table, notice } = changes, { history } = this.session;
-    // Another router may have written before a read that announces its tables.
-    const isDue = notice?.kind === "table" && !this.#hasLoaded;
-    if (isDue || this.#origin !== table.origin) {
-      await history.load(this.#origin = table.origin);
-      this.#hasLoaded = true;
-    }
+    const { table, notice } = changes, { history, waits } = this.session;
     const text = tableText(table), known = this.#copies.get(id);
     const copy = !notice && known?.text === text && !known.copy.isStale
       ? known.copy
       : await this.target.find(table, notice);
     // A new copy makes up for any loss. It cannot help if the place has another owner.
-    const loss = !announcesCopy(notice) && !copy.otherOwner &&
+    const loss = !announcesCopy(notice) && !waits.get(id) && !copy.otherOwner &&
       await copy.loss(changes);
     if (loss) {
       this.#copies.delete(id);
@@ -118,23 +161,59 @@ export class MirrorEngine {
     const notice = changes.notice!;
     switch (notice.kind) {
       case "table":
-        return void await copy.fit(changes, notice);
+        return await this.#fit(changes, copy, notice);
       case "copy":
         await copy.beginCopy?.(changes);
         return await this.session.history.beganCopy(changes.position);
-      case "copied":
-        return await copy.sweep(changes, notice.since);
+      case "copied": {
+        const { table } = changes;
+        const entry = await this.#migrator.descriptions.get(
+          idOf(table),
+          table.origin,
+        );
+        return await copy.sweep(
+          changes,
+          notice.since,
+          entry && keptRows(entry.description),
+        );
+      }
       default:
         notice satisfies never;
     }
+  }
+
+  async #fit(
+    changes: ChangeCursor,
+    copy: TableCopy,
+    notice: TableNotice,
+  ): Promise<void> {
+    const { table } = changes, { session } = this;
+    const answer = await copy.fit(changes, notice);
+    if (!notice.hasCopy) session.waits.end(table);
+    else if (answer === "copy" || session.waits.get(idOf(table))) {
+      await session.requestCopy(table);
+    }
+  }
+
+  /** Stores the wait of a table. A router of an earlier version would not skip that table, so then the mirror stops. */
+  async #fail(changes: ChangeCursor, error: unknown): Promise<never> {
+    if (!(error instanceof TableWait)) throw error;
+    const { stage, waits } = this.session;
+    const table = this.#tables.get(nameOf(error.table)) ??
+      (changes.notice && changes.table);
+    const { position } = changes.moveTo(
+      Math.min(changes.index, changes.batch.count - 1),
+    );
+    if (!table || !stage.feed || await hasRouterBelow(4, stage)) {
+      throw mirrorStop(error.message, error);
+    }
+    await waits.load();
+    await waits.add(table, position, error.reason);
+    throw error;
   }
 }
 
 async function flush(writers: Writers): Promise<void> {
   for (const writer of writers.values()) await writer.flush();
   writers.clear();
-}
-
-function idOf({ schema, name }: TableName): string {
-  return `${schema}\0${name}`;
 }

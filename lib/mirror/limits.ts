@@ -22,6 +22,9 @@ export const mirrorMarksMax = 10_000;
 export const mirrorIdleMs = 1_000;
 /** A write of a mirror waits this long for the acceptance of its gap. Then the stage stops, and tries again. */
 export const mirrorGapWaitMs = 500;
+/** The first pause and the longest one before a mirror tries a table again that waits. */
+export const mirrorRetryFirstMs = 1_000;
+export const mirrorRetryMsMax = 30_000;
 /** Keys of a target that `verify` looks up at the source at once. */
 export const inspectionKeys = 1_000;
 /** Rows that differ and have no verdict yet. With this many, `verify` judges them before it reads on. */

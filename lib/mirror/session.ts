@@ -1,7 +1,9 @@
 /** What the engine and the target know about their stage. A session lasts as long as one connection. */
 import type { StageContext } from "../connector/contract.ts";
+import type { SourceTable } from "../data/table_change.ts";
 import { History } from "./history.ts";
 import type { MirrorOptions } from "./options.ts";
+import { Waits } from "./waits.ts";
 
 export class MirrorSession {
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
@@ -14,9 +16,15 @@ export class MirrorSession {
     { replace_rows }: MirrorOptions,
     readonly stage: StageContext,
     readonly history: History = new History(stage),
+    readonly waits: Waits = new Waits(stage),
   ) {
     this.name = `${stage.pipelineId}/${stage.stageId}`;
     this.replacesRows = replace_rows;
+  }
+
+  /** Asks the source for all rows of the table. Resolves when the request is durable. */
+  async requestCopy({ id, schema, name }: SourceTable): Promise<void> {
+    await this.stage.feed?.recopy({ tables: [], table: { id, schema, name } });
   }
 
   /**

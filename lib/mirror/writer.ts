@@ -1,7 +1,7 @@
 /**
  * The writer of a mirror. It never blames a record, because a dead letter would leave a wrong copy that
  * looks healthy. Every error stops the stage at its batch, and the stage tries again until the target
- * is mended.
+ * is mended. If only one table must wait, the batch runs again without it.
  */
 import { abortable } from "../base/abortable.ts";
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
@@ -11,8 +11,9 @@ import { MirrorEngine } from "./engine.ts";
 import { History } from "./history.ts";
 import type { MirrorOptions } from "./options.ts";
 import { MirrorSession } from "./session.ts";
-import { mirrorStop } from "./stops.ts";
+import { mirrorStop, TableWait } from "./stops.ts";
 import type { MirrorTarget } from "./target.ts";
+import { Waits } from "./waits.ts";
 
 /** `connect` is called again after each error. */
 export function mirrorWriter(
@@ -20,9 +21,9 @@ export function mirrorWriter(
   stage: StageContext,
   connect: (session: MirrorSession) => MirrorTarget,
 ): Writer {
-  const history = new History(stage);
+  const history = new History(stage), waits = new Waits(stage);
   const open = (): MirrorEngine => {
-    const session = new MirrorSession(options, stage, history);
+    const session = new MirrorSession(options, stage, history, waits);
     return new MirrorEngine(session, connect(session));
   };
   let engine: MirrorEngine | undefined;
@@ -34,8 +35,9 @@ export function mirrorWriter(
     }
     await closed?.target.close();
   };
-  return {
-    write: async (batch, { timeoutMs, signal }) => {
+  const writer: Writer = {
+    write: async (batch, call) => {
+      const { timeoutMs, signal } = call;
       const own = engine ??= open();
       const waiting = new AbortController();
       const writing = running = running.then(async () => {
@@ -46,6 +48,7 @@ export function mirrorWriter(
         if (await inTime(timeoutMs, abortable(writing, signal))) return [];
       } catch (error) {
         await close(own);
+        if (error instanceof TableWait) return await writer.write(batch, call);
         const isOutage = hasCode(error, Code.Unavailable);
         throw isOutage ? error : mirrorStop(messageOf(error), error);
       } finally {
@@ -65,6 +68,8 @@ export function mirrorWriter(
         `${serverName} did not answer within ${timeoutMs} ms`,
       );
     },
-    close: async () => void await Promise.all([close(), history.close()]),
+    close: async () =>
+      void await Promise.all([close(), history.close(), waits.close()]),
   };
+  return writer;
 }

@@ -2,7 +2,7 @@
 import { systemClock } from "../base/clock.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
-import type { StageName } from "../connector/contract.ts";
+import type { MirrorFeed, StageName } from "../connector/contract.ts";
 import type { State } from "../metadata/state/state.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
@@ -28,6 +28,7 @@ import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
 import { ReplicatedLateWrites } from "./hosted/late_writes.ts";
+import { feedOf } from "./hosted/mirror_copies.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import type { ConnectorHost } from "./hosted/remote_driver.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
@@ -237,6 +238,8 @@ async function openTargets(
     gaps: new ReplicatedGaps(replicated),
     memoryOf: (stage: StageName) =>
       new ReplicatedMemory(replicated, nodeId, stage),
+    feedOf: (stage: StageName): MirrorFeed =>
+      feedOf(host, replicated.state, stage),
   };
   const { messageBytesMax } = dial;
   const pullsChanged = (): void => pulls().changed();

@@ -107,6 +107,10 @@ export class DriverHost implements DriverCalls {
           keep: (gap) => gaps.keep(0, gap),
           pass: (signal) => gaps.pass(0, signal),
         },
+        feed: {
+          recopy: (wanted) => this.#router.call("recopyFeed", wanted),
+          isDirect: () => this.#router.call("isFeedDirect", undefined),
+        },
         types: new StageTypes(stageId, log, memory),
       },
       hide: secretHider(secrets),

@@ -168,4 +168,7 @@ export interface RouterCalls {
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
   /** Resolves when no gap stops the partition. */
   passGaps(partition: number, signal: AbortSignal): Promise<boolean>;
+  /** As in `MirrorFeed`. */
+  recopyFeed(wanted: Recopy): Promise<readonly string[]>;
+  isFeedDirect(): Promise<boolean>;
 }

@@ -85,6 +85,8 @@ interface Leftover {
 export interface Migration {
   readonly steps: readonly MigrationStep[];
   readonly after: Description;
+  /** True if the steps cannot make the old rows right. */
+  readonly needsCopy: boolean;
 }
 
 /** `tag` is a short text that makes the names unique under which tables and columns are set aside. */
@@ -130,10 +132,51 @@ export function planMigration(
     const from = before.key.map((id) => wanted.get(id)!);
     steps.push({ kind: "new key", from, to: table.key });
   }
+  // Changes do not tell a new column from an old one with its name, and a detached partition sends none.
+  const needsCopy =
+    steps.some((step) =>
+      step.kind === "new key" || step.kind === "retype" && !step.keepsValues ||
+      step.kind === "add column" && moves.has(step.column[0])
+    ) || before.kept.some(({ id }) =>
+      now.partitions.some((it) => it.id === id)
+    );
   return {
     steps: [...steps, ...leaving],
     after: { ...now, leftovers, ...parts },
+    needsCopy,
   };
+}
+
+/** For a table that takes over the copy of another one with its name. Columns are matched by their names. */
+export function planReplacement(
+  before: Description,
+  table: SourceTable,
+  notice: TableNotice,
+  tag: string,
+): Migration {
+  const ids = new Map([
+    ...descriptionOf(table, notice).columns.map(({ id, column }) =>
+      [column[0], id] as const
+    ),
+    ...(notice.excluded ?? []).map(({ id, name }) => [name, id] as const),
+  ]);
+  const idOf = (name: string): string => ids.get(name) ?? `${tag} ${name}`;
+  const columns = before.columns.map(({ column }) => ({
+    id: idOf(column[0]),
+    column,
+  }));
+  const renumbered = {
+    ...before,
+    key: before.key.map((id) =>
+      columns[before.columns.findIndex((it) => it.id === id)]!.id
+    ),
+    columns,
+    leftovers: before.leftovers.map((it) => ({ ...it, id: idOf(it.name) })),
+    partitions: [],
+  };
+  const plan = planMigration(renumbered, table, notice, tag);
+  const isAdding = plan.steps.some(({ kind }) => kind === "add column");
+  return { ...plan, needsCopy: plan.needsCopy || isAdding };
 }
 
 /** The description of a copy that has nothing from earlier times. */

@@ -9,9 +9,21 @@ import { timestampOf } from "../../base/wire_time.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import type { CopyReport } from "../../mirror/copy_report.ts";
+import {
+  type CopyReport,
+  type StoredWait,
+  type TableReport,
+  waitsName,
+} from "../../mirror/copy_report.ts";
+import { pathsOf } from "../../plan/mirror_paths.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
-import { gapKey, gapKeysOf, type GapState } from "./gap_checkpoints.ts";
+import {
+  gapEntryIn,
+  gapKey,
+  gapKeysOf,
+  type GapState,
+} from "./gap_checkpoints.ts";
 
 export interface StoredReport extends CopyReport {
   readonly stageId: string;
@@ -60,14 +72,44 @@ export async function keepReport(
   }, AbortSignal.timeout(cursorTimeoutMs));
 }
 
+/** A table that a mirror skips is not followed, whatever its source says. */
 export function copyReports(
   state: GapState,
   pipelineId: string,
 ): StoredReport[] {
+  const waits = waitsOf(state, pipelineId);
   return entriesOf(state, pipelineId).map(({ atMs, report }) => ({
     ...report,
+    tables: report.tables.map((table): TableReport => {
+      const wait = waits.find(({ schema, name }) =>
+        `${schema}.${name}` === table.name
+      );
+      if (!wait) return table;
+      const { waitsFor, isBlocked } = wait;
+      return {
+        ...table,
+        phase: isBlocked ? "left out" : "queued",
+        waitsFor,
+        isBlocked,
+      };
+    }),
     atMs,
   }));
+}
+
+/** The tables that the mirrors of a pipeline skip. */
+export function waitsOf(state: GapState, pipelineId: string): StoredWait[] {
+  const pipeline = state.pipelines.get(pipelineId);
+  return (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
+    ({ mirror }) => {
+      const key = gapKey(
+        { pipelineId, stageId: mirror.id },
+        `note-${waitsName}`,
+      );
+      const entry = gapEntryIn(state, state.checkpoints.get(key));
+      return entry && "note" in entry ? JSON.parse(entry.note) : [];
+    },
+  );
 }
 
 /** By stage id, as messages have them. */

@@ -1,12 +1,27 @@
 /** Asks the sources of a pipeline's mirrors for new copies. A gap on the way to a mirror always needs one. */
 import { asConveyorError, Code } from "../../base/errors.ts";
-import type { Recopy } from "../../connector/contract.ts";
+import type {
+  MirrorFeed,
+  Recopy,
+  StageName,
+} from "../../connector/contract.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
-import { mirrorStages } from "../../plan/mirror_paths.ts";
+import {
+  mirrorSource,
+  mirrorStages,
+  pathsOf,
+} from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../../records/pipeline/buffer_stages.ts";
 import { placedStep } from "../placement/placed_step.ts";
+import type { GapState } from "./gap_checkpoints.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
+import { noPipeline } from "./replicated_gaps.ts";
 
 /** Sends rows again, and accepts the gaps that this mends. Returns the tables. */
 export async function recopy(
@@ -16,18 +31,42 @@ export async function recopy(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { gaps } = host;
-  const tables = await request(host, plan, wanted);
-  if (wanted.keys) return tables;
+  if (wanted.keys) return await request(host, plan, wanted);
   const mended = mirrorStages(plan).union(feedIds(plan));
   const open = (await gaps.open(plan.config.id, "", signal))
     .filter(({ stageId }) => mended.has(stageId));
-  if (open.length === 0) return tables;
-  // A gap can concern any table.
-  const all = wanted.tables.length > 0
-    ? await request(host, plan, { tables: [] })
-    : tables;
+  // A gap can concern any table. Its acceptance ends when a copy begins, so the first request only checks the names.
+  if (open.length === 0) return await request(host, plan, wanted);
+  if (wanted.tables.length > 0) {
+    await request(host, plan, { ...wanted, keys: [] });
+  }
+  const tables = await request(host, plan, { tables: [] });
   await gaps.accept(open, signal);
-  return all;
+  return tables;
+}
+
+/** The source of a mirror, in the present version of its pipeline. */
+export function feedOf(
+  host: ConnectorHost,
+  { pipelines }: GapState,
+  { pipelineId, stageId }: StageName,
+): MirrorFeed {
+  const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
+  const { path = [] } =
+    pathsOf(plan).find(({ mirror }) => mirror.id === stageId) ?? {};
+  const source = mirrorFeeds(plan).find((it) =>
+    it.stageId === mirrorSource(plan, stageId)
+  );
+  return {
+    recopy: async (wanted) =>
+      source ? await placedStep(host, plan, source, "recopy", wanted) : [],
+    isDirect: () =>
+      Promise.resolve(
+        path.filter(({ id }) =>
+          !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
+        ).length <= 2,
+      ),
+  };
 }
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */

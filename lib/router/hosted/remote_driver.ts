@@ -6,7 +6,11 @@ import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
-import type { StageMemory, StageName } from "../../connector/contract.ts";
+import type {
+  MirrorFeed,
+  StageMemory,
+  StageName,
+} from "../../connector/contract.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import type { Facts } from "../../connector/facts.ts";
 import { Link } from "../../connector/host/link.ts";
@@ -19,7 +23,7 @@ import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import { reportName } from "../../mirror/copy_report.ts";
+import { reportName, waitsName } from "../../mirror/copy_report.ts";
 import {
   failureOf,
   type Obstacle,
@@ -54,6 +58,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
   readonly memoryOf: (stage: StageName) => StageMemory;
+  readonly feedOf?: (stage: StageName) => MirrorFeed;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   /** The time that is left of a lease of this router. */
@@ -148,9 +153,13 @@ export class RemoteDriver implements Tenant {
       saveText: ({ name, text }) =>
         memory.save(
           name,
-          name === reportName ? hiddenReport(text, hide) : text,
+          name === reportName || name === waitsName
+            ? hiddenReport(text, hide)
+            : text,
         ),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
+      recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
+      isFeedDirect: () => host.feedOf!(stage).isDirect(),
       admit: (batch) => this.#reads.get(batch.read)?.(batch),
     });
     const { dirs } = grants;

@@ -88,7 +88,8 @@ function trial({ accepts = false, replace_rows = false } = {}) {
   };
   const memory = {
     loads: 0,
-    load: () => Promise.resolve(void memory.loads++),
+    load: (name: string) =>
+      Promise.resolve(void (name === "history" && memory.loads++)),
     save: () => Promise.resolve(),
   };
   const stage = { ...stageOf("shop"), memory, ...accepts && { gaps } };

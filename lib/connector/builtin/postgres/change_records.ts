@@ -67,6 +67,8 @@ export interface ChangeObserver {
   /** Called for each change and message of a transaction, even if it is before the cursor. */
   count(): void;
   relation(relation: Relation): void;
+  /** The next change of the table is one of this partition. */
+  partition(table: number, partition: number): void;
   message(view: DataView, at: number): void;
   /** Returns false if the change makes no record. */
   admits(
@@ -180,6 +182,12 @@ export class ChangeRecords {
     this.#relations.set(relation.id | 0, this.#described = relation);
   }
 
+  /** Replaces a table between two transactions or changes. */
+  readonly update = (relation: Relation): void => {
+    const id = relation.id | 0;
+    this.#relations.set(id, { ...this.#relations.get(id), ...relation });
+  };
+
   /** Names of types and origins are not needed. */
   #message(view: DataView, start: number, lsnAt: number): void {
     const type = view.getUint8(start);
@@ -230,6 +238,7 @@ export class ChangeRecords {
     const table = this.#relations.get(tableId)!;
     this.#described = undefined;
     if (partition === table) return;
+    this.#observer?.partition(table.id, partition.id);
     const partitions = this.#partitions.get(tableId) ??
       new PartitionIdentities();
     this.#partitions.set(tableId, partitions);

@@ -10,6 +10,7 @@ import { tls } from "../../login/tls_option.ts";
 import { nameOption } from "../../names/name_option.ts";
 import {
   checked,
+  choice,
   flag,
   group,
   integer,
@@ -87,6 +88,37 @@ const sinkOptions = group(
         : undefined),
 );
 
+const columnPatterns = list(
+  text(
+    'must name a table and a column, such as "users.password" or "*.*.secret"',
+    (name) => hasParts(name, 2, 3),
+  ),
+);
+
+/** The options that need `existing_rows`. */
+const migrationFields = {
+  include_columns: optional(
+    columnPatterns,
+    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns).",
+    { since: 4 },
+  ),
+  renames: optional(
+    choice("follow", "copy"),
+    "With `copy`, a renamed table or column is a new one, and the table is copied again.",
+    { unset: "`follow`; `copy` if d4ace07 began the mirror", since: 4 },
+  ),
+  new_columns: optional(
+    choice("fill", "copy"),
+    "With `copy`, each new column makes the source send all rows of its table again.",
+    { unset: "`fill`", since: 4 },
+  ),
+  old_partitions: optional(
+    choice("remove", "keep"),
+    "What a mirror does with the rows of a partition that is dropped or detached.",
+    { unset: "`remove`; `keep` if d4ace07 began the mirror", since: 4 },
+  ),
+};
+
 const sourceOptions = group(
   {
     ...server,
@@ -120,15 +152,11 @@ const sourceOptions = group(
       { default: false, since: 3 },
     ),
     exclude_columns: optional(
-      list(
-        text(
-          'must name a table and a column, such as "users.password" or "*.*.secret"',
-          (name) => hasParts(name, 2, 3),
-        ),
-      ),
+      columnPatterns,
       "Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`.",
       { since: 3 },
     ),
+    ...migrationFields,
     publication: optional(
       text(),
       "An existing publication, which must be older than the slot. Set either `tables` or `publication`.",
@@ -160,6 +188,13 @@ const sourceOptions = group(
       existing_rows,
       slot,
     }).find(([, value]) => value)?.[0];
+    const ofMirror =
+      (Object.keys(migrationFields) as (keyof typeof migrationFields)[]).find((
+        name,
+      ) => options[name]);
+    if (ofMirror && !existing_rows) {
+      return `has "${ofMirror}", which needs existing_rows: true`;
+    }
     return queryConflict(options) ??
       (hasQuery(options)
         ? ofChanges &&

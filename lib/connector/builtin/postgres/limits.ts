@@ -68,6 +68,14 @@ export const postgresEventRecords = 2_500;
 export const postgresEventBytes = 1024 * 1024;
 /** Pause between two looks at the catalog. A new column or table is noticed within this time. */
 export const postgresCatalogCheckMs = 2_000;
+/** Characters of the default of a new column that a notice has. With more, the table is copied again. */
+export const postgresFillCharsMax = 1_000;
+/** Partitions of a table that its notice lists. With more, a dropped partition costs a copy of the table. */
+export const postgresListedPartitionsMax = 1_500;
+/** Dropped columns that one entry of `exclude_columns` remembers. The entry forgets the oldest. */
+export const postgresGoneExclusionsMax = 100;
+/** Columns by which a new table is compared with the table of an excluded column. Later columns do not count. */
+export const postgresSiblingNamesMax = 32;
 /** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
 export const postgresChunkBytes = 2 * 1024 * 1024;
 export const postgresChunkBytesMax = 6 * 1024 * 1024;

@@ -10,11 +10,21 @@ export type NameTest = (...parts: readonly string[]) => boolean;
 const piece = /"((?:[^"]|"")+)"|([^".*\s]+)|([.*])/gy;
 
 export function matcherOf(patterns: readonly string[] = []): NameTest {
-  const tests = patterns.map((pattern) => partsOf(pattern) ?? [/$^/]);
+  const tests = patterns.map((pattern) => testOf(partsOf(pattern) ?? [/$^/]));
+  return (...parts) => tests.some((test) => test(...parts));
+}
+
+/** Tests the two halves of a pattern for columns. */
+export function columnMatcherOf(
+  pattern: string,
+): Record<"table" | "column", NameTest> {
+  const tests = partsOf(pattern) ?? [/$^/];
+  return { table: testOf(tests.slice(0, -1)), column: testOf(tests.slice(-1)) };
+}
+
+function testOf(tests: readonly RegExp[]): NameTest {
   return (...parts) =>
-    tests.some((test) =>
-      test.every((part, i) => part.test(parts.at(i - test.length) ?? ""))
-    );
+    tests.every((test, i) => test.test(parts.at(i - tests.length) ?? ""));
 }
 
 export function hasWildcard(name: string): boolean {

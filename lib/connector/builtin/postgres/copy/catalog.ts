@@ -3,7 +3,7 @@
  * table's next change, and never of a new enum label. So the catalog is read again every few seconds.
  */
 import { systemClock } from "../../../../base/clock.ts";
-import type { Log } from "../../../../base/log.ts";
+import type { StageContext } from "../../../contract.ts";
 import {
   databaseIdOf,
   lockTimeout,
@@ -16,21 +16,47 @@ import {
   postgresLockTimeoutMs,
   postgresTablesCheckShare,
 } from "../limits.ts";
+import { mirrorText } from "../source_settings.ts";
+import { type TableRules, tableRules } from "./catalog_rules.ts";
 import {
+  type CatalogColumn,
   type CatalogTable,
   catalogTables,
   keyObstacle,
   type Published,
   publishedTables,
+  without,
 } from "./catalog_tables.ts";
 import { CatalogTypes, type TypeUse } from "./catalog_types.ts";
-import type { TableMarks } from "./copy_state.ts";
+import type { CopyState } from "./copy_state.ts";
+import {
+  type Excluder,
+  excluderOf,
+  type Exclusions,
+  review,
+} from "./exclusions.ts";
+import { sumOf } from "./layouts.ts";
+import type { MarkedColumn } from "./table_marks.ts";
 
-export type KnownTable = CatalogTable & TableMarks;
+export interface KnownTable extends CatalogTable {
+  readonly columns: readonly (CatalogColumn & MarkedColumn)[];
+  readonly definitions: number;
+  readonly rules: TableRules | undefined;
+}
+
+/** Only the running source has `save`. */
+export interface CatalogStage extends Pick<StageContext, "log"> {
+  readonly load: (name: string) => Promise<string | undefined> | undefined;
+  readonly save?: (name: string, text: string) => Promise<void> | undefined;
+}
+
+/** The name of the exclusions in the memory of the stage. */
+const exclusionsName = "exclusions";
 
 /** The settings of a connection that reads the catalog and writes markers. */
 export const catalogSettings: Settings = {
-  search_path: "pg_catalog",
+  ...mirrorText,
+  standard_conforming_strings: "on",
   lock_timeout: `${postgresLockTimeoutMs}`,
   // A marker need not wait for a standby.
   synchronous_commit: "local",
@@ -46,24 +72,35 @@ export class Catalog {
   /** Tells this database from a copy of it. */
   database = "";
   dueMs = 0;
+  isExcluded: Excluder = () => false;
+  /** The tables that wait because they may have the values of an excluded column. */
+  doubts: ReadonlyMap<number, string> = new Map();
+  /** What was copied before this read. */
+  copied: CopyState["tables"] = {};
+  readonly options: SourceOptions;
   readonly #sql: Sql;
-  readonly #options: SourceOptions;
   readonly #publication: string;
-  readonly #log: Log;
+  readonly #stage: CatalogStage;
+  #exclusions: string | undefined;
   /** Types that changes have, and the tables may no longer have. */
   readonly #ofStream: TypeUse[] = [];
   #published: readonly Published[] | undefined;
   #labelSum = "";
 
-  constructor(sql: Sql, options: SourceOptions, slot: string, log: Log) {
+  constructor(
+    sql: Sql,
+    options: SourceOptions,
+    slot: string,
+    stage: CatalogStage,
+  ) {
     this.#sql = sql;
-    this.#options = options;
+    this.options = options;
     this.#publication = options.publication ?? slot;
-    this.#log = log;
+    this.#stage = stage;
   }
 
   async refresh(): Promise<void> {
-    const sql = this.#sql, options = this.#options;
+    const sql = this.#sql, options = this.options;
     const startMs = systemClock.monotonicMs();
     this.database ||= await databaseIdOf(sql);
     this.#labelSum = await this.#readLabelSum();
@@ -75,15 +112,23 @@ export class Catalog {
       if (error.code === lockTimeout && this.#published) return this.#published;
       throw error;
     });
-    const found = this.#withKey(
-      await catalogTables(sql, options, this.#published),
+    const found = this.#sendable(
+      await this.#exclude(await catalogTables(sql, options, this.#published)),
     );
     const used = [...found.flatMap((it) => it.columns), ...this.#ofStream];
-    const types = this.types = await CatalogTypes.read(sql, used);
-    this.tables = new Map(found.map((table) => [
-      table.id,
-      { ...table, labels: types.labels(table.columns) },
-    ]));
+    const types = await CatalogTypes.read(sql, used);
+    const rules = await tableRules(sql, found, this.tables);
+    this.types = types;
+    this.tables = new Map(found.map((table) => [table.id, {
+      ...table,
+      columns: table.columns.map((it) => ({ ...it, labels: types.labels(it) })),
+      rules: rules.get(table.id),
+      definitions: sumOf([
+        rules.get(table.id)?.ruled,
+        types.definitions(table.columns),
+        table.tree.map(({ id, schema, name }) => [id, schema, name]),
+      ]),
+    }]));
     const nowMs = systemClock.monotonicMs();
     this.dueMs = nowMs + Math.max(
       postgresCatalogCheckMs,
@@ -106,8 +151,9 @@ export class Catalog {
   async isCurrent(table: KnownTable): Promise<boolean> {
     const { id, entry, names, filter, sendsGenerated } = table;
     const published = { id, entry, names, filter, sendsGenerated } as Published;
-    const [now] = await catalogTables(this.#sql, this.#options, [published]);
-    return now?.shape === table.shape;
+    const [now] = await catalogTables(this.#sql, this.options, [published]);
+    return now !== undefined &&
+      without(now, this.isExcluded).shape === table.shape;
   }
 
   isPartition(id: number): boolean {
@@ -122,14 +168,37 @@ export class Catalog {
     return row!.sum;
   }
 
-  /** Returns the tables that have a key, and notes the others. */
-  #withKey(tables: readonly CatalogTable[]): CatalogTable[] {
+  /** The cluster knows each excluded column before the source uses the tables. */
+  async #exclude(
+    tables: readonly CatalogTable[],
+  ): Promise<readonly CatalogTable[]> {
+    const { options } = this, stage = this.#stage;
+    // Without patterns, the cluster must still forget the columns of earlier ones.
+    if (!options.exclude_columns && this.#exclusions === "{}") return tables;
+    const stored = this.#exclusions ?? await stage.load(exclusionsName) ?? "{}";
+    const { exclusions, doubts } = review(
+      JSON.parse(stored) as Exclusions,
+      tables,
+      options,
+      ({ id, shape }) => this.copied[id]?.[0] === shape,
+    );
+    const text = JSON.stringify(exclusions);
+    if (text !== stored) await stage.save?.(exclusionsName, text);
+    if (stage.save) this.#exclusions = text;
+    this.doubts = doubts;
+    this.isExcluded = excluderOf(exclusions, options);
+    return tables.map((table) => without(table, this.isExcluded));
+  }
+
+  /** Returns the tables that have a key and no doubt, and notes the others. */
+  #sendable(tables: readonly CatalogTable[]): CatalogTable[] {
     const before = this.leftOut, leftOut = this.leftOut = new Map();
     return tables.filter((table) => {
-      const name = `${table.schema}.${table.name}`, reason = keyObstacle(table);
+      const name = `${table.schema}.${table.name}`;
+      const reason = this.doubts.get(table.id) ?? keyObstacle(table);
       if (!reason) return true;
       if (!before.has(name)) {
-        this.#log.error(`Table ${name} is left out: ${reason}`);
+        this.#stage.log.error(`Table ${name} is left out: ${reason}`);
       }
       leftOut.set(name, reason);
       return false;

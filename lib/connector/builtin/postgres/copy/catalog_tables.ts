@@ -2,9 +2,16 @@
 import { quote } from "../../../../base/errors.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
+import { postgresFillCharsMax } from "../limits.ts";
 import { needsKey } from "../source_tables.ts";
-import { matcherOf } from "../table_patterns.ts";
-import { sumOf, type TableMarks } from "./copy_state.ts";
+import { type Excluder, excluderOf } from "./exclusions.ts";
+import { sumOf } from "./layouts.ts";
+import type { TreeNode } from "./partitioning.ts";
+import type {
+  MarkedColumn,
+  PartitionMarks,
+  TableMarks,
+} from "./table_marks.ts";
 
 /** A table of a publication. */
 export interface Published {
@@ -17,12 +24,17 @@ export interface Published {
   readonly sendsGenerated?: boolean;
 }
 
-export interface CatalogTable extends Published, Omit<TableMarks, "labels"> {
-  readonly schema: string;
-  readonly name: string;
+export interface CatalogTable
+  extends Published, Omit<TableMarks, "columns" | "definitions"> {
   /** Follows FROM in a query. */
   readonly from: string;
+  /** `streamed` also has the excluded columns. */
   readonly columns: readonly CatalogColumn[];
+  readonly streamed: readonly CatalogColumn[];
+  /** Changes with the text of any constraint. */
+  readonly ruled: number;
+  /** Empty unless the table is partitioned. */
+  readonly tree: readonly TreeNode[];
   /** The replica identity, or else the primary key. */
   readonly key: readonly string[];
   /** The quoted schemas of the operators that order the key. */
@@ -34,20 +46,18 @@ export interface CatalogTable extends Published, Omit<TableMarks, "labels"> {
   readonly isReadable: boolean;
 }
 
-interface Partition {
-  readonly id: number;
-  readonly file: number;
+interface Partition extends PartitionMarks {
   readonly from: string;
   readonly rows: number;
 }
 
-export interface CatalogColumn {
-  readonly name: string;
-  readonly type: number;
-  readonly modifier: number;
+export interface CatalogColumn extends Omit<MarkedColumn, "labels"> {
   readonly typeName: string;
-  /** Tells a column from a dropped one with its name. */
-  readonly number: number;
+  /** As `Exclusions` needs it. */
+  readonly kind: string;
+  readonly isRequired: boolean;
+  /** The server's text of the value that rows have if they are older than the column. */
+  readonly fill: string | null;
 }
 
 /** A publication of the user can have filters and whole schemas. Its view can wait for a lock. */
@@ -79,37 +89,72 @@ export async function catalogTables(
   options: SourceOptions,
   published: readonly Published[],
 ): Promise<readonly CatalogTable[]> {
-  const rows = await sql<CatalogTable[]>`
+  const rows = await sql<
+    (Omit<CatalogTable, "tree"> & { tree: (TreeNode & Partition)[] })[]
+  >`
     select p.id::bigint::float8 as id, nspname as schema, relname as name,
       format('%s%I.%I', case relkind when 'r' then 'only ' end, nspname, relname) as "from",
       relfilenode::bigint::float8 as file, greatest(reltuples, 0)::float8 as rows,
-      a.columns, a.altered, a.serials, coalesce(k.key, '[]') as key, coalesce(k.schemas, '[]') as "keySchemas",
+      a.streamed, a.altered, a.serials, relnatts::int as last, f.tree,
+      (coalesce(a.altered, 0) + (
+        select coalesce(sum(hashtext(oid || '/' || xmin::text)), 0) from pg_constraint where conrelid = any(f.ids)
+      ) + (
+        select coalesce(sum(hashtext(i.oid || i.relname)), 0) from pg_index join pg_class i on i.oid = indexrelid
+        where indrelid = any(f.ids) and indisunique
+      ))::float8 as ruled,
+      coalesce(k.key, '[]') as key, coalesce(k.schemas, '[]') as "keySchemas",
       has_any_column_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage')
-        and not row_security_active(c.oid) as "isReadable",
-      case relkind when 'p' then (
-        with recursive tree(id) as (
-          select c.oid union all select inhrelid from tree join pg_inherits on inhparent = tree.id
-        )
-        select coalesce(json_agg(json_build_object(
-          'id', id::bigint, 'file', relfilenode::bigint, 'from', id::regclass::text,
-          'rows', greatest(reltuples, 0)::float8) order by id), '[]')
-        from tree join pg_class on oid = id where relkind = 'r'
-      ) else '[]' end as partitions
+        and not row_security_active(c.oid) as "isReadable"
     from json_to_recordset(${
     textParameter(sql, JSON.stringify(published))
   }::json) p (id oid, "sendsGenerated" boolean)
     join pg_class c on c.oid = p.id join pg_namespace n on n.oid = relnamespace,
     lateral (
+      with recursive tree(id, parent, depth, joined, "isDefault") as (
+        select c.oid, null::oid, 0, 0::bigint, false
+        union all
+        select inhrelid, id, depth + 1, joined + i.xmin::text::bigint,
+          "isDefault" or exists(select from pg_partitioned_table where partrelid = id and partdefid = inhrelid)
+        from tree join pg_inherits i on inhparent = id where c.relkind = 'p'
+      )
+      select array_agg(id) as ids, array_agg(id) filter (where relkind = 'r') as leaves,
+        coalesce(json_agg(json_build_object(
+          'id', id::bigint, 'parent', parent::bigint, 'schema', nspname, 'name', relname,
+          'bound', pg_get_expr(relpartbound, 0), 'joined', joined, 'isDefault', "isDefault",
+          'file', relfilenode::bigint, 'rows', greatest(reltuples, 0)::float8,
+          'from', case relkind when 'r' then id::regclass::text end,
+          'by', (
+            select json_build_object(
+              'method', case partstrat when 'r' then 'range' when 'l' then 'list' else 'hash' end,
+              'columns', json_agg(coalesce(attname, '') order by nth),
+              'types', json_agg(atttypid::bigint order by nth))
+            from pg_partitioned_table cross join unnest(partattrs::int2[]) with ordinality u (number, nth)
+            left join pg_attribute on attrelid = partrelid and attnum = number
+            where partrelid = id group by partstrat
+          )) order by depth, id) filter (where c.relkind = 'p'), '[]') as tree
+      from tree join pg_class part on part.oid = id join pg_namespace s on s.oid = part.relnamespace
+    ) f,
+    lateral (
       select coalesce(json_agg(json_build_object(
           'name', attname, 'type', atttypid::bigint, 'modifier', atttypmod,
-          'typeName', format_type(atttypid, atttypmod), 'number', attnum) order by attnum), '[]') as columns,
+          'typeName', format_type(atttypid, atttypmod), 'number', attnum, 'isRequired', attnotnull,
+          'kind', (select translate(typcategory::text, 'ACEGIPRTUVXZ', 'SSSSSSSSSSSS') from pg_type where oid = atttypid),
+          'fill', case when m."isKnown" then m.fill end, 'hasKnownFill', m."isKnown") order by attnum), '[]') as streamed,
         sum(xmin::text::bigint)::float8 as altered,
         coalesce(json_agg(attname) filter (where attidentity <> '' or atthasdef and exists(
           select from pg_depend join pg_sequence on seqrelid = objid
           where classid = 'pg_class'::regclass and refclassid = classid
             and refobjid = c.oid and refobjsubid = attnum
         )), '[]') as serials
-      from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
+      from pg_attribute own, lateral (
+        select min(fill) as fill, count(distinct fill) = 0 or count(distinct fill) = 1 and count(fill) = count(*)
+          and length(min(fill)) <= ${postgresFillCharsMax} as "isKnown"
+        from (
+          select array_to_string(attmissingval, '') as fill from pg_attribute
+          where attrelid = any(f.leaves) and attname = own.attname
+        ) leaf
+      ) m
+      where attrelid = c.oid and attnum > 0 and not attisdropped
         and (attgenerated = '' or attgenerated = 's' and "sendsGenerated")
     ) a,
     lateral (
@@ -120,22 +165,40 @@ export async function catalogTables(
         and case relreplident when 'i' then indisreplident else indisprimary and relreplident <> 'n' end
     ) k
     order by nspname, relname`;
-  const isLeftOut = matcherOf(options.exclude_columns);
+  const isExcluded = excluderOf({}, options);
   const entries = new Map(published.map((each) => [each.id, each]));
   return rows.map((row) => {
     const { entry, names, filter, sendsGenerated } = entries.get(row.id)!;
-    const { schema, name, key, partitions } = row;
-    const columns = row.columns.filter((column) =>
-      names?.includes(column.name) !== false &&
-      !isLeftOut(schema, name, column.name)
-    );
-    return {
+    const partitions = row.tree.filter(({ from }) => from !== null)
+      .sort((a, b) => a.id - b.id);
+    return without({
       ...row,
-      ...{ entry, names, filter, sendsGenerated, columns },
+      ...{ entry, names, filter, sendsGenerated, partitions },
+      streamed: row.streamed.filter(({ name }) =>
+        names?.includes(name) !== false
+      ),
       rows: partitions.reduce((sum, { rows }) => sum + rows, 0) || row.rows,
-      shape: sumOf([schema, name, key, columns, entry, filter]),
-    } as CatalogTable;
+      publishing: sumOf([entry, filter]),
+    } as CatalogTable, isExcluded);
   });
+}
+
+/** The table with the columns that are sent. Cursors have its `shape`, so the form of that sum never changes. */
+export function without(
+  table: CatalogTable,
+  isExcluded: Excluder,
+): CatalogTable {
+  const { schema, name, key, entry, filter } = table;
+  const columns = table.streamed.filter((it) => !isExcluded(table, it));
+  const short = columns.map(({ name, type, modifier, typeName, number }) => ({
+    name,
+    type,
+    modifier,
+    typeName,
+    number,
+  }));
+  const shape = sumOf([schema, name, key, short, entry, filter]);
+  return { ...table, columns, shape };
 }
 
 /** Says why the rows of a table cannot be told apart. */

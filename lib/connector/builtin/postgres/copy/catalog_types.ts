@@ -4,6 +4,7 @@ import type {
   SourceType,
 } from "../../../../data/table_change.ts";
 import { type Sql, textParameter } from "../database.ts";
+import type { EnumColumn } from "./enum_values.ts";
 
 export interface TypeUse {
   readonly type: number;
@@ -105,19 +106,44 @@ export class CatalogTypes {
       : [name, typeName];
   }
 
-  /** The definitions of the types of these columns. A type follows the types that it depends on. */
-  definitions(columns: readonly TypeUse[]): SourceType[] {
-    return this.#reached(columns).flatMap(({ definition }) => definition ?? []);
+  /**
+   * The definitions of the types of these columns. A type follows the types that it depends on. `used` has
+   * further labels, by the id of their enum.
+   */
+  definitions(
+    columns: readonly TypeUse[],
+    used?: ReadonlyMap<number, ReadonlySet<string>>,
+  ): SourceType[] {
+    return this.#reached(columns).flatMap(({ id, definition }) =>
+      definition?.kind === "enum"
+        ? {
+          ...definition,
+          labels: [...new Set([...definition.labels, ...used?.get(id) ?? []])],
+        }
+        : definition ?? []
+    );
   }
 
   hasEnum(columns: readonly TypeUse[]): boolean {
     return this.definitions(columns).some(({ kind }) => kind === "enum");
   }
 
-  /** The labels of all enums in these columns, the oldest first. */
-  labels(columns: readonly TypeUse[]): string[] {
-    return this.#reached(columns).flatMap(({ labels }) => labels)
-      .sort(([a], [b]) => a - b).map(([, label]) => label);
+  /** The id and the text of each label of the enums in this column. */
+  labels(column: TypeUse): UserType["labels"] {
+    return this.#reached([column]).flatMap(({ labels }) => labels);
+  }
+
+  /** Undefined unless each value of the column is a label, or an array of labels. */
+  enumOf(
+    { type, index }: TypeUse & { readonly index: number },
+  ): EnumColumn | undefined {
+    const [inner, ...outer] = this.#reached([{ type, modifier: -1 }]);
+    const arrays = outer.filter(({ isArray }) => isArray).length;
+    if (
+      inner?.definition?.kind !== "enum" || arrays > 1 ||
+      outer.some(({ isArray, base }) => !isArray && !base)
+    ) return undefined;
+    return { index, type: inner.id, isArray: arrays > 0 };
   }
 
   #reached(columns: readonly TypeUse[]): UserType[] {

@@ -39,6 +39,12 @@ export interface Step {
   read?: Read | undefined;
 }
 
+export interface Arrival extends Step {
+  /** The tables that were not altered since. */
+  readonly settled: readonly KnownTable[];
+  readonly before: CopyState;
+}
+
 export type Read =
   & { readonly table: DescribedTable; readonly chunk: Chunk }
   & (
@@ -69,6 +75,8 @@ export class Copier {
   #waitsFor: string | undefined;
   #markedMs = 0;
   readonly visibility: Visibility;
+  /** The tables whose notice a mirror has asked for. The next marker clears them. */
+  readonly toAnnounce = new Set<number>();
   readonly #parts: CopierParts;
   #step: Step | undefined;
   #arrived: Step | undefined;
@@ -107,11 +115,12 @@ export class Copier {
   async advance(): Promise<Pause | undefined> {
     this.#isDone = false;
     if (this.#step) return undefined;
+    if (this.toAnnounce.size > 0) this.#hasMarked = false;
     const { catalog, sql } = this.#parts, { state } = this;
     const { tables } = catalog;
     const step: Step = { marker: crypto.randomUUID(), tables };
     const fits = this.#hasMarked && (tables === this.#followed ||
-      follow(state, [...tables.values()]) === state);
+      follow(state, [...tables.values()], catalog.options) === state);
     if (fits) this.#followed = tables;
     if (fits && (state.running || state.again.length > 0)) {
       const read = await this.#read();
@@ -130,16 +139,25 @@ export class Copier {
     return undefined;
   }
 
-  /** Returns the step whose marker has arrived, once. Its catalog is in `state` then. */
-  takeArrived(): Step | undefined {
-    const step = this.#arrived;
-    if (!step) return undefined;
+  /**
+   * Returns the step whose marker has arrived, once. Its catalog is in `state` then, but for the tables that
+   * were altered meanwhile. Their changes may have passed the marker, so they wait for the next one.
+   */
+  takeArrived(): Arrival | undefined {
+    const arrived = this.#arrived, before = this.state;
+    if (!arrived) return undefined;
     this.#step = this.#arrived = this.#waitsFor = undefined;
-    if (step.tables !== this.#followed) {
-      const before = this.state;
-      this.state = follow(before, [...step.tables.values()]);
+    const { catalog } = this.#parts, all = [...arrived.tables.values()];
+    const { settled = [], unsettled = [] } = Object.groupBy(
+      all,
+      (it) => isSame(it, catalog.tables.get(it.id)) ? "settled" : "unsettled",
+    );
+    if (arrived.tables !== this.#followed) {
+      const ids = unsettled.map(({ id }) => id);
+      this.state = follow(before, settled, catalog.options, ids);
       if (this.state !== before) this.visibility.awaitWriters();
     }
+    const step = { ...arrived, settled, before };
     const { read } = step, { running, again } = this.state;
     // `recopy` may have restarted the copy since this chunk was read.
     const isWanted = read &&
@@ -147,6 +165,12 @@ export class Copier {
         ? read.of === running
         : read.asked.some((key) => again.includes(key)));
     return isWanted ? step : { ...step, read: undefined };
+  }
+
+  /** All routers now read the details of notices. */
+  sendDetails(details: CopyState["details"]): void {
+    this.state = { ...this.state, details };
+    this.#followed = undefined;
   }
 
   /** Copies all tables again. */
@@ -160,6 +184,9 @@ export class Copier {
       if (message.marker === this.#step?.marker) this.#arrived = this.#step;
     } else if (message.slot !== this.#parts.slot) return;
     else if ("keys" in message) {
+      if (message.keys.length === 0) {
+        return void this.toAnnounce.add(message.table);
+      }
       const size = this.#parts.catalog.tables.get(message.table)?.key.length;
       const keys = message.keys.filter(({ length }) => length === size);
       this.state = readAgain(this.state, message.table, keys);
@@ -186,7 +213,7 @@ export class Copier {
     const step = this.#step;
     if (step?.read?.table.id !== table.id) return;
     const { chunk } = step.read;
-    if (step.read.table.text !== table.text) step.read = undefined;
+    if (!hasSameColumns(step.read.table, table)) step.read = undefined;
     else if (!before && !after) chunk.clear();
     else if (isPartial && !isMoved) chunk.merge(view, table, after);
     else {
@@ -196,7 +223,7 @@ export class Copier {
   }
 
   describe(table: KnownTable): DescribedTable {
-    return describeKnown(table, this.state.origin, this.#parts.catalog);
+    return describeKnown(table, this.state, this.#parts.catalog);
   }
 
   async #read(): Promise<Read | Pause> {
@@ -253,6 +280,17 @@ export class Copier {
     const asked = all.slice(0, rows.starts.length);
     return { table, chunk: new Chunk(rows, table), asked };
   }
+}
+
+function isSame(table: KnownTable, now: KnownTable | undefined): boolean {
+  return table === now ||
+    table.shape === now?.shape && table.tree.length === now.tree.length &&
+      table.tree.every(({ id }, n) => id === now.tree[n]!.id);
+}
+
+function hasSameColumns(a: DescribedTable, b: DescribedTable): boolean {
+  return a.text === b.text &&
+    a.numbers!.every((number, n) => number === b.numbers?.[n]);
 }
 
 function lacksValues({ columns }: DescribedTable, row: Tuple): boolean {

@@ -3,14 +3,24 @@
  * What a source has copied, and what it must still copy. The state is a part of each cursor, so a copy
  * goes on from its last chunk on any router. Each function returns the same object if nothing changes.
  */
-import { crc32c } from "../../../../base/crc32c.ts";
 import { postgresAgainKeysMax } from "../limits.ts";
+import {
+  hasOnlyGrown,
+  type MigrationRules,
+  needsCopy,
+  partitionsToCopy,
+  type Seen,
+  seenOf,
+  type TableMarks,
+} from "./table_marks.ts";
 
 export interface CopyState {
   /** Names the history in which positions are comparable. */
   readonly origin: string;
   /** Is added to each LSN, so that positions also rise after a restore of the server. */
   readonly offset: number;
+  /** Says since when all routers read the details of notices: since the copy began, or since an update. */
+  readonly details?: "always" | "later" | undefined;
   /** The tables that are copied, or that are in `queue` or `running`, by id. */
   readonly tables: { readonly [id: number]: Seen };
   readonly queue: readonly Job[];
@@ -41,32 +51,26 @@ export interface RowKey {
   readonly key: Key;
 }
 
-/** What the catalog says about a table. It shows changes of rows that are not in the WAL. */
-export interface TableMarks {
-  readonly id: number;
-  /** A checksum of the name, the key, the columns and the table's entry in the publication. */
-  readonly shape: number;
-  /** Changes when the table is rewritten, by ALTER TABLE but also by VACUUM FULL or TRUNCATE. */
-  readonly file: number;
-  /** Changes with any ALTER of a column, also if the values stay. */
-  readonly altered: number;
-  /** The labels of the table's enums, the oldest first. */
-  readonly labels: readonly string[];
-  readonly partitions: readonly {
-    readonly id: number;
-    readonly file: number;
-  }[];
+export interface MigrationOptions {
+  readonly renames?: "follow" | "copy" | undefined;
+  readonly new_columns?: "fill" | "copy" | undefined;
+  readonly old_partitions?: "remove" | "keep" | undefined;
 }
 
-/** The marks in a short form. `files` has the file of each partition, by id. */
-type Seen = readonly [
-  shape: number,
-  file: number,
-  altered: number,
-  labelCount: number,
-  labelSum: number,
-  files: { readonly [id: number]: number },
-];
+/** Without options, a copy that a router of d4ace07 has begun keeps its rules for names and partitions. */
+export function rulesOf(
+  { renames, new_columns, old_partitions }: MigrationOptions,
+  { details }: CopyState,
+): MigrationRules {
+  const sendsDetails = details !== undefined, isNew = details === "always";
+  return {
+    sendsDetails,
+    followsRenames: sendsDetails && (renames ? renames === "follow" : isNew),
+    fillsColumns: sendsDetails && new_columns !== "copy",
+    keepsPartitions: !sendsDetails ||
+      (old_partitions ? old_partitions === "keep" : !isNew),
+  };
+}
 
 export function firstState(origin: string): CopyState {
   return { origin, offset: 0, tables: {}, queue: [], again: [] };
@@ -76,15 +80,27 @@ export function firstState(origin: string): CopyState {
 export function afterGap(state: CopyState, lostBytes: number): CopyState {
   // A sink can be ahead of the cursor, but not by this much WAL.
   const offset = state.offset + Math.max(0, lostBytes) + 2 ** 38;
-  return { ...firstState(state.origin), offset };
+  return {
+    ...firstState(state.origin),
+    offset,
+    ...state.details && { details: state.details },
+  };
 }
 
-/** Queues new and changed tables, and removes missing tables from the state. */
+/** Queues new and changed tables, and removes missing tables from the state. The `unsettled` stay as they are. */
 export function follow(
   state: CopyState,
   found: readonly TableMarks[],
+  options: MigrationOptions,
+  unsettled: readonly number[] = [],
 ): CopyState {
-  const tables = Object.fromEntries(found.map((it) => [it.id, seenOf(it)]));
+  const rules = rulesOf(options, state);
+  const tables: CopyState["tables"] = Object.fromEntries([
+    ...found.map((it) => [it.id, seenOf(it, rules)]),
+    ...unsettled.flatMap((id) =>
+      id in state.tables ? [[id, state.tables[id]]] : []
+    ),
+  ]);
   if (JSON.stringify(tables) === JSON.stringify(state.tables)) return state;
   let next = keeping(
     { ...state, tables },
@@ -92,15 +108,27 @@ export function follow(
       table in tables && (!partition || partition in tables[table]![5]),
   );
   for (const marks of found) {
-    const seen = state.tables[marks.id];
-    if (!seen || hasOtherRows(seen, marks)) next = copyAgain(next, marks.id);
-    else if (hasCopy(next, marks.id)) {
-      const added = marks.partitions.filter(({ id }) => !(id in seen[5]))
-        .map(({ id }) => ({ table: marks.id, partition: id }));
-      next = { ...next, queue: [...next.queue, ...added] };
+    const { id: table } = marks, seen = state.tables[table];
+    if (!seen || isCopyDue(state, marks, rules)) next = copyAgain(next, table);
+    else if (hasCopy(next, table)) {
+      const jobs = partitionsToCopy(seen, marks, rules)
+        .map((partition) => ({ table, partition }));
+      next = { ...next, queue: [...next.queue, ...jobs] };
     }
   }
   return next;
+}
+
+/** True if `follow` will copy the whole table. A target tracks a running copy by its names, so they must stay. */
+export function isCopyDue(
+  { tables, running }: CopyState,
+  marks: TableMarks,
+  rules: MigrationRules,
+): boolean {
+  const seen = tables[marks.id];
+  return !seen || needsCopy(seen, marks, rules) ||
+    running?.table === marks.id && !running.partition &&
+      !hasOnlyGrown(seen, marks);
 }
 
 /** Copies a table from its first row. An unknown table is copied when `follow` finds it. */
@@ -130,12 +158,15 @@ export function hasCopy({ tables, queue }: CopyState, table: number): boolean {
     !queue.some((job) => job.table === table && !job.partition);
 }
 
-/** True if the state has followed the last change of the table's name, key and columns. */
-export function hasShape(
+/** True if the state has followed the last change of the table's name, key, columns and partitions. */
+export function hasFollowed(
   { tables }: CopyState,
-  { id, shape }: TableMarks,
+  { id, shape, partitions }: TableMarks,
 ): boolean {
-  return tables[id]?.[0] === shape;
+  const seen = tables[id];
+  return seen?.[0] === shape &&
+    Object.keys(seen[5]).length === partitions.length &&
+    partitions.every((it) => it.id in seen[5]);
 }
 
 /** True if a target may lack a row of the table that no queued copy will bring. */
@@ -172,29 +203,6 @@ export function stateOf(cursor = ""): CopyState | undefined {
 
 function hasState(cursor: string): boolean {
   return cursor.startsWith('{"origin":');
-}
-
-function hasOtherRows(
-  [shape, file, altered, labelCount, labelSum, files]: Seen,
-  now: TableMarks,
-): boolean {
-  return shape !== now.shape ||
-    // ALTER COLUMN with USING can change all values and keep the type.
-    file !== now.file && altered !== now.altered ||
-    labelSum !== sumOf(now.labels.slice(0, labelCount)) ||
-    // The server does not send the TRUNCATE of a partition.
-    now.partitions.some(({ id, file }) => (files[id] ?? file) !== file);
-}
-
-function seenOf(marks: TableMarks): Seen {
-  const { shape, file, altered, labels, partitions } = marks;
-  const files = Object.fromEntries(partitions.map((it) => [it.id, it.file]));
-  return [shape, file, altered, labels.length, sumOf(labels), files];
-}
-
-export function sumOf(values: readonly unknown[]): number {
-  return values.length &&
-    crc32c(new TextEncoder().encode(JSON.stringify(values)));
 }
 
 function keeping(state: CopyState, stays: (job: Job) => boolean): CopyState {

@@ -5,16 +5,20 @@ import { changeEntry, tableText } from "../../../../data/table_change.ts";
 import { type Column, columnOf, constant, type Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Layout } from "./chunk.ts";
+import { type CopyState, rulesOf } from "./copy_state.ts";
+import { EnumValues } from "./enum_values.ts";
 
 export interface TableShape {
   readonly id: number;
   readonly schema: string;
   readonly name: string;
   readonly columns: readonly Column[];
+  /** The number of each column. Undefined if they are not known. */
+  readonly numbers: readonly number[] | undefined;
   readonly key: readonly string[];
 }
 
-export interface DescribedTable extends Layout {
+export interface DescribedTable extends Layout, Pick<TableShape, "numbers"> {
   readonly id: number;
   /** As records name it: `schema.table`. */
   readonly name: string;
@@ -25,18 +29,24 @@ export interface DescribedTable extends Layout {
   readonly written: readonly Column[];
   readonly writtenKey: readonly Column[];
   readonly json: readonly Column[];
+  readonly types: Catalog["types"];
+  readonly enums: EnumValues;
 }
 
 const jsonType = 114, jsonbType = 3802;
 const jsonNullsLabel = constant(',"json_nulls":[');
 
 export function describeTable(
-  { id, schema, name, columns, key }: TableShape,
-  origin: string,
-  { types, database }: Pick<Catalog, "types" | "database">,
+  { id, schema, name, columns, numbers, key }: TableShape,
+  state: CopyState,
+  { types, database, options }: Pick<Catalog, "types" | "database" | "options">,
 ): DescribedTable {
   const text = tableText({
-    origin,
+    origin: state.origin,
+    // After a gap, the server may be another one, with other ids.
+    id: numbers && rulesOf(options, state).followsRenames
+      ? `${id}/${state.offset}`
+      : undefined,
     database: database.slice(database.indexOf("/") + 1),
     schema,
     name,
@@ -53,6 +63,9 @@ export function describeTable(
     text,
     entry: viewOf(sharedFields({ metadata: { [changeEntry.table]: text } })),
     columns,
+    numbers,
+    types,
+    enums: new EnumValues(columns.flatMap((it) => types.enumOf(it) ?? [])),
     key: key.map((name) => columns.find((column) => column.name === name)!),
     written,
     writtenKey: written.filter(({ name }) => key.includes(name)),
@@ -91,9 +104,10 @@ function isJsonNull(view: DataView, at: number): boolean {
 /** Describes a table as the catalog has it. */
 export function describeKnown(
   table: KnownTable,
-  origin: string,
+  state: CopyState,
   catalog: Catalog,
 ): DescribedTable {
   const columns = table.columns.map((column, i) => columnOf(i, column));
-  return describeTable({ ...table, columns }, origin, catalog);
+  const numbers = table.columns.map(({ number }) => number);
+  return describeTable({ ...table, columns, numbers }, state, catalog);
 }

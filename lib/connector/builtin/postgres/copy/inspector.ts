@@ -37,17 +37,16 @@ import {
 import type { PublicationPlan } from "../publication.ts";
 import { inspect } from "../slot.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
-import type { CatalogColumn } from "./catalog_tables.ts";
 import { bytesOf, Chunk, type Rows } from "./chunk.ts";
 import { ChunkReader } from "./chunk_reader.ts";
 import { CopyRecords } from "./copy_records.ts";
-import { stateOf } from "./copy_state.ts";
+import { firstState, stateOf } from "./copy_state.ts";
 import { type DescribedTable, describeKnown } from "./described_table.ts";
 import { backlogAt, writeMark } from "./marks.ts";
 import { notMirrored } from "./not_mirrored.ts";
 
 /** Follows the other columns of each query. It is NULL for an absent row. */
-const versionColumn = { name: "xmin" } as CatalogColumn;
+const versionColumn = { name: "xmin" } as KnownTable["columns"][number];
 /** SQLSTATEs of a text that is no value of its type or domain. */
 const ofValue = /^(22|23|42601)/;
 
@@ -59,7 +58,7 @@ export class PostgresSourceInspector implements SourceInspector {
   readonly #catalog: Catalog;
   readonly #reader: ChunkReader;
   readonly #closing = new AbortController();
-  #origin = "";
+  #state = firstState("");
   /** The last mark at which each matching table was published. */
   #publishedMark = "";
 
@@ -76,7 +75,10 @@ export class PostgresSourceInspector implements SourceInspector {
     const sql = this.#sql = connect(options, catalogSettings);
     // The running source logs the tables that it leaves out.
     const log = { ...stage.log, error: stage.log.debug };
-    this.#catalog = new Catalog(sql, options, slotOf(options, stage), log);
+    this.#catalog = new Catalog(sql, options, slotOf(options, stage), {
+      log,
+      load: (name) => stage.memory?.load(name),
+    });
     this.#reader = new ChunkReader(options, settings, inspectionPageRows);
   }
 
@@ -94,7 +96,7 @@ export class PostgresSourceInspector implements SourceInspector {
       this.#publishedMark = mark;
     }
     const cursor = await this.#storedCursor();
-    this.#origin = stateOf(cursor)?.origin ?? "";
+    this.#state = stateOf(cursor) ?? this.#state;
     return await this.#answer(
       backlogAt(this.#sql, this.#catalog, mark, cursor),
     );
@@ -218,7 +220,7 @@ export class PostgresSourceInspector implements SourceInspector {
   }
 
   #describe(table: KnownTable): DescribedTable {
-    return describeKnown(table, this.#origin, this.#catalog);
+    return describeKnown(table, this.#state, this.#catalog);
   }
 
   #records(table: DescribedTable, rows: Rows): SourceRows {

@@ -4,7 +4,7 @@ import { type Sql, textParameter } from "../database.ts";
 import { lsnOf } from "../position.ts";
 import type { Catalog } from "./catalog.ts";
 import { partsOf } from "./copy_start.ts";
-import { follow, stateOf } from "./copy_state.ts";
+import { follow, hasFollowed, stateOf } from "./copy_state.ts";
 import { writeMessage } from "./messages.ts";
 
 /** The LSN of a marker, and the transactions that must end. */
@@ -32,14 +32,21 @@ export async function backlogAt(
     return { waitsFor, progress: cursor ?? "" };
   }
   // The source may not have noticed a migration yet.
+  catalog.copied = state.tables;
   await catalog.refresh();
-  const { running, queue, again } = follow(state, [...catalog.tables.values()]);
+  const tables = [...catalog.tables.values()];
+  const { running, queue, again } = follow(state, tables, catalog.options);
   const job = running ?? queue[0] ?? again[0];
   if (job) {
     const table = catalog.tables.get(job.table);
     const rows = running ? `, which has ${running.rows} rows so far` : "";
     const waitsFor = `the copy of ${table?.schema}.${table?.name}${rows}`;
     return { waitsFor, progress: `${waitsFor} ${JSON.stringify(again[0])}` };
+  }
+  const altered = tables.find((table) => !hasFollowed(state, table));
+  if (altered) {
+    const waitsFor = `the migration of ${altered.schema}.${altered.name}`;
+    return { waitsFor, progress: waitsFor };
   }
   // An idle transaction has not begun to commit.
   const [writer] = await sql`

@@ -11,7 +11,7 @@ export type Message =
   | { readonly marker: string }
   /** Asks for a new copy of these tables, or of all. */
   | { readonly slot: string; readonly tables?: readonly number[] }
-  /** Asks for single rows. An absent row is sent as a delete. */
+  /** Asks for single rows. An absent row is sent as a delete. Without keys, it asks for the notice of the table. */
   | {
     readonly slot: string;
     readonly table: number;

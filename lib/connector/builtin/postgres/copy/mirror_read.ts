@@ -13,6 +13,7 @@ import type {
   ReadStart,
   StageContext,
 } from "../../../contract.ts";
+import { hasRouterBelow } from "../../../sink/router_level.ts";
 import type { ChangeRecords } from "../change_records.ts";
 import { changeType } from "../change_type.ts";
 import {
@@ -26,9 +27,10 @@ import { slotOf, type SourceOptions } from "../definition.ts";
 import { postgresCopyStepTimeoutMs, postgresStatusMs } from "../limits.ts";
 import type { Position } from "../position.ts";
 import type { WalStream } from "../wal_stream.ts";
-import { Catalog, catalogSettings } from "./catalog.ts";
+import { Announcer } from "./announcer.ts";
+import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
-import { Copier, type Read, type Step } from "./copier.ts";
+import { type Arrival, Copier, type Read, type Step } from "./copier.ts";
 import { CopyRecords, type Place } from "./copy_records.ts";
 import {
   CopyReporter,
@@ -40,12 +42,13 @@ import {
   begin,
   type CopyState,
   cursorWith,
-  hasCopy,
   type Job,
+  rulesOf,
   stateOf,
 } from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
 import { StreamTables } from "./stream_tables.ts";
+import { hasLostPartition } from "./table_marks.ts";
 
 export interface Stream {
   readonly wal: WalStream;
@@ -68,8 +71,7 @@ export class MirrorRead {
   readonly #reader: ChunkReader;
   readonly #copier: Copier;
   readonly #records: CopyRecords;
-  /** What the last notice of each table said. */
-  readonly #announced = new Map<number, string>();
+  readonly #announcer: Announcer;
   #announcedTables: Step["tables"] | undefined;
   readonly #announcedJobs = new WeakSet<Job>();
   /** The cursor of the last event. Records that are not in the WAL repeat it. */
@@ -86,16 +88,22 @@ export class MirrorRead {
     state: CopyState,
     signal: AbortSignal,
   ) {
-    const slot = slotOf(options, stage), { log } = stage;
+    const slot = slotOf(options, stage), { log, memory } = stage;
     this.#options = options;
     this.#stage = stage;
     this.#signal = signal;
     const sql = this.#sql = connect(options, catalogSettings);
-    const catalog = this.#catalog = new Catalog(sql, options, slot, log);
+    const catalog = this.#catalog = new Catalog(sql, options, slot, {
+      log,
+      load: (name) => memory?.load(name),
+      save: (name, text) => memory?.save(name, text),
+    });
+    catalog.copied = state.tables;
     const reader = this.#reader = new ChunkReader(options, settings);
     this.#copier = new Copier({ sql, catalog, reader, slot, log }, state);
-    this.observer = new StreamTables(options, this.#copier, catalog);
+    this.observer = new StreamTables(this.#copier, catalog);
     this.#records = new CopyRecords(stage);
+    this.#announcer = new Announcer(catalog, this.#records);
     const waitsFor = (): Wait | undefined =>
       systemClock.monotonicMs() - this.#heldSinceMs > postgresStatusMs
         ? forPipeline
@@ -130,9 +138,11 @@ export class MirrorRead {
   async *#events(stream: Stream): AsyncGenerator<ReadEvent> {
     const { wal, changes, slotStart, gaps } = stream;
     const copier = this.#copier, catalog = this.#catalog;
+    await this.#checkLevel(stateOf(stream.start.cursor) ? "later" : "always");
     this.#cursor = cursorWith(copier.state, changes.cursor(slotStart));
     for (let progressDueMs = 0, count = 0; !this.#signal.aborted;) {
       if (systemClock.monotonicMs() >= catalog.dueMs) {
+        await this.#checkLevel("later");
         await this.#answer(catalog.refresh());
         // This forgets the transactions that have passed.
         await this.#answer(copier.visibility.hidden());
@@ -166,6 +176,12 @@ export class MirrorRead {
     }
   }
 
+  async #checkLevel(since: CopyState["details"]): Promise<void> {
+    const copier = this.#copier;
+    if (copier.state.details || await hasRouterBelow(4, this.#stage)) return;
+    copier.sendDetails(since);
+  }
+
   /** Yields the changes that were read, after the notices that they need. Returns their number. */
   async *#changes(changes: ChangeRecords): AsyncGenerator<ReadEvent, number> {
     const records = changes.take();
@@ -196,7 +212,7 @@ export class MirrorRead {
   }
 
   async *#atMarker(
-    { tables, read }: Step,
+    { tables, settled, before, read }: Arrival,
     stream: Stream,
   ): AsyncGenerator<ReadEvent> {
     const copier = this.#copier;
@@ -207,21 +223,33 @@ export class MirrorRead {
         position: this.observer.position(++later),
       };
     nextPlace();
+    if (before.tables !== copier.state.tables) {
+      this.observer.describeAgain(settled).forEach(stream.changes.update);
+    }
     const jobs = copier.state.queue.filter((job) =>
       !job.partition && !this.#announcedJobs.has(job)
     );
     // A target that lacks rows must learn of each queued copy before the first one begins.
     for (const job of jobs) {
       this.#announcedJobs.add(job);
-      this.#announced.delete(job.table);
+      copier.toAnnounce.add(job.table);
     }
-    if (tables !== this.#announcedTables || jobs.length > 0) {
+    if (
+      tables !== this.#announcedTables || copier.toAnnounce.size > 0 ||
+      before.tables !== copier.state.tables
+    ) {
       this.#announcedTables = tables;
-      // A table that was altered meanwhile is announced at the next marker.
-      const same = [...this.#catalog.tables.values()].filter(({ id, shape }) =>
-        tables.get(id)?.shape === shape
+      for (const id of copier.toAnnounce) this.#announcer.forget(id);
+      copier.toAnnounce.clear();
+      this.#warnOfPartitions(settled, before);
+      // A table must leave its name before a new table takes it.
+      const isNew = ({ id }: KnownTable): number => id in before.tables ? 0 : 1;
+      const ordered = settled.toSorted((a, b) => isNew(a) - isNew(b));
+      await this.#announce(
+        ordered.map((it) => copier.describe(it)),
+        copier.state,
+        tables,
       );
-      await this.#announce(same.map((table) => copier.describe(table)));
     }
     if (read) {
       await this.#announce([read.table]);
@@ -230,7 +258,7 @@ export class MirrorRead {
       this.#reader.release();
       this.#noteRead(read, nextPlace());
     }
-    await this.#beginNext(tables, nextPlace);
+    await this.#beginNext(settled, nextPlace);
     yield* this.#taken();
     yield this.#progress(stream);
   }
@@ -253,19 +281,19 @@ export class MirrorRead {
 
   /** The start comes before the first chunk is read, so that each change in the chunk's time follows it. */
   async #beginNext(
-    tables: Step["tables"],
+    settled: readonly KnownTable[],
     nextPlace: () => Place,
   ): Promise<void> {
     const copier = this.#copier, { running, queue: [job] } = copier.state;
     if (running || !job) return;
-    const known = this.#catalog.tables.get(job.table);
-    if (!known || known.shape !== tables.get(job.table)?.shape) return;
+    const known = settled.find(({ id }) => id === job.table);
+    if (!known) return;
     const place = nextPlace();
     if (!job.partition) {
       const table = copier.describe(known);
       // A target may have lost the table.
-      this.#announced.delete(table.id);
-      await this.#announce([table]);
+      this.#announcer.forget(table.id);
+      await this.#announce([table], copier.state, new Map([[known.id, known]]));
       this.#records.notice(table, { kind: "copy" }, place);
     }
     copier.state = begin(copier.state, place.position);
@@ -275,28 +303,39 @@ export class MirrorRead {
   async #announce(
     tables: readonly DescribedTable[],
     state = this.#copier.state,
+    atMarker?: Step["tables"],
   ): Promise<void> {
     const catalog = this.#catalog;
     if (tables.some(({ columns }) => catalog.types.hasEnum(columns))) {
       await this.#answer(catalog.refreshLabels());
     }
-    const changed: DescribedTable[] = [];
-    for (const table of tables) {
-      const types = catalog.types.definitions(table.columns);
-      const text = table.text + JSON.stringify(types);
-      if (this.#announced.get(table.id) === text) continue;
-      this.#announced.set(table.id, text);
-      changed.push(table);
-      this.#records.notice(table, {
-        kind: "table",
-        types,
-        serials: catalog.tables.get(table.id)?.serials ?? [],
-        database: catalog.database,
-        ...hasCopy(state, table.id) && { hasCopy: true },
-      }, this.#place);
-    }
+    const changed = tables.filter((table) =>
+      this.#announcer.announce(
+        table,
+        state,
+        this.#place,
+        atMarker?.get(table.id),
+      )
+    );
     if (changed.length > 0) {
       await this.#stage.types?.announce(changeType(changed));
+    }
+  }
+
+  /** Without the option, a user may not expect that a target has more rows than the source. */
+  #warnOfPartitions(tables: readonly KnownTable[], before: CopyState): void {
+    const options = this.#options;
+    if (options.old_partitions || !rulesOf(options, before).keepsPartitions) {
+      return;
+    }
+    for (const table of tables) {
+      const { id, schema, name } = table, seen = before.tables[id];
+      if (!seen || !hasLostPartition(seen, table)) continue;
+      this.#stage.log.warn(
+        "A partition was dropped or detached, and its rows stay at the target, because an earlier version began this mirror. " +
+          'Set "old_partitions" to remove or keep',
+        { table: `${schema}.${name}` },
+      );
     }
   }
 

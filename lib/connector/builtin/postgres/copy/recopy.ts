@@ -5,14 +5,18 @@ import { withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { postgresAgainKeysMax } from "../limits.ts";
 import { matcherOf } from "../table_patterns.ts";
-import { catalogTables, publishedTables } from "./catalog_tables.ts";
+import {
+  type CatalogTable,
+  catalogTables,
+  publishedTables,
+} from "./catalog_tables.ts";
 import { bytesOf } from "./chunk.ts";
 import { writeMessage } from "./messages.ts";
 
 export function requestCopy(
   options: SourceOptions,
   stage: StageName,
-  { tables: patterns, keys }: Recopy,
+  { tables: patterns, table, keys }: Recopy,
 ): Promise<readonly string[]> {
   const slot = slotOf(options, stage), { publication } = options;
   return withDatabase(options, async (sql) => {
@@ -22,19 +26,25 @@ export function requestCopy(
       !publication,
     );
     const all = await catalogTables(sql, options, published);
-    const chosen = patterns.length === 0 ? all : patterns.flatMap((pattern) => {
-      const matches = matcherOf([pattern]);
-      // The status shows names without quotes.
-      const found = all.filter(({ schema, name }) =>
-        matches(schema, name) || pattern === `${schema}.${name}`
-      );
-      if (found.length > 0) return found;
-      throw new ConveyorError(
-        Code.NotFound,
-        `Cannot copy ${quote(pattern)} again: the source has no such table. ` +
-          `To list its tables, run: conveyor status ${stage.pipelineId}`,
-      );
-    });
+    const chosen = table
+      ? all.filter((it) => isTable(it, table))
+      : patterns.length === 0
+      ? all
+      : patterns.flatMap((pattern) => {
+        const matches = matcherOf([pattern]);
+        // The status shows names without quotes.
+        const found = all.filter(({ schema, name }) =>
+          matches(schema, name) || pattern === `${schema}.${name}`
+        );
+        if (found.length > 0) return found;
+        throw new ConveyorError(
+          Code.NotFound,
+          `Cannot copy ${
+            quote(pattern)
+          } again: the source has no such table. ` +
+            `To list its tables, run: conveyor status ${stage.pipelineId}`,
+        );
+      });
     if (!keys || keys.length > postgresAgainKeysMax) {
       await writeMessage(sql, { slot, tables: chosen.map(({ id }) => id) });
     } else {
@@ -45,4 +55,13 @@ export function requestCopy(
     }
     return [...new Set(chosen.map(({ schema, name }) => `${schema}.${name}`))];
   }, { synchronous_commit: "local" });
+}
+
+function isTable(
+  { id, schema, name }: CatalogTable,
+  wanted: NonNullable<Recopy["table"]>,
+): boolean {
+  return wanted.id
+    ? parseInt(wanted.id) === id
+    : wanted.schema === schema && wanted.name === name;
 }

@@ -8,14 +8,14 @@ import {
 } from "../../../../data/batch_builder.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
-import type { TableName } from "../../../contract.ts";
 import type { ChangeObserver } from "../change_records.ts";
-import type { SourceOptions } from "../definition.ts";
 import type { Relation, Tuple } from "../pgoutput.ts";
-import { matcherOf, type NameTest } from "../table_patterns.ts";
-import type { Catalog } from "./catalog.ts";
+import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Copier } from "./copier.ts";
-import { copyAgain, type CopyState, hasShape } from "./copy_state.ts";
+import { copyAgain, type CopyState, rulesOf } from "./copy_state.ts";
+import { columnSum } from "./layouts.ts";
+import { readingOf } from "./relation_reading.ts";
+import { nameSum } from "./table_marks.ts";
 import {
   type DescribedTable,
   describeTable,
@@ -42,8 +42,10 @@ export class StreamTables implements ChangeObserver {
   undescribed: Relation | undefined;
   readonly #copier: Copier;
   readonly #catalog: Catalog;
-  readonly #isLeftOut: NameTest;
-  /** A table without a key has no entry. */
+  /** For each table, the description for which the catalog was last read. */
+  readonly #learned = new Map<number, string>();
+  readonly #relations = new Map<number, Relation>();
+  /** A table has no entry if its changes cannot be read. */
   readonly #tables = new Map<number, DescribedTable>();
   #table: DescribedTable | undefined;
   #facts = noFacts();
@@ -51,10 +53,9 @@ export class StreamTables implements ChangeObserver {
   #commit = 0;
   #nth = 0;
 
-  constructor(options: SourceOptions, copier: Copier, catalog: Catalog) {
+  constructor(copier: Copier, catalog: Catalog) {
     this.#copier = copier;
     this.#catalog = catalog;
-    this.#isLeftOut = matcherOf(options.exclude_columns);
   }
 
   get mustPause(): boolean {
@@ -79,7 +80,16 @@ export class StreamTables implements ChangeObserver {
   }
 
   relation(relation: Relation): void {
-    this.undescribed = relation;
+    this.#relations.set(relation.id, this.undescribed = relation);
+  }
+
+  partition(table: number, partition: number): void {
+    const copier = this.#copier, { state } = copier, catalog = this.#catalog;
+    const isListed = partition in (state.tables[table]?.[5] ?? {}) ||
+      catalog.tables.get(table)?.partitions.some(({ id }) => id === partition);
+    // The partition has come and gone between two looks, so no notice can name its rows.
+    if (isListed || rulesOf(catalog.options, state).keepsPartitions) return;
+    copier.state = copyAgain(state, table);
   }
 
   message(view: DataView, at: number): void {
@@ -95,14 +105,16 @@ export class StreamTables implements ChangeObserver {
   ): boolean {
     const copier = this.#copier;
     const table = this.#table = this.#tables.get(id);
-    // If the table has a key again by now, only a copy can bring this change.
+    // Only a copy can bring this change.
     if (!table) copier.state = copyAgain(copier.state, id);
     else copier.change(view, table, before, after);
+    if (before) table?.enums.note(view, before);
     return table !== undefined;
   }
 
   finish(batch: BatchBuilder, view: DataView, after?: Tuple): void {
     const table = this.#table!, { fields } = batch;
+    if (after) table.enums.note(view, after);
     if (after) writeJsonNulls(batch.payload, view, table, after);
     const { bytes, length } = fields.range(
       positionEntry,
@@ -127,44 +139,45 @@ export class StreamTables implements ChangeObserver {
     return facts;
   }
 
-  /** True if the catalog must be read again for this table. */
+  /** True if the catalog must be read again for this table. It is true once for each description. */
   isNew(relation: Relation): boolean {
-    const catalog = this.#catalog;
-    const known = catalog.tables.get(relation.id);
-    if (!known) return !catalog.isPartition(relation.id);
-    const hasNewKey = !relation.hasFullIdentity &&
-      relation.columns.some(({ name, inIdentity }) =>
-        inIdentity && !known.key.includes(name)
-      );
-    return hasNewKey || !hasName(known, relation) ||
-      this.#columnsOf(relation).some((it) => !catalog.types.has(it));
+    const { id, columns } = relation, catalog = this.#catalog;
+    const known = catalog.tables.get(id);
+    if (!known && catalog.isPartition(id)) return false;
+    const key = columns.flatMap((it) => it.inIdentity ? it.name : []);
+    const text = JSON.stringify([nameSum(relation), columnSum(columns), key]);
+    const isKnown = known && isCurrent(relation, known);
+    if (isKnown) this.#learned.delete(id);
+    if (isKnown || this.#learned.get(id) === text) return false;
+    this.#learned.set(id, text);
+    return true;
+  }
+
+  /** The server does not describe a table again if only its types or the state have changed. */
+  describeAgain(tables: readonly KnownTable[]): Relation[] {
+    return tables.flatMap((table) => {
+      const relation = this.#relations.get(table.id);
+      return relation && isCurrent(relation, table)
+        ? this.describe(relation)
+        : [];
+    });
   }
 
   /** Returns the table with the columns that its records have. */
   describe(relation: Relation): Relation {
-    const catalog = this.#catalog;
-    const { id, schema, name, hasFullIdentity } = relation;
+    const catalog = this.#catalog, copier = this.#copier, { id } = relation;
     this.undescribed = undefined;
     this.#tables.delete(id);
-    const known = catalog.tables.get(id);
-    if (!known && catalog.isPartition(id)) return relation;
-    const copier = this.#copier;
-    // The table may have been copied under another name, and a mirror stops if it misses a copy.
-    if (!known || !hasName(known, relation) || !hasShape(copier.state, known)) {
-      copier.state = copyAgain(copier.state, id);
+    const now = catalog.tables.get(id);
+    if (catalog.doubts.has(id) || !now && catalog.isPartition(id)) {
+      return relation;
     }
-    const columns = this.#columnsOf(relation);
-    const order = known?.key ?? [];
-    const key = hasFullIdentity ? order : relation.columns
-      .filter(({ inIdentity }) => inIdentity).map(({ name }) => name)
-      .sort((a, b) => order.indexOf(a) - order.indexOf(b));
-    const hasKey = key.length > 0 &&
-      key.every((name) => columns.some((column) => column.name === name));
-    if (!hasKey) return relation;
-    const shape = { id, schema, name, columns, key };
+    const reading = readingOf(relation, now, copier.state, catalog);
+    if (!reading) return relation;
+    if (reading.needsCopy) copier.state = copyAgain(copier.state, id);
     const table = describeTable(
-      shape,
-      this.#copier.state.origin,
+      { ...relation, ...reading },
+      copier.state,
       catalog,
     );
     this.#tables.set(id, table);
@@ -174,14 +187,14 @@ export class StreamTables implements ChangeObserver {
       keyColumns: table.writtenKey,
     };
   }
-
-  #columnsOf({ schema, name, columns }: Relation): Relation["columns"] {
-    return columns.filter((it) => !this.#isLeftOut(schema, name, it.name));
-  }
 }
 
-function hasName(known: TableName, { schema, name }: TableName): boolean {
-  return known.schema === schema && known.name === name;
+function isCurrent(relation: Relation, known: KnownTable): boolean {
+  const { columns, hasFullIdentity } = relation;
+  return nameSum(known) === nameSum(relation) &&
+    columnSum(known.streamed) === columnSum(columns) &&
+    (hasFullIdentity ||
+      columns.every((it) => it.inIdentity === known.key.includes(it.name)));
 }
 
 function noFacts() {

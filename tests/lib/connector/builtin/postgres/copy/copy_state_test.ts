@@ -8,41 +8,26 @@ import {
   readAgain,
   stateOf,
   streamCursorOf,
-  type TableMarks,
 } from "../../../../../../lib/connector/builtin/postgres/copy/copy_state.ts";
 import { postgresAgainKeysMax } from "../../../../../../lib/connector/builtin/postgres/limits.ts";
+import { copied, tableOf } from "./marks.ts";
 
-const marks: TableMarks = {
-  id: 7,
-  shape: 1,
-  file: 1,
-  altered: 1,
-  labels: ["a"],
-  partitions: [{ id: 8, file: 1 }],
-};
-const running = begin(follow(firstState("o"), [marks]), "p");
+const marks = tableOf("id name");
+const running = begin(follow(firstState("o"), [marks], {}), "p");
 
-Deno.test("follow() copies again only if rows may have changed outside the WAL", () => {
-  const queueAfter = (change: Partial<TableMarks>) =>
-    follow(running, [{ ...marks, ...change }]).queue;
-  assertStrictEquals(follow(running, [marks]), running);
-  for (
-    const harmless of [{ file: 2 }, { altered: 2 }, { labels: ["a", "b"] }, {
-      partitions: [],
-    }]
-  ) assertEquals(queueAfter(harmless), []);
-  for (
-    const harmful of [
-      { shape: 2 },
-      { file: 2, altered: 2 },
-      { labels: ["b"] },
-      { partitions: [{ id: 8, file: 2 }] },
-    ]
-  ) assertEquals(queueAfter(harmful), [{ table: 7 }]);
-  assertEquals(queueAfter({ partitions: [{ id: 9, file: 1 }] }), [
-    { table: 7, partition: 9 },
+Deno.test("follow() forgets a missing table, and leaves an unsettled one as it is", () => {
+  assertStrictEquals(follow(running, [marks], {}), running);
+  assertEquals(follow(running, [], {}).running, undefined);
+  assertStrictEquals(follow(running, [], {}, [7, 8]), running);
+});
+
+Deno.test("follow() restarts a running copy at a rename, but not at a new column", () => {
+  const state = { ...copied([marks]), running: running.running };
+  const queueAt = (names: string) => follow(state, [tableOf(names)], {}).queue;
+  assertEquals([queueAt("key name"), queueAt("id name note")], [
+    [{ table: 7 }],
+    [],
   ]);
-  assertEquals(follow(running, []).running, undefined);
 });
 
 Deno.test("readAgain() copies the table if there are too many keys", () => {

@@ -1,0 +1,59 @@
+/**
+ * The constraints and generated columns of tables. The server locks a table to print them. So they are read
+ * only after a change, and a locked table keeps its earlier rules.
+ */
+import type { SourceConstraint } from "../../../../data/table_change.ts";
+import { lockTimeout, type Sql, textParameter } from "../database.ts";
+import type { CatalogTable } from "./catalog_tables.ts";
+
+export interface TableRules {
+  /** The `ruled` of the table when they were read. */
+  readonly ruled: number;
+  readonly constraints: readonly SourceConstraint[];
+  /** The expressions, by the numbers of their columns. */
+  readonly generated: { readonly [number: number]: string };
+}
+
+export async function tableRules(
+  sql: Sql,
+  tables: readonly CatalogTable[],
+  before: ReadonlyMap<number, { readonly rules: TableRules | undefined }>,
+): Promise<ReadonlyMap<number, TableRules | undefined>> {
+  const all = new Map(tables.map(({ id }) => [id, before.get(id)?.rules]));
+  const due = tables.filter(({ id, ruled }) => all.get(id)?.ruled !== ruled)
+    .map(({ id, ruled, tree }) => ({
+      id,
+      ruled,
+      family: [id, ...tree.slice(1).map(({ id }) => id)],
+    }));
+  if (due.length === 0) return all;
+  const rows = await sql<(TableRules & { id: number })[]>`
+    select t.id::bigint::float8 as id, ruled,
+      (select coalesce(json_agg(r order by r.id), '[]') from (
+        select oid::text as id, conname as name, pg_get_constraintdef(oid) as definition
+        from pg_constraint where conrelid = any(family) and contype in ('p', 'u', 'c', 'f', 'x')
+          and conparentid = 0 and (conrelid = t.id or conislocal)
+        union all
+        select c.oid::text, relname, substring(pg_get_indexdef(c.oid) from ' (USING .*)$')
+        from pg_index join pg_class c on c.oid = indexrelid
+        where indrelid = any(family) and indisunique and not relispartition and not exists(
+          select from pg_constraint where conrelid = indrelid and conindid = c.oid and contype <> 'f')
+      ) r where definition is not null) as constraints,
+      (select coalesce(json_object_agg(attnum, pg_get_expr(adbin, adrelid)), '{}')
+        from pg_attribute join pg_attrdef on adrelid = attrelid and adnum = attnum
+        where attrelid = t.id and attgenerated <> '') as generated
+    from json_to_recordset(${
+    textParameter(sql, JSON.stringify(due))
+  }::json) t (id oid, ruled float8, family oid[])
+    where not family && array(
+      select relation from pg_locks where mode = 'AccessExclusiveLock' and relation is not null)`
+    .catch((error) => {
+      if (error.code === lockTimeout || error.code === dropped) return [];
+      throw error;
+    });
+  for (const { id, ...rules } of rows) all.set(id, rules);
+  return all;
+}
+
+/** "cache lookup failed": an object was dropped during the query. */
+const dropped = "XX000";

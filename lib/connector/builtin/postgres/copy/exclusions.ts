@@ -1,0 +1,222 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Keeps excluded columns out through migrations. A pattern holds each column that it has ever matched, by its
+ * identity and by its last name. A new column or table that may have the values of such a column is a doubt.
+ */
+import { quote } from "../../../../base/errors.ts";
+import type { TableName } from "../../../contract.ts";
+import {
+  postgresGoneExclusionsMax,
+  postgresSiblingNamesMax,
+} from "../limits.ts";
+import { columnMatcherOf, matcherOf } from "../table_patterns.ts";
+
+export interface ExclusionOptions {
+  readonly exclude_columns?: readonly string[] | undefined;
+  readonly include_columns?: readonly string[] | undefined;
+}
+
+export interface Table extends TableName {
+  readonly id: number;
+  readonly last: number;
+  readonly streamed: readonly Column[];
+}
+
+interface Column {
+  readonly name: string;
+  readonly number: number;
+  /** `B` for a boolean, `D` for a time, `N` for a number, and `S` for all else. */
+  readonly kind: string;
+}
+
+/** By pattern. The cluster stores it, so later versions must read this form. */
+export type Exclusions = { readonly [pattern: string]: Exclusion };
+
+interface Exclusion {
+  readonly held: readonly Held[];
+  /** The tables that looked like replacements when the pattern was new. */
+  readonly peers: readonly number[];
+}
+
+interface Held extends TableName {
+  readonly id: number;
+  readonly column: Column;
+  /** The table's columns up to this number are no replacements. */
+  readonly last: number;
+  /** Names of the table's other columns. */
+  readonly siblings: readonly string[];
+  /** True if the column is gone, and no doubt came with that. */
+  readonly isGone?: true;
+}
+
+export interface Review {
+  readonly exclusions: Exclusions;
+  /** Why tables must wait, by their ids. */
+  readonly doubts: ReadonlyMap<number, string>;
+}
+
+/** `isSent` is true for a table that was copied as it is now. */
+export function review<T extends Table>(
+  before: Exclusions,
+  tables: readonly T[],
+  options: ExclusionOptions,
+  isSent: (table: T) => boolean,
+): Review {
+  const exclusions: Record<string, Exclusion> = {};
+  const doubts = new Map<number, string>();
+  for (const pattern of options.exclude_columns ?? []) {
+    const known = before[pattern];
+    const held = heldNow(pattern, known?.held ?? [], tables);
+    const unsure = known || held.length > 0
+      ? []
+      : meantBy(pattern, tables).filter((table) => !isSent(table));
+    for (const { id } of unsure) {
+      doubts.set(
+        id,
+        `"exclude_columns" has ${
+          quote(pattern)
+        }, which matches no column, so the column may have a new name. Correct or remove the entry`,
+      );
+    }
+    if (unsure.length > 0) continue;
+    const peers = known?.peers ??
+      tables.filter((table) => held.some((it) => twinIn(table, it)))
+        .map(({ id }) => id);
+    exclusions[pattern] = { held, peers };
+  }
+  const isExcluded = excluderOf(exclusions, options);
+  const isIncluded = matcherOf(options.include_columns);
+  for (const [pattern, { held, peers }] of Object.entries(exclusions)) {
+    const next = held.map((each): Held => {
+      const found = replacements(each, tables, peers).filter(([table, it]) =>
+        !isExcluded(table, it) && !isIncluded(table.schema, table.name, it.name)
+      );
+      for (const [table, { name }] of found) {
+        doubts.set(table.id, doubtOf(name, each));
+      }
+      const table = tables.find(({ id }) => id === each.id);
+      if (found.length > 0 || each.isGone) return each;
+      return table && hasColumn(table, each)
+        ? { ...each, last: table.last }
+        : { ...each, isGone: true };
+    });
+    const old = next.filter(({ isGone }) => isGone)
+      .slice(0, -postgresGoneExclusionsMax);
+    const kept = next.filter((each) => !old.includes(each));
+    exclusions[pattern] = { held: kept, peers };
+  }
+  return { exclusions, doubts };
+}
+
+/** The names can be those of an earlier time. */
+export type Excluder = (
+  table: TableName & { readonly id: number },
+  column: { readonly name: string; readonly number?: number | undefined },
+) => boolean;
+
+export function excluderOf(
+  exclusions: Exclusions,
+  { exclude_columns = [] }: ExclusionOptions,
+): Excluder {
+  const matches = matcherOf(exclude_columns);
+  const marks = new Set(
+    exclude_columns.flatMap((it) => exclusions[it]?.held ?? []).flatMap(
+      marksOf,
+    ),
+  );
+  return (table, column) =>
+    matches(table.schema, table.name, column.name) ||
+    marksOf({ ...table, column }).some((mark) => marks.has(mark));
+}
+
+/** A column is held if it has the identity or the name of a held column, in its table or in one of that name. */
+function marksOf(
+  { id, schema, name, column }: Parameters<Excluder>[0] & {
+    readonly column: Parameters<Excluder>[1];
+  },
+): string[] {
+  return [[id, column.number], [id, column.name], [schema, name, column.name]]
+    .map((parts) => JSON.stringify(parts));
+}
+
+/** Adds the columns that the pattern now stands for, and gives the others their present names. */
+function heldNow(
+  pattern: string,
+  before: readonly Held[],
+  tables: readonly Table[],
+): Held[] {
+  const isHeld = excluderOf({ [pattern]: { held: before, peers: [] } }, {
+    exclude_columns: [pattern],
+  });
+  const all = new Map(before.map((it) => [`${it.id}/${it.column.number}`, it]));
+  for (const table of tables) {
+    const { id, schema, name, streamed } = table;
+    for (const { name: own, number, kind } of streamed) {
+      const column = { name: own, number, kind };
+      if (!isHeld(table, column)) continue;
+      const { last } = all.get(`${id}/${number}`) ?? table;
+      const siblings = streamed.flatMap((it) => it.name === own ? [] : it.name)
+        .slice(0, postgresSiblingNamesMax);
+      all.set(`${id}/${number}`, { id, schema, name, column, last, siblings });
+    }
+  }
+  return [...all.values()];
+}
+
+/** The tables that may have the column of a pattern that matches none. */
+function meantBy<T extends Table>(pattern: string, tables: readonly T[]): T[] {
+  const { table: isTable, column: isColumn } = columnMatcherOf(pattern);
+  const named = tables.filter(({ schema, name }) => isTable(schema, name));
+  const having = tables.filter((it) =>
+    it.streamed.some(({ name }) => isColumn(name))
+  );
+  return named.length > 0 ? named : having.length > 0 ? having : [...tables];
+}
+
+/** The new columns that may have got the values of a held column. */
+function replacements(
+  held: Held,
+  tables: readonly Table[],
+  peers: readonly number[],
+): (readonly [Table, Column])[] {
+  return tables.flatMap((table) => {
+    const isOwn = table.id === held.id;
+    if (!isOwn && (table.schema !== held.schema || table.name !== held.name)) {
+      const twin = !peers.includes(table.id) && twinIn(table, held);
+      return twin ? [[table, twin] as const] : [];
+    }
+    if (held.isGone) return [];
+    const isLost = !table.streamed.some((it) => it.name === held.column.name);
+    return table.streamed.filter(({ name, number, kind }) =>
+      (isOwn ? number > held.last : !held.siblings.includes(name)) &&
+      (kind === "S" || kind === held.column.kind) &&
+      (isLost || isAlike(name, held.column.name))
+    ).map((column) => [table, column] as const);
+  });
+}
+
+/** The column with the held column's name, if the table also has most of its siblings. */
+function twinIn({ streamed }: Table, held: Held): Column | undefined {
+  const twin = streamed.find(({ name }) => name === held.column.name);
+  const shared = twin &&
+    streamed.filter(({ name }) => held.siblings.includes(name));
+  return shared && 2 * shared.length > held.siblings.length ? twin : undefined;
+}
+
+function hasColumn({ streamed }: Table, { column }: Held): boolean {
+  return streamed.some(({ number }) => number === column.number);
+}
+
+/** True if one name has a word of the other. */
+function isAlike(one: string, other: string): boolean {
+  const has = (a: string, b: string): boolean =>
+    (b.match(/\p{Lu}?\p{Ll}{3,}|\p{L}{3,}/gu) ?? [b])
+      .some((word) => a.toLowerCase().includes(word.toLowerCase()));
+  return has(one, other) || has(other, one);
+}
+
+function doubtOf(column: string, held: Held): string {
+  return `its new column ${quote(column)} may replace the excluded column ${
+    quote(`${held.name}.${held.column.name}`)
+  }. Name it in "exclude_columns", or in "include_columns" to send it`;
+}

@@ -1,0 +1,91 @@
+/** What the copy of each table has, as the cluster remembers it. Each table has its own text. */
+import type { StageMemory, TableName } from "../../connector/contract.ts";
+import { digest } from "../../connector/digest.ts";
+import type { SourceTable, TableNotice } from "../../data/table_change.ts";
+import type { Description, MigrationStep } from "./steps.ts";
+
+/** The stored form. Later versions must read it. */
+export interface Entry {
+  readonly id: string;
+  readonly origin: string;
+  /** The target has all changes before this position. Repeats of them may have an earlier description. */
+  readonly at: string;
+  /** Holds once the `open` migration is done. */
+  readonly description: Description;
+  readonly open?: OpenMigration | undefined;
+  /** True if another table has taken over the copy. */
+  readonly isReplaced?: true;
+}
+
+export interface OpenMigration {
+  readonly table: SourceTable;
+  readonly notice: TableNotice;
+  /** The first step may be done in part. */
+  readonly steps: readonly MigrationStep[];
+  readonly needsCopy: boolean;
+  /** The id of the table that had this name. */
+  readonly displaced?: string | undefined;
+}
+
+export class Descriptions {
+  readonly #memory: StageMemory | undefined;
+  readonly #texts = new Map<string, unknown>();
+
+  constructor(memory: StageMemory | undefined) {
+    this.#memory = memory;
+  }
+
+  /** Another router may have written. */
+  forget(): void {
+    if (this.#memory) this.#texts.clear();
+  }
+
+  async get(id: string, origin: string): Promise<Entry | undefined> {
+    const entry = await this.#load<Entry>(entryName(id));
+    return entry?.origin === origin ? entry : undefined;
+  }
+
+  set(entry: Entry): Promise<void> {
+    return this.#save(entryName(entry.id), entry);
+  }
+
+  /** The table whose copy has this name. */
+  async holderOf(table: TableName, origin: string): Promise<Entry | undefined> {
+    const id = await this.#load<string>(entryName(nameOf(table), "name"));
+    const entry = id === undefined ? undefined : await this.get(id, origin);
+    return entry && !entry.isReplaced &&
+        nameOf(entry.description) === nameOf(table)
+      ? entry
+      : undefined;
+  }
+
+  hold(table: SourceTable): Promise<void> {
+    return this.#save(entryName(nameOf(table), "name"), idOf(table));
+  }
+
+  async #load<T>(name: string): Promise<T | undefined> {
+    if (!this.#texts.has(name)) {
+      const text = await this.#memory?.load(name);
+      this.#texts.set(name, text ? JSON.parse(text) : undefined);
+    }
+    return this.#texts.get(name) as T | undefined;
+  }
+
+  async #save(name: string, value: unknown): Promise<void> {
+    await this.#memory?.save(name, JSON.stringify(value));
+    this.#texts.set(name, value);
+  }
+}
+
+/** Stays as long as the table is the same. */
+export function idOf(table: TableName & Pick<SourceTable, "id">): string {
+  return table.id ?? nameOf(table);
+}
+
+export function nameOf({ schema, name }: TableName): string {
+  return `${schema}\0${name}`;
+}
+
+function entryName(id: string, kind = "table"): string {
+  return `${kind}-${digest([id]).slice(0, 16)}`;
+}

@@ -1,0 +1,150 @@
+/**
+ * Takes a target through the migration that a notice shows. The cluster has the steps before the first one
+ * begins, and hears of each that is done. So after a crash only the last step comes again.
+ */
+import { digest } from "../../connector/digest.ts";
+import { announcesCopy, type TableNotice } from "../../data/table_change.ts";
+import type { ChangeCursor } from "../cursor.ts";
+import type { MirrorSession } from "../session.ts";
+import { tableLabel } from "../stops.ts";
+import type { MirrorTarget } from "../target.ts";
+import { Descriptions, type Entry, idOf, nameOf } from "./descriptions.ts";
+import {
+  descriptionOf,
+  type MigrationStep,
+  planMigration,
+  planReplacement,
+} from "./steps.ts";
+
+export class Migrator {
+  readonly descriptions: Descriptions;
+  readonly #session: MirrorSession;
+  readonly #target: MirrorTarget;
+
+  constructor(session: MirrorSession, target: MirrorTarget) {
+    this.descriptions = new Descriptions(session.stage.memory);
+    this.#session = session;
+    this.#target = target;
+  }
+
+  /** True if `follow` would store something. All earlier changes must be durable by then. */
+  async isDue({ table }: ChangeCursor, notice: TableNotice): Promise<boolean> {
+    const own = await this.descriptions.get(idOf(table), table.origin);
+    if (!own) return notice.details !== undefined;
+    if (own.open || !notice.details) return own.open !== undefined;
+    const { after } = planMigration(own.description, table, notice, "");
+    return own.isReplaced ??
+      JSON.stringify(after) !== JSON.stringify(own.description);
+  }
+
+  async follow(changes: ChangeCursor, notice: TableNotice): Promise<void> {
+    const { table, position: at } = changes, { origin } = table;
+    const { descriptions } = this, id = idOf(table);
+    const stored = await descriptions.get(id, origin);
+    if (stored?.open) await this.#finish(changes, stored);
+    if (!await this.isDue(changes, notice)) return;
+    const own = stored?.isReplaced
+      ? undefined
+      : await descriptions.get(id, origin);
+    const hasName = own && nameOf(own.description) === nameOf(table);
+    const holder = hasName
+      ? undefined
+      : await descriptions.holderOf(table, origin);
+    const tag = digest([origin, at]).slice(0, 8);
+    const plan = own
+      ? planMigration(own.description, table, notice, tag)
+      : holder && planReplacement(holder.description, table, notice, tag);
+    const description = plan?.after ?? descriptionOf(table, notice);
+    if (!plan) {
+      if (stored) await this.#awaitCopy(changes);
+      await descriptions.hold(table);
+    }
+    const steps = plan?.steps ?? [];
+    // The value of a new column has not passed the functions.
+    const needsCopy = plan?.needsCopy ||
+      steps.some(({ kind }) => kind === "add column") &&
+        await this.#session.stage.feed?.isDirect() === false;
+    const open = steps.length > 0 || holder || needsCopy
+      ? { table, notice, steps, needsCopy, displaced: holder?.id }
+      : undefined;
+    const entry = { id, origin, at, description, open };
+    await descriptions.set(entry);
+    if (open) await this.#finish(changes, entry);
+  }
+
+  async #finish(changes: ChangeCursor, entry: Entry): Promise<void> {
+    const { descriptions } = this;
+    let open = entry.open!;
+    if (open.displaced && open.steps[0]?.kind !== "rename table") {
+      await this.#displace(entry, undefined);
+    }
+    for (const step of open.steps) {
+      const isDone = await this.#run(changes, entry, step);
+      if (step.kind === "rename table") {
+        if (!isDone) await this.#awaitCopy(changes);
+        await this.#displace(entry, isDone ? step : undefined);
+      }
+      // A target that cannot rename has no table for the further steps.
+      const steps = !isDone && step.kind === "rename table"
+        ? []
+        : open.steps.slice(1);
+      open = {
+        ...open,
+        steps,
+        needsCopy: open.needsCopy || !isDone,
+        displaced: undefined,
+      };
+      await descriptions.set({ ...entry, open });
+      if (steps.length === 0) break;
+    }
+    // A table that waits gets its copy when the wait ends.
+    if (
+      open.needsCopy && !announcesCopy(changes.notice) &&
+      !this.#session.waits.get(entry.id)
+    ) await this.#session.requestCopy(changes.table);
+    await descriptions.set({ ...entry, open: undefined });
+  }
+
+  /** The step sees the notice that it was planned for. After a crash the cursor can have a later one. */
+  async #run(
+    changes: ChangeCursor,
+    { open }: Entry,
+    step: MigrationStep,
+  ): Promise<boolean> {
+    const { table, notice } = changes, label = tableLabel(open!.table);
+    this.#session.stage.log.info("Migrating table", {
+      table: label,
+      step: step.kind,
+    });
+    Object.assign(changes, { table: open!.table, notice: open!.notice });
+    try {
+      return await this.#target.migrate?.(changes, step) === "done";
+    } finally {
+      Object.assign(changes, { table, notice });
+    }
+  }
+
+  /** Gives the name to the table. Its former holder has moved aside, or has lost its copy. */
+  async #displace(
+    { origin, at, open }: Entry,
+    rename: MigrationStep & { kind: "rename table" } | undefined,
+  ): Promise<void> {
+    const { descriptions } = this, { displaced, table } = open!;
+    const other = displaced && await descriptions.get(displaced, origin);
+    if (other) {
+      const description = { ...other.description, ...rename?.aside };
+      await descriptions.set({
+        ...other,
+        at,
+        description,
+        ...!rename && { isReplaced: true },
+      });
+    }
+    await descriptions.hold(table);
+  }
+
+  /** The target has no place for the table's changes yet. */
+  #awaitCopy({ table, position }: ChangeCursor): Promise<void> {
+    return this.#session.waits.add(table, position);
+  }
+}

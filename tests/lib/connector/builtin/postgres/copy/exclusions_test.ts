@@ -1,0 +1,100 @@
+import { assertEquals } from "@std/assert";
+import {
+  excluderOf,
+  type ExclusionOptions,
+  type Exclusions,
+  review,
+} from "../../../../../../lib/connector/builtin/postgres/copy/exclusions.ts";
+import { tableOf } from "./marks.ts";
+
+type Tables = readonly ReturnType<typeof tableOf>[];
+const first = tableOf("id name password");
+
+/** Looks at the catalog once for each list. Returns the columns that each table then sends. */
+function sent(
+  looks: readonly Tables[],
+  more: ExclusionOptions = {},
+  isSent = false,
+): string[] {
+  const options = { exclude_columns: ["users.password"], ...more };
+  let exclusions: Exclusions = {}, doubts: ReadonlyMap<number, string>;
+  // A second look must not end a doubt.
+  for (const tables of [...looks, looks.at(-1)!]) {
+    ({ exclusions, doubts } = review(
+      JSON.parse(JSON.stringify(exclusions)),
+      tables,
+      options,
+      () => isSent,
+    ));
+  }
+  const isExcluded = excluderOf(exclusions, options);
+  return looks.at(-1)!.map((table) =>
+    doubts.has(table.id)
+      ? "waits"
+      : table.streamed.flatMap((it) => isExcluded(table, it) ? [] : it.name)
+        .join(" ")
+  );
+}
+
+Deno.test("review() holds a column through renames, and what then takes its name", () => {
+  const renamed = tableOf("id name digest", "people");
+  assertEquals(sent([[first], [renamed]]), ["id name"]);
+  assertEquals(sent([[first], [tableOf("id password name")]]), ["id"]);
+  assertEquals(
+    sent([[first], [renamed], [tableOf("id name - digest", "people")]]),
+    ["id name"],
+  );
+  assertEquals(
+    sent([[first], [renamed], [tableOf("id digest name", "people", 8)]]),
+    ["id name"],
+  );
+});
+
+Deno.test("review() lets a table wait whose new column may replace an excluded one", () => {
+  const beside = tableOf("id name password newPassword");
+  assertEquals(sent([[first], [beside]]), ["waits"]);
+  assertEquals(sent([[first], [beside], [tableOf("id name - password")]]), [
+    "id name",
+  ]);
+  assertEquals(
+    sent([[first], [beside]], { include_columns: ['users."newPassword"'] }),
+    ["id name newPassword"],
+  );
+  assertEquals(sent([[first], [tableOf("id name - hash")]]), ["waits"]);
+  assertEquals(sent([[first], [tableOf("id name hash", "users", 8)]]), [
+    "waits",
+  ]);
+  assertEquals(
+    sent([[first], [tableOf("id name password bio password_age:int")]]),
+    ["id name bio password_age"],
+  );
+  assertEquals(
+    sent([[first], [tableOf("id name -")], [tableOf("id name - bio")]]),
+    ["id name bio"],
+  );
+});
+
+Deno.test("review() lets a new table wait that looks like the table of an excluded column", () => {
+  const twin = tableOf("id name password", "users_new", 8);
+  assertEquals(sent([[first], [first, twin]]), ["id name", "waits"]);
+  assertEquals(sent([[first], [twin]]), ["waits"]);
+  assertEquals(sent([[first], [first, twin], [{ ...twin, name: "users" }]]), [
+    "id name",
+  ]);
+  assertEquals(sent([[first, twin]]), ["id name", "id name password"]);
+  assertEquals(
+    sent([[first], [first, tableOf("id host password", "servers", 8)]]),
+    ["id name", "id host password"],
+  );
+});
+
+Deno.test("review() doubts a pattern that has never matched, unless its table was copied as it is", () => {
+  const other = tableOf("id total", "orders", 8),
+    renamed = tableOf("id name digest");
+  assertEquals(sent([[renamed, other]]), ["waits", "id total"]);
+  assertEquals(sent([[{ ...first, name: "people" }, other]]), [
+    "waits",
+    "id total",
+  ]);
+  assertEquals(sent([[renamed]], {}, true), ["id name digest"]);
+});
