@@ -91,7 +91,11 @@ export interface SourceTables {
   /** Differs for each running database. */
   readonly database: string;
   /** With `mayOmit`, the table has large values that an update leaves out if it does not change them. */
-  readonly tables: readonly (TableName & { readonly mayOmit?: boolean })[];
+  readonly tables: readonly (TableName & {
+    readonly mayOmit?: boolean;
+    /** The names of the checks that rows of the table break. */
+    readonly brokenChecks?: readonly string[];
+  })[];
   /** The source also reads each new table that matches one of `patterns` and none of `excluded`. */
   readonly patterns: readonly string[];
   readonly excluded: readonly string[];

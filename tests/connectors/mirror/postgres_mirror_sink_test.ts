@@ -187,17 +187,37 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
     },
   );
 
-  await t.step("shows the statement for a table without a key", async () => {
+  await t.step("gives a table without a key the source's key", async () => {
     await sql`create table theirs as select 1 as id`;
     const c = new Changes("theirs");
-    const batch = [...c.start(), c.copied({ id: 2 }), c.end()];
     await using sink = await open("theirs", { replace_rows: true });
-    await sql.unsafe(
-      /Run there: (.*)/.exec(await stop(sink.write(batch)))![1]!,
-    );
-    await sink.write(batch);
-    assertEquals(await rows("theirs"), ["(2,,)"]);
+    await sink.write([...c.start(), c.copied({ id: 2 }), c.end()]);
+    await sink.write([c.put({ id: 2, email: "a" })]);
+    assertEquals(await rows("theirs"), ["(2,a,)"]);
   });
+
+  await t.step(
+    "shows the old rows while it builds a table again, also after a restart",
+    async () => {
+      const c = new Changes("rebuilt");
+      await using first = await open("rebuilt");
+      await first.write([...c.start(), c.put({ id: 1, email: "a" }), c.end()]);
+      c.table = {
+        ...c.table,
+        columns: c.table.columns.with(0, ["id", "date"]),
+      };
+      const [one, two] = ["2024-01-01", "2024-01-02"];
+      const begun = [c.announce(), c.put({ id: two }), ...c.start()];
+      await first.write([...begun, c.copied({ id: one })]);
+      await using second = await open("rebuilt");
+      await second.write([...begun, c.put({ id: two, email: "b" })]);
+      assertEquals(await rows("rebuilt"), ["(1,a,)"]);
+      const end = c.end();
+      await second.write([end]);
+      await first.write([end]);
+      assertEquals(await rows("rebuilt"), [`(${one},,)`, `(${two},b,)`]);
+    },
+  );
 
   await t.step(
     "lets a migration outlive the timeout of its batch",

@@ -65,7 +65,7 @@ testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
   await t.step("has every type exactly", () => everyType(server, router));
 
   await t.step(
-    "follows migrations, and names the statement for one that it cannot follow",
+    "follows migrations of a table whose names are odd",
     async () => {
       await using trial = await start("migrations");
       const { source, target } = trial;
@@ -87,11 +87,6 @@ testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
       ) as [postgres.Row];
       assertEquals([labels, kept], ["{a,m,z}", 1]);
       await source`alter table items alter id type text using 'id ' || id`;
-      const reason = await trial.stopped(
-        "copy",
-        '"id" is text at the source and integer at the target',
-      );
-      await target.unsafe(/alter table .*/.exec(reason)![0]);
       await trial.equal();
     },
   );

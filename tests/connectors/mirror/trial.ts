@@ -1,5 +1,5 @@
 /** A mirror from PostgreSQL to PostgreSQL in a router, with the pipeline file that a user writes. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import postgres from "postgres";
 import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -93,6 +93,16 @@ export class Trial implements AsyncDisposable {
       return reason.includes(text);
     });
     return reason;
+  }
+
+  /** Waits until `status` advises statements with this start, and returns them. */
+  async advice(start: string): Promise<string> {
+    let shown = "";
+    await until(async () =>
+      (shown = (await this.#router.ctl("status", this.#id)).stdout)
+        .includes(`un at the target: ${start}`)
+    ).catch(() => assertStringIncludes(shown, start));
+    return /un at the target: (.*)/.exec(shown)![1]!;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

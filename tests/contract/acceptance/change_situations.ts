@@ -131,11 +131,16 @@ export const changeSituations = {
     const c = target.changes();
     await using sink = await target.open();
     const copied = [1, 2].map((id) => ({ id, tag: "x" }));
-    await sink.write([
+    const records = [
       ...c.start(),
       ...copied.map((row) => c.copied(row)),
       c.end(),
-    ]);
+    ];
+    await target.copies.stopsAt?.field?.mend(
+      c.table,
+      (await assertRejects(() => sink.write(records), Error)).message,
+    );
+    await sink.write(records);
     await using restarted = await target.open();
     await restarted.write([c.put({ id: 1 })]);
     assertEquals(await target.rows("id", "tag"), ["1,", "2,x"]);

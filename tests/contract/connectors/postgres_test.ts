@@ -176,10 +176,6 @@ accept({
   start,
   mirror: {
     from: mirrorSources,
-    exempt: {
-      "missing field of a function":
-        "the user adds the column, so it keeps its value as the target's own columns do",
-    },
     open: (_, server) => postgresCopies(server),
   },
   lookup: {

@@ -92,7 +92,6 @@ export function postgresCopies(server: PostgresServer): Copies {
         insert into ${nameOf(table)} (id) values (99)`),
     stopsAt: {
       field: showsStatement(/the field "tag" has no column/),
-      key: showsStatement(/no unique key on \("id", ?"part"\)/),
     },
   };
 }

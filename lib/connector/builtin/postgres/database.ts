@@ -11,6 +11,8 @@ import { addressOf, loginPlanOf } from "./login/login_plan.ts";
 export { disconnect };
 
 export type Sql = postgres.Sql;
+/** A client, or one connection that it has reserved. */
+export type Queries = postgres.ISql;
 export type Settings = { readonly [name: string]: string };
 
 const textType = 25;

@@ -45,6 +45,8 @@ export const postgresSlotLookMs = 200;
 export const postgresSilenceMs = 30_000;
 /** Time for one statement that prepares a source. Then the server cancels it, and it is tried again. */
 export const postgresStatementTimeoutMs = 15_000;
+/** Time for which `apply` looks for rows that break checks. Then it warns of each check that it has not cleared. */
+export const postgresCheckSearchMs = 2_000;
 /** Time for which a source waits for the lock of a table. Then it tries again later. */
 export const postgresLockTimeoutMs = 2_000;
 /** Time after a warning of text that is not UTF-8. Until then, more such text gets no warning. */

@@ -1,9 +1,10 @@
 /** Finds what `apply` must say about a source: what cannot work, and which changes may not arrive. */
 import { quote } from "../../../base/errors.ts";
-import type { SourceTables, StageName } from "../../contract.ts";
+import type { SourceTables, StageName, TableName } from "../../contract.ts";
 import { checkCopy } from "./copy/copy_check.ts";
 import { databaseIdOf, misfit, type Sql, withDatabase } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
+import { postgresCheckSearchMs } from "./limits.ts";
 import { inspect, type Inspection } from "./slot.ts";
 import { hasWildcard } from "./table_patterns.ts";
 
@@ -121,10 +122,39 @@ export function mirroredTables(
       join pg_namespace n on n.oid = relnamespace order by 1, 2`;
     return {
       database: await databaseIdOf(sql),
-      tables: [...tables],
+      tables: await withBrokenChecks(sql, tables),
       patterns: options.tables?.filter(hasWildcard) ?? [],
       excluded: options.exclude ?? [],
       hasRun: Boolean(slot),
     };
   });
+}
+
+/** A check that is NOT VALID lets old rows break it. If the search for one takes too long, the check counts as broken. */
+async function withBrokenChecks(
+  sql: Sql,
+  tables: SourceTables["tables"],
+): Promise<SourceTables["tables"]> {
+  const checks = await sql<(TableName & { check: string; query: string })[]>`
+    select nspname as schema, relname as name, conname as check,
+      format('select from %s where not (%s) limit 1', conrelid::regclass, pg_get_expr(conbin, conrelid)) as query
+    from pg_constraint join pg_class c on c.oid = coalesce(pg_partition_root(conrelid), conrelid)
+    join pg_namespace n on n.oid = relnamespace
+    where contype = 'c' and not convalidated and coninhcount = 0`;
+  const isOf = (a: TableName, b: TableName): boolean =>
+    a.schema === b.schema && a.name === b.name;
+  const own = checks.filter((it) => tables.some((table) => isOf(it, table)));
+  const timeoutMs = Math.ceil(postgresCheckSearchMs / own.length);
+  const broken: typeof own = [];
+  for (const each of own) {
+    const isBroken = await sql.batch([
+      sql`select set_config('statement_timeout', ${`${timeoutMs}`}, true)`,
+      sql.unsafe(each.query, [], { simple: false }),
+    ]).then(([, rows]) => rows.length > 0, () => true);
+    if (isBroken) broken.push(each);
+  }
+  return tables.map((table) => ({
+    ...table,
+    brokenChecks: broken.filter((it) => isOf(it, table)).map((it) => it.check),
+  }));
 }

@@ -30,14 +30,13 @@ import {
 import type { SinkOptions } from "../definition.ts";
 import { inspectionLockMs } from "../limits.ts";
 import { writeArray } from "../cell_texts.ts";
+import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { sameKey } from "./table_statements.ts";
 import {
   alone,
   keyIndexOf,
   readTarget,
-  sqlNameOf,
   type TargetColumn,
-  targetOf,
   type TargetTable,
   type UniqueKey,
 } from "./target_table.ts";

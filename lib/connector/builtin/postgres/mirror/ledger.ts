@@ -6,9 +6,17 @@
 import postgres from "postgres";
 import type { MirrorSession } from "../../../../mirror/session.ts";
 import { mirrorStop } from "../../../../mirror/stops.ts";
-import { type Sql, textParameter, textsParameter } from "../database.ts";
+import {
+  type Queries,
+  type Sql,
+  textParameter,
+  textsParameter,
+} from "../database.ts";
 import { copyIn } from "../copied_rows.ts";
-import { postgresLockTimeoutMs } from "../limits.ts";
+import {
+  postgresLockTimeoutMs,
+  postgresStatementTimeoutMs,
+} from "../limits.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
 
 /** A row of `conveyor.mirror_tables`. */
@@ -29,10 +37,10 @@ export interface Claim {
 
 type Query = postgres.PendingQuery<postgres.Row[]>;
 
-export interface Work {
+interface Work {
   /** If it is empty, the position stays. */
   readonly position: string;
-  readonly statements: readonly (Statement | Query)[];
+  readonly statements: readonly Statement[];
   /** 0 for a step whose time grows with a table. */
   readonly timeoutMs: number;
 }
@@ -81,10 +89,28 @@ const tablesSql = `
     end loop;
   end $$`;
 
+/** A ledger of d4ace07 lacks these tables. Each user of the ledger gets the rights for them. */
+const migrationTablesSql = `
+  create table conveyor.table_states (id integer primary key, state jsonb not null);
+  create table conveyor.set_aside (
+    id integer generated always as identity primary key, at timestamptz not null default now(),
+    table_id integer not null, kind text not null, name text not null, reason text not null,
+    definition text
+  );
+  do $$ declare role oid; begin
+    for role in
+      select grantee from pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner)))
+      where oid = 'conveyor.mirror_tables'::regclass and privilege_type = 'UPDATE'
+    loop
+      execute format('grant all on conveyor.table_states, conveyor.set_aside to %s',
+        case role when 0 then 'public' else role::regrole::text end);
+    end loop;
+  end $$`;
+
 /** The settings are local, so they also hold behind a pooler. */
 const openingSql = `
   select set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true),
-    set_config('idle_in_transaction_session_timeout', $1, true),
+    set_config('idle_in_transaction_session_timeout', $3, true),
     set_config('lc_monetary', 'C', true), set_config('array_nulls', 'on', true),
     set_config('xmloption', 'content', true), set_config('row_security', 'off', true),
     set_config('jit', 'off', true),
@@ -122,12 +148,12 @@ export class Ledger {
     const { name: mirror, history } = session;
     // A restored target has a lower position than the mirror's last known write.
     const committed = await history.load(origin);
-    if (!await hasLedger(sql)) {
+    if (!await hasTable(sql, "conveyor.table_states")) {
       const [schema] =
         await sql`select from pg_namespace where nspname = 'conveyor'`;
-      await sql.unsafe(
-        `${schema ? "" : "create schema conveyor;"}${tablesSql}`,
-      ).simple();
+      const start = schema ? "" : "create schema conveyor;";
+      await createOnce(sql, "conveyor.mirrors", start + tablesSql);
+      await createOnce(sql, "conveyor.table_states", migrationTablesSql);
     }
     const [row] = await sql`
       insert into conveyor.mirrors as m (mirror, origin) values (${mirror}, ${origin})
@@ -152,9 +178,7 @@ export class Ledger {
       [this.#opening(timeoutMs)],
       queries,
     );
-    for (const each of statements) {
-      if ("arrays" in each) each.arrays.forEach(free);
-    }
+    for (const { arrays } of statements) arrays?.forEach(free);
   }
 
   /** Runs a COPY in one transaction. `reached` gives the position after the last piece. */
@@ -184,10 +208,35 @@ export class Ledger {
     }
   }
 
+  /** Runs `work` in one transaction without a timeout. `work` must use only the client that it gets. */
+  async transact<T>(
+    position: string,
+    work: (sql: Queries) => Promise<T>,
+  ): Promise<T> {
+    using sql = await this.#sql.reserve();
+    try {
+      // With this lock, no other router writes between the reads of `work` and its commit.
+      const [, , [row]] = await sql.batch([
+        sql`begin`,
+        this.#opening(0),
+        sql`select writes from conveyor.mirrors
+          where mirror = ${this.#session.name} and origin = ${this.origin} for update`,
+      ]);
+      this.isOvertaken = Number(row?.writes) !== this.#writes;
+      if (this.isOvertaken) throw new Overtaken();
+      const result = await work(sql);
+      await this.#advance(sql, position, [], [sql`commit`]);
+      return result;
+    } catch (error) {
+      await sql`rollback`.catch(() => {});
+      throw error;
+    }
+  }
+
   #queries(statements: Work["statements"]): Query[] {
     const sql = this.#sql;
     return statements.map((each) =>
-      each instanceof Promise ? each : sql.unsafe<postgres.Row[]>(
+      sql.unsafe<postgres.Row[]>(
         each.text,
         each.arrays?.map((array) => textsParameter(sql, array)),
       )
@@ -200,6 +249,7 @@ export class Ledger {
       timeoutMs,
       // A migration that waits for its lock makes all readers of the table wait.
       timeoutMs === 0 ? postgresLockTimeoutMs : 0,
+      timeoutMs || postgresStatementTimeoutMs,
     );
   }
 
@@ -238,9 +288,24 @@ export class Ledger {
   }
 }
 
-export async function hasLedger(sql: Sql): Promise<boolean> {
-  const [row] =
-    await sql`select to_regclass('conveyor.mirrors') is not null as found`;
+export function hasLedger(sql: Sql): Promise<boolean> {
+  return hasTable(sql, "conveyor.mirrors");
+}
+
+/** Another mirror may run the same statements at the same time. */
+async function createOnce(
+  sql: Sql,
+  table: string,
+  statements: string,
+): Promise<void> {
+  if (await hasTable(sql, table)) return;
+  await sql.unsafe(statements).simple().catch(async (error) => {
+    if (!await hasTable(sql, table)) throw error;
+  });
+}
+
+async function hasTable(sql: Sql, name: string): Promise<boolean> {
+  const [row] = await sql`select to_regclass(${name}) is not null as found`;
   return row!.found;
 }
 
@@ -267,8 +332,25 @@ export async function claimOf(
   return claim;
 }
 
+export async function takeClaim(
+  sql: Queries,
+  target: string,
+  source: string,
+  mirror: string,
+): Promise<Claim> {
+  const [claim] = await sql<Claim[]>`
+    insert into conveyor.mirror_tables as t (target, source, mirror) values (${target}, ${source}, ${mirror})
+    on conflict (target) do update set mirror = t.mirror returning *`;
+  return claim!;
+}
+
 export function oldKeysOf({ id }: Claim): string {
   return `conveyor.old_keys_${id}`;
+}
+
+/** The table that is built to replace the rows of the claimed one. */
+export function nextTableOf({ id }: Claim): string {
+  return `conveyor.next_${id}`;
 }
 
 /** Providers grant the setting in their own ways, so only a trial tells. */

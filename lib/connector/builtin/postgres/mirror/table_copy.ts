@@ -3,49 +3,45 @@
  * of old keys. Each write removes its key there. So the keys that are left at the end of the copy are those
  * of the rows that the source no longer has.
  */
-import postgres from "postgres";
 import type {
+  RowSet,
   SourceColumn,
   SourceTable,
   TableNotice,
 } from "../../../../data/table_change.ts";
-import { RowReader } from "../../../../mirror/changes/rows.ts";
+import { RowReader, withFields } from "../../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
-import { mirrorStop, tableLabel, tableStop } from "../../../../mirror/stops.ts";
+import { tableLabel, tableStop } from "../../../../mirror/stops.ts";
 import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
-import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { isTemporary, wordsOf } from "../database.ts";
-import { type Claim, oldKeysOf, type Work } from "./ledger.ts";
-import { migrationsFor, requireKeyIndex, typeSql } from "./migrations.ts";
+import type { Alteration } from "./alteration.ts";
+import { type Claim, oldKeysOf } from "./ledger.ts";
+import { isClaimedBy, type Place } from "./place.ts";
+import { beginRebuild, finishRebuild } from "./rebuild.ts";
+import { unprovenChecks } from "./rules.ts";
+import { sqlNameOf } from "./sql_names.ts";
+import { fitTable } from "./table_fit.ts";
+import { rowsSql } from "./table_plan.ts";
+import { including } from "./table_state.ts";
 import { sameKey, type TablePair } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
-import { alone, hasRows, sqlNameOf, type TargetTable } from "./target_table.ts";
+import {
+  alone,
+  columnOf,
+  hasRows,
+  keyIndexOf,
+  type TargetColumn,
+} from "./target_table.ts";
 
 export class PostgresCopy implements TableCopy {
   readonly #target: PostgresTarget;
-  readonly #source: TableName;
-  readonly #name: TableName;
-  /** Both exist if there is no loss. */
-  readonly #table: TargetTable | undefined;
-  readonly #claim: Claim | undefined;
-  /** The columns of the target that a function fills. */
-  readonly #added: SourceColumn[] = [];
+  readonly #place: Place;
   /** Undefined once a notice has changed the table or its claim. */
   #epoch: number | undefined;
 
-  constructor(
-    target: PostgresTarget,
-    source: TableName,
-    name: TableName,
-    table: TargetTable | undefined,
-    claim: Claim | undefined,
-  ) {
+  constructor(target: PostgresTarget, place: Place) {
     this.#target = target;
-    this.#source = source;
-    this.#name = name;
-    this.#table = table;
-    this.#claim = claim;
+    this.#place = place;
     this.#epoch = target.epoch;
   }
 
@@ -54,15 +50,16 @@ export class PostgresCopy implements TableCopy {
   }
 
   get isOwn(): boolean {
-    return Boolean(this.#table && this.#claim) && !this.otherOwner;
+    const place = this.#place;
+    return Boolean(place.table) &&
+      isClaimedBy(place, this.#target.session.name);
   }
 
   get otherOwner(): string | undefined {
-    const claim = this.#claim, source = this.#source;
-    if (
-      !claim || claim.mirror === this.#target.session.name &&
-        claim.source === sqlNameOf(source)
-    ) return undefined;
+    const place = this.#place, { claim, source } = place;
+    if (!claim || isClaimedBy(place, this.#target.session.name)) {
+      return undefined;
+    }
     return `Cannot mirror table ${tableLabel(source)} to ${claim.target}: ` +
       `stage ${claim.mirror} keeps the copy of ${claim.source} there. ` +
       'Change the option "table". If that copy has ended, run at the target: ' +
@@ -70,18 +67,19 @@ export class PostgresCopy implements TableCopy {
   }
 
   async foreignRows(): Promise<string | undefined> {
-    const table = this.#table;
-    if (this.#claim || !table || !await this.#hasRows(table)) {
-      return undefined;
-    }
+    const { table, claim } = this.#place;
+    if (claim || !table) return undefined;
+    const target = this.#target;
+    if (!await target.atNotice(hasRows(target.sql, table))) return undefined;
     return `Table ${table.sqlName} of the target has rows that this mirror did not write, and a copy would remove them. ` +
       'Empty the table, change the option "table", or set replace_rows: true';
   }
 
   /** A new copy makes up for lost changes. */
   loss({ table, notice }: ChangeCursor): string | undefined {
-    const claim = this.#claim, sqlName = sqlNameOf(this.#name);
-    const isIntact = this.#table && claim &&
+    const { claim, name, state, next } = this.#place, sqlName = sqlNameOf(name);
+    const isIntact = this.#place.table && claim &&
+      (state.rebuild !== "running" || next || notice?.kind === "copy") &&
       (notice?.kind === "copy" || !claim.lost_changes) &&
       (notice?.kind !== "table" || claim.origin === table.origin);
     if (isIntact) return undefined;
@@ -90,122 +88,120 @@ export class PostgresCopy implements TableCopy {
       : `Table ${sqlName} is missing at the target, or has not got the rows that the source has copied`;
   }
 
-  /** Changes of different tables do not arrive in the order that foreign keys need. */
-  async check(): Promise<void> {
-    const { sql, isReplica } = this.#target, table = this.#table;
-    if (isReplica || !table?.hasTriggers) return;
-    const [row] = await sql`select current_user as name`;
-    throw mirrorStop(
-      `Table ${table.sqlName} of the target has foreign keys or triggers, which must not act on a copy. ` +
-        `Run there as a superuser: grant set on parameter session_replication_role to ${
-          identifier(row!.name)
-        }`,
-    );
+  async check(): Promise<readonly string[]> {
+    const { table, source } = this.#place;
+    await this.#target.requireNoTriggers(table);
+    const broken = this.#target.brokenChecks(source);
+    if (!table || broken.length === 0) return [];
+    return (await unprovenChecks(this.#target.sql, table.sqlName))
+      .filter((name) => broken.includes(name)).map((name) =>
+        `Rows of the source break the constraint ${
+          identifier(name)
+        } of ${table.sqlName}, which is NOT VALID. ` +
+        "The mirror drops it at the target when it refuses a row, and adds it again after the copy"
+      );
   }
 
-  async fit(
-    { table: source, position }: ChangeCursor,
-    { types, serials = [] }: TableNotice,
-  ): Promise<void> {
-    const { sql, ledger, session } = this.#target, claim = this.#claim;
-    const target = this.#name, isOld = position < ledger.position;
-    const wanted = { source, target, types, serials, isOld };
+  fit(changes: ChangeCursor, notice: TableNotice): Promise<void | "copy"> {
     this.#epoch = undefined;
-    const migrations = await this.#target.atNotice(
-      migrationsFor(sql, wanted, this.#table),
+    return this.#target.atNotice(
+      fitTable(this.#target, this.#place, changes, notice),
     );
-    if (claim && !claim.lost_changes && migrations.length === 0) return;
-    await this.#change("", [
-      ...migrations.map((text) => ({ text })),
-      sql`insert into conveyor.mirror_tables as t (target, source, mirror)
-        values (${sqlNameOf(target)}, ${sqlNameOf(source)}, ${session.name})
-        on conflict (target) do update set lost_changes = false`,
-    ]).catch((error) => {
-      if (!(error instanceof postgres.PostgresError) || isTemporary(error)) {
-        throw error;
-      }
-      throw tableStop(
-        source,
-        `${wordsOf(error)}. ` +
-          `Mend that, or run at the target: ${migrations.join("; ")}`,
-      );
-    });
   }
 
   async beginCopy({ table: source, position }: ChangeCursor): Promise<void> {
-    const { sql } = this.#target, table = this.#table!, claim = this.#claim!;
-    if (claim.origin === source.origin && position <= claim.since!) return;
-    requireKeyIndex(source, table);
+    const place = this.#place, table = place.table!, claim = place.claim!;
+    const isRepeat = claim.origin === source.origin && position <= claim.since!;
+    if (
+      isRepeat && (place.state.rebuild !== "due" || position < claim.since!)
+    ) {
+      return;
+    }
     const oldKeys = oldKeysOf(claim), key = source.key.map(identifier);
-    const hasOld = await this.#hasRows(table);
-    const texts = [
-      `drop table if exists ${oldKeys}`,
-      ...hasOld
-        ? [
-          `create table ${oldKeys} as select ${key} from ${alone(table)}`,
-          `create index on ${oldKeys} (${key})`,
-          `analyze ${oldKeys}`,
-        ]
-        : [],
-    ];
-    await this.#change(position, [
-      ...texts.map((text) => ({ text })),
-      sql`update conveyor.mirror_tables
-        set origin = ${source.origin}, since = ${position}, lost_changes = false,
-          old_key = ${hasOld ? keyText(source) : null}
-        where id = ${claim.id}`,
-      // An earlier target of this table gets no more changes, also if the option "table" names it again.
-      sql`update conveyor.mirror_tables set lost_changes = true
-        where mirror = ${claim.mirror} and source = ${claim.source} and id <> ${claim.id}`,
-    ]);
+    await this.#change(position, async (alteration) => {
+      const { sql, state } = alteration;
+      const rebuilds = state.rebuild || !keyIndexOf(table, source.key);
+      const hasOld = !rebuilds && await hasRows(sql, table);
+      await alteration.write(`drop table if exists ${oldKeys}`);
+      if (rebuilds) await beginRebuild(alteration, source);
+      if (hasOld) {
+        await alteration.write(
+          `create table ${oldKeys} as select ${key} from ${alone(table)};
+          create index on ${oldKeys} (${key}); analyze ${oldKeys}`,
+        );
+      }
+      await sql.batch([
+        sql`update conveyor.mirror_tables
+          set origin = ${source.origin}, since = ${position}, lost_changes = false,
+            old_key = ${hasOld ? keyText(source) : null}
+          where id = ${claim.id}`,
+        // An earlier target of this table gets no more changes, also if the option "table" names it again.
+        sql`update conveyor.mirror_tables set lost_changes = true
+          where mirror = ${claim.mirror} and source = ${claim.source} and id <> ${claim.id}`,
+      ]);
+    });
   }
 
   async sweep(
     { table: source, position }: ChangeCursor,
     since: string,
+    kept: readonly RowSet[] = [],
   ): Promise<void> {
-    const { sql } = this.#target, table = this.#table!, claim = this.#claim!;
-    if (claim.old_key === null || claim.origin !== source.origin) return;
-    const oldKeys = oldKeysOf(claim);
-    const isOfThisCopy = since === claim.since && tracksKey(claim, source);
-    const same = sameKey(table, requireKeyIndex(source, table), "t", "o");
-    const text = `delete from ${
-      alone(table)
-    } t using ${oldKeys} o where ${same}`;
-    await this.#change(position, [
-      ...isOfThisCopy ? [{ text }] : [],
-      { text: `drop table ${oldKeys}` },
-      sql`update conveyor.mirror_tables set old_key = null where id = ${claim.id}`,
-    ]);
+    const place = this.#place, table = place.table!, claim = place.claim!;
+    const { rebuild } = place.state, isOfThisCopy = since === claim.since;
+    if (claim.origin !== source.origin) return;
+    if (rebuild === "due" || rebuild && !isOfThisCopy) return;
+    // The rows of other tables must not follow a delete.
+    if (rebuild || claim.old_key) await this.#target.requireNoTriggers(table);
+    const oldKeys = oldKeysOf(claim), index = keyIndexOf(table, source.key);
+    await this.#change(position, async (alteration) => {
+      if (rebuild) return await finishRebuild(alteration, source, kept);
+      if (index && isOfThisCopy && tracksKey(claim, source)) {
+        await alteration.write(
+          `delete from ${alone(table)} t using ${oldKeys} o ` +
+            `where ${sameKey(table, index, "t", "o")} and not ${rowsSql(kept)}`,
+        );
+      }
+      if (claim.old_key !== null) {
+        await alteration.write(`drop table ${oldKeys};
+          update conveyor.mirror_tables set old_key = null where id = ${claim.id}`);
+      }
+      await alteration.restore("of this table");
+    });
+    if (rebuild) this.#target.epoch++;
   }
 
-  /** Stops if the target lacks a column or the key. */
   async open(changes: ChangeCursor): Promise<TableWriter> {
-    await this.check();
-    const transactions = this.#target.transactions!, source = changes.table;
-    const table = this.#table!, claim = this.#claim!;
-    const columns = new Map(table.columns.map((each) => [each.name, each]));
-    const [name, type] = source.columns.find(([name]) => !columns.has(name)) ??
-      [];
-    if (name !== undefined) {
-      throw changes.refusal(
-        `the target has lost a column. Run there: alter table ${table.sqlName} add ${
-          identifier(name)
-        } ${typeSql(type!)}. Then copy the table again with "conveyor recopy"`,
-      );
+    const target = this.#target, place = this.#place, source = changes.table;
+    const { state } = place, claim = place.claim!;
+    const table = place.next ?? place.table!;
+    const keyIndex = keyIndexOf(table, source.key);
+    if (state.rebuild === "due") return skippingWriter(changes);
+    if (!keyIndex || source.columns.some(([name]) => !columnOf(table, name))) {
+      // The copy brings a notice, and `fit` then gives the table what it has lost.
+      await target.skipUntilCopy(changes, "lacks a column or the key");
+      return skippingWriter(changes);
     }
+    await target.requireNoTriggers(table);
+    const transactions = target.transactions!;
+    const fields = table.columns.filter(({ name }) =>
+      state.fields.includes(name) && !source.columns.some(([it]) => it === name)
+    );
     const newReader = () =>
       new RowReader(changes.batch, {
         ...source,
-        columns: [...source.columns, ...this.#added],
+        columns: [
+          ...source.columns,
+          ...fields.map((it): SourceColumn => [it.name, it.plainType]),
+        ],
       });
-    const writer: TablePair & TableWriter & { reader: RowReader } = {
+    const writer: Mutable<TableWriter & TablePair> = {
       reader: newReader(),
       target: table,
-      keyIndex: requireKeyIndex(source, table),
+      keyIndex,
       oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
       hasOldRows: claim.old_key !== null,
-      isReplica: this.#target.isReplica,
+      isReplica: target.isReplica,
       add: (op) => transactions.add(writer, op),
       flush: () => transactions.commit(),
       truncate: () =>
@@ -213,36 +209,78 @@ export class PostgresCopy implements TableCopy {
           `${table.isReferenced ? "delete from" : "truncate"} ${alone(table)}`,
           ...claim.old_key ? [`truncate ${oldKeysOf(claim)}`] : [],
         ]),
-      // The source does not know the type of the field, so the target needs its column.
       addField: async (field) => {
         await transactions.commit();
-        const column = columns.get(field);
-        if (!column) {
-          throw changes.refusal(
-            `the field ${
-              JSON.stringify(field)
-            } has no column. Run at the target, with the type that it needs: ` +
-              `alter table ${table.sqlName} add ${identifier(field)} text`,
-          );
+        const column = await this.#addField(changes, field);
+        fields.push(column);
+        if (place.next) {
+          const { columns } = writer.target;
+          writer.target = { ...table, columns: [...columns, column] };
         }
-        this.#added.push([field, column.plainType]);
         writer.reader = newReader();
       },
     };
     return writer;
   }
 
-  #change(position: string, statements: Work["statements"]): Promise<void> {
+  /** The source does not know the type of a function's field, so the target needs its column. */
+  async #addField(changes: ChangeCursor, field: string): Promise<TargetColumn> {
+    const { next, state } = this.#place, table = this.#place.table!;
+    const column = columnOf(table, field), name = JSON.stringify(field);
+    if (!column) {
+      const [, now] = state.renamed.find(([old]) => old === field) ?? [];
+      const addition = `alter table ${table.sqlName} add ${
+        identifier(field)
+      } text`;
+      throw changes.refusal(
+        now === undefined
+          ? `the field ${name} has no column. Run at the target, with the type that it needs: ${addition}`
+          : `a function still writes the field ${name}, but the source has renamed that column to ${
+            JSON.stringify(now)
+          }. Apply a function that uses the new name`,
+      );
+    }
+    await this.#change("", async (alteration) => {
+      const fields = including(alteration.state.fields, field);
+      alteration.state = { ...alteration.state, fields };
+      if (!next) return;
+      await alteration.run(
+        `alter table ${next.sqlName} add if not exists ${
+          identifier(field)
+        } ${column.type}`,
+      );
+    });
+    return column;
+  }
+
+  /** A refusal stops the whole mirror, because the table could go on only with another copy. */
+  #change(
+    position: string,
+    work: (alteration: Alteration) => Promise<void>,
+  ): Promise<void> {
     const target = this.#target;
     this.#epoch = undefined;
     return target.atNotice(
-      target.ledger.commit({ position, statements, timeoutMs: 0 }),
+      target.alter(this.#place, position, work, tableStop),
     );
   }
+}
 
-  #hasRows(table: TargetTable): Promise<boolean> {
-    return this.#target.atNotice(hasRows(this.#target.sql, table));
-  }
+type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+/** For a table that a copy will bring whole. */
+function skippingWriter({ batch, table }: ChangeCursor): TableWriter {
+  const done = () => Promise.resolve();
+  const writer: Mutable<TableWriter> = {
+    reader: new RowReader(batch, table),
+    add: () => undefined,
+    truncate: done,
+    flush: done,
+    addField: (name) => {
+      writer.reader = new RowReader(batch, table = withFields(table, [name]));
+    },
+  };
+  return writer;
 }
 
 /** True if the table of old keys exists, and has the columns of the source's present key. */

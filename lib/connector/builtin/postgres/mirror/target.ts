@@ -1,10 +1,23 @@
 /** The target of `postgres` with `mirror: true`. It writes by its ledger, which each transaction advances. */
-import type { Notice } from "../../../../data/table_change.ts";
+import type postgres from "postgres";
+import type {
+  Notice,
+  SourceType,
+  TableNotice,
+} from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
 import type { MirrorSession } from "../../../../mirror/session.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+import {
+  mirrorStop,
+  tableLabel,
+  tableStop,
+  TableWait,
+} from "../../../../mirror/stops.ts";
 import type { MirrorTarget, TableCopy } from "../../../../mirror/target.ts";
 import type { SourceTables, TableName } from "../../../contract.ts";
+import { hasRouterBelow } from "../../../sink/router_level.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import {
   databaseIdOf,
   disconnect,
@@ -15,15 +28,31 @@ import {
 import type { SinkOptions } from "../definition.ts";
 import { matcherOf } from "../table_patterns.ts";
 import {
+  Alteration,
+  isRefusal,
+  missingRight,
+  shownWords,
+} from "./alteration.ts";
+import {
   claimOf,
   hasLedger,
   Ledger,
   mayBeReplica,
   requireLedgerRights,
+  takeClaim,
 } from "./ledger.ts";
+import { isClaimedBy, type Place, readPlace } from "./place.ts";
+import { awaitRebuild } from "./rebuild.ts";
+import { relax } from "./rules.ts";
+import { sqlNameOf, targetOf } from "./sql_names.ts";
+import { runStep } from "./steps.ts";
 import { PostgresCopy } from "./table_copy.ts";
-import { readTarget, sqlNameOf, targetOf } from "./target_table.ts";
+import { renameTable } from "./table_rename.ts";
+import { saveState, stateOf } from "./table_state.ts";
+import type { TargetTable } from "./target_table.ts";
+import { fitTypes, hasTypes } from "./target_types.ts";
 import { Transactions } from "./transactions.ts";
+import { type TypeGoal, typesOf } from "./type_plan.ts";
 
 const doings = {
   table: "migrating",
@@ -46,6 +75,8 @@ export class PostgresTarget implements MirrorTarget {
   copyPause = 0;
   readonly #options: SinkOptions;
   #hasLedger = true;
+  /** Set at `apply`. */
+  #source: SourceTables | undefined;
 
   constructor(
     readonly session: MirrorSession,
@@ -56,8 +87,11 @@ export class PostgresTarget implements MirrorTarget {
     this.serverName = serverOf(options);
   }
 
+  readonly nameOf = (source: TableName): TableName =>
+    targetOf(this.#options.table, source);
+
   labelOf(table: TableName): string {
-    return `the target ${sqlNameOf(targetOf(this.#options.table, table))}`;
+    return `the target ${sqlNameOf(this.nameOf(table))}`;
   }
 
   async check(source: SourceTables | undefined): Promise<void> {
@@ -65,10 +99,11 @@ export class PostgresTarget implements MirrorTarget {
     this.#hasLedger = await hasLedger(sql);
     if (!this.#hasLedger) await requireLedgerRights(sql);
     if (!source) return;
+    this.#source = source;
     this.isReplica = await mayBeReplica(sql);
     if (source.database !== await databaseIdOf(sql)) return;
     for (const table of source.tables) {
-      const target = targetOf(this.#options.table, table);
+      const target = this.nameOf(table);
       if (wouldRead(source, target)) throw loopStop(table, target);
     }
   }
@@ -95,6 +130,126 @@ export class PostgresTarget implements MirrorTarget {
     }
   }
 
+  migrate(
+    changes: ChangeCursor,
+    step: MigrationStep,
+  ): Promise<"done" | "copy"> {
+    // A step can reach other tables, by inheritance and by foreign keys.
+    this.epoch++;
+    return this.atNotice(this.#migrate(changes, step));
+  }
+
+  placeOf(source: TableName): Promise<Place> {
+    const ledger = this.ledger
+      ? "open"
+      : this.#hasLedger
+      ? "closed"
+      : "missing";
+    const name = this.nameOf(source);
+    return readPlace(this.sql, { source, name }, this.session.name, ledger);
+  }
+
+  /**
+   * Runs `work` in one transaction, which claims the place. If the server refuses it, `stop` makes the error.
+   * By default only this table then waits.
+   */
+  async alter<T>(
+    place: Place,
+    position: string,
+    work: (alteration: Alteration) => Promise<T>,
+    stop = (table: TableName, reason: string): Error =>
+      new TableWait(table, reason),
+  ): Promise<T> {
+    const { source, name } = place, { name: mirror, stage } = this.session;
+    let alteration: Alteration | undefined;
+    try {
+      const result = await this.ledger.transact(position, async (sql) => {
+        const claim = place.claim ??
+          await takeClaim(sql, sqlNameOf(name), sqlNameOf(source), mirror);
+        const state = await stateOf(sql, claim);
+        alteration = new Alteration(sql, name, claim, state);
+        const result = await work(alteration);
+        const isNew = alteration.state.rebuild && !state.rebuild;
+        if (isNew && await hasRouterBelow(4, stage)) throw olderRouters(source);
+        if (alteration.state !== state) {
+          await saveState(sql, claim, alteration.state);
+        }
+        return result;
+      });
+      for (const warning of alteration!.warnings) stage.log.warn(warning);
+      return result;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      const advice = await this.#advice(place, error, alteration?.advice);
+      throw stop(source, `${shownWords(error)}. ${advice}`);
+    }
+  }
+
+  /** True if a type has changed. That takes a transaction of its own, so that later ones can use new labels. */
+  async fitTypes(
+    place: Place,
+    types: readonly SourceType[],
+    goal: TypeGoal,
+  ): Promise<boolean> {
+    if (await hasTypes(this.sql, types, goal)) return false;
+    await this.alter(place, "", (it) => fitTypes(it, types, goal));
+    this.epoch++;
+    return true;
+  }
+
+  /** Changes the target so that it takes the change at the cursor, or needs none. False if a person must act. */
+  async makeWay(
+    changes: ChangeCursor,
+    refusal: postgres.PostgresError,
+  ): Promise<boolean> {
+    const { table: source, isCopied } = changes;
+    // A type has changed and changed back, or has lost a label, while the mirror was behind.
+    if (/^(enum|record)_in$/.test(refusal.routine) && !isCopied) {
+      await this.skipUntilCopy(changes, "refuses a value of an earlier type");
+      return true;
+    }
+    const relaxing = this.alter(
+      await this.placeOf(source),
+      "",
+      (alteration) => relax(alteration, refusal, source.key),
+      (_, reason) => changes.refusal(`${shownWords(refusal)}. ${reason}`),
+    );
+    this.epoch++;
+    return this.session.takeTime(
+      `migrating table ${tableLabel(source)}`,
+      relaxing,
+    );
+  }
+
+  /** Asks for a copy that builds the table again. Until then the table keeps its rows as they are. */
+  async skipUntilCopy({ table }: ChangeCursor, reason: string): Promise<void> {
+    const { session } = this;
+    await this.transactions!.commit();
+    await session.requestCopy(table);
+    await this.alter(await this.placeOf(table), "", awaitRebuild);
+    this.epoch++;
+    session.stage.log.warn(
+      `Copying table ${tableLabel(table)} again: the target ${reason}`,
+    );
+  }
+
+  /** Changes of different tables do not arrive in the order that foreign keys need. */
+  async requireNoTriggers(table: TargetTable | undefined): Promise<void> {
+    if (this.isReplica || !table?.hasTriggers) return;
+    throw mirrorStop(
+      `Table ${table.sqlName} of the target has foreign keys or triggers, which must not act on a copy. ` +
+        `Run there as a superuser: grant set on parameter session_replication_role to ${await this
+          .#user()}`,
+    );
+  }
+
+  /** At `apply`, the checks that rows of this table break at the source. */
+  brokenChecks({ schema, name }: TableName): readonly string[] {
+    return this.#source?.tables.find((each) =>
+      each.schema === schema && each.name === name
+    )?.brokenChecks ?? [];
+  }
+
   /** Lets the queries of a notice outlive the timeout. They can wait for locks, and a batch can have many. */
   atNotice<T>(work: Promise<T>): Promise<T> {
     const changes = this.transactions?.changes;
@@ -114,7 +269,7 @@ export class PostgresTarget implements MirrorTarget {
   }
 
   async #find(source: TableName, notice?: Notice): Promise<TableCopy> {
-    const { sql } = this, name = targetOf(this.#options.table, source);
+    const { sql } = this, name = this.nameOf(source);
     const sqlName = sqlNameOf(name), sourceName = sqlNameOf(source);
     if (notice?.kind === "table") {
       const isWritten = sqlName === sourceName ||
@@ -123,9 +278,56 @@ export class PostgresTarget implements MirrorTarget {
         throw loopStop(source, name);
       }
     }
-    const table = await readTarget(sql, sqlName);
-    const claim = this.#hasLedger ? await claimOf(sql, sqlName) : undefined;
-    return new PostgresCopy(this, source, name, table, claim);
+    return new PostgresCopy(this, await this.placeOf(source));
+  }
+
+  async #migrate(
+    { table: source, notice: given }: ChangeCursor,
+    step: MigrationStep,
+  ): Promise<"done" | "copy"> {
+    if (step.kind === "rename table") {
+      return renameTable(this, step).then(() => "done");
+    }
+    const place = await this.placeOf(source), notice = given as TableNotice;
+    if (!place.table || !isClaimedBy(place, this.session.name)) return "done";
+    if (step.kind === "drop partition") {
+      if (step.keepsRows) return "done";
+      await this.requireNoTriggers(place.table);
+    }
+    if (step.kind === "empty column") await this.requireNoTriggers(place.table);
+    const isCopied = step.kind === "retype" && !step.keepsValues;
+    if (step.kind === "retype" || step.kind === "add column") {
+      const types = typesOf(
+        step.kind === "retype" ? step.to : step.column,
+        notice.types,
+      );
+      await this.fitTypes(place, types, isCopied ? "equal" : "hold");
+    }
+    const { nameOf } = this;
+    return await this.alter(place, "", async (alteration) => {
+      const table = await alteration.table();
+      return runStep(alteration, { source, notice, table, nameOf }, step);
+    });
+  }
+
+  /** The way out of a refused migration. */
+  async #advice(
+    { table }: Place,
+    { code }: postgres.PostgresError,
+    statements: readonly string[] | undefined,
+  ): Promise<string> {
+    if (statements?.length) {
+      return `Mend that, or run at the target: ${statements.join("; ")}`;
+    }
+    return code === missingRight && table && !table.isOwned
+      ? `Run at the target: alter table ${table.sqlName} owner to ${await this
+        .#user()}`
+      : "The mirror goes on when the target is mended";
+  }
+
+  async #user(): Promise<string> {
+    const [row] = await this.sql`select current_user as name`;
+    return identifier(row!.name);
   }
 
   async #openLedger(origin: string): Promise<void> {
@@ -142,6 +344,15 @@ function wouldRead(
 ): boolean {
   return tables.some((each) => each.schema === schema && each.name === name) ||
     matcherOf(patterns)(schema, name) && !matcherOf(excluded)(schema, name);
+}
+
+/** An older router would write the table itself, and not the next one. */
+function olderRouters(source: TableName): Error {
+  return tableStop(
+    source,
+    "its copy must be built again, which needs all routers of the cluster at this version. " +
+      "Update them, or give the target's table the source's types and key",
+  );
 }
 
 function loopStop(source: TableName, target: TableName): Error {

@@ -1,14 +1,16 @@
-/** Names and describes a table of the target. The description has qualified names, quoted for SQL. */
-import { targetName } from "../../../../mirror/options.ts";
-import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
+/** Describes a table of the target. The description has qualified names, quoted for SQL. */
+import type postgres from "postgres";
 import type { TableName } from "../../../contract.ts";
-import { identifier } from "../../../sql/clauses.ts";
-import type { Sql } from "../database.ts";
+import type { Queries } from "../database.ts";
 
 export interface TargetTable {
   readonly id: number;
   readonly sqlName: string;
   readonly isPartitioned: boolean;
+  /** True if the user may alter the table. */
+  readonly isOwned: boolean;
+  /** The table at the root of the tree, if this one is a partition. */
+  readonly partitionOf: TableName | null;
   /** True if a foreign key points to the table, which forbids TRUNCATE. */
   readonly isReferenced: boolean;
   /** True if a write fires a trigger or a rule, such as the check of a foreign key. */
@@ -23,14 +25,16 @@ export interface TargetColumn {
   /** The type without its domains and sizes. A cast to a size would cut a value without an error. */
   readonly plainType: string;
   readonly isDomain: boolean;
+  readonly isRequired: boolean;
   readonly isGenerated: boolean;
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
 }
 
 export interface UniqueKey {
-  /** The name of the constraint, if this is the primary key. */
-  readonly primaryName: string | null;
+  /** The name of the index, and of its constraint. */
+  readonly name: string;
+  readonly isPrimary: boolean;
   /** True if ON CONFLICT can use the index. */
   readonly findsRows: boolean;
   readonly parts: readonly {
@@ -40,34 +44,6 @@ export interface UniqueKey {
     /** The schema of the operator `=`. */
     readonly schema: string;
   }[];
-}
-
-export const defaultTemplate = "{{schema}}.{{table}}";
-/** The server cuts longer names without an error. */
-const nameBytesMax = 63;
-
-/** The target of a source's table. The first dot of the template ends the schema. */
-export function targetOf(template: string, source: TableName): TableName {
-  const [schema, ...rest] = (template || defaultTemplate).split(".");
-  const target = {
-    schema: targetName(schema!, source),
-    name: targetName(rest.join("."), source),
-  };
-  const isTooLong = [target.schema, target.name].some((name) =>
-    new TextEncoder().encode(name).length > nameBytesMax
-  );
-  if (!isTooLong && target.schema !== "conveyor") return target;
-  throw mirrorStop(
-    `Cannot mirror table ${tableLabel(source)} to ${tableLabel(target)}: ${
-      isTooLong
-        ? `a name has more than ${nameBytesMax} bytes`
-        : 'the schema "conveyor" holds the state of mirrors'
-    }. Change the option "table", or leave the table out at the source`,
-  );
-}
-
-export function sqlNameOf({ schema, name }: TableName): string {
-  return `${identifier(schema)}.${identifier(name)}`;
 }
 
 /** The unique key that has exactly these columns. */
@@ -81,18 +57,46 @@ export function keyIndexOf(
   );
 }
 
+export function columnOf(
+  { columns }: TargetTable,
+  name: string,
+): TargetColumn | undefined {
+  return columns.find((each) => each.name === name);
+}
+
+/** Runs a query for which the server prints qualified names, and times as a source prints them. */
+export async function readCatalog<T extends readonly object[]>(
+  sql: Queries,
+  query: postgres.PendingQuery<T>,
+): Promise<T> {
+  const [, rows] = await sql.batch([
+    sql`select set_config('search_path', '', true), set_config('TimeZone', 'UTC', true),
+      set_config('DateStyle', 'ISO', true), set_config('standard_conforming_strings', 'on', true)`,
+    query,
+    // A function in a check or an index can need the path.
+    sql`select set_config('search_path', null, true)`,
+  ]);
+  return rows;
+}
+
 /** Undefined if there is no such table. */
 export async function readTarget(
-  sql: Sql,
+  sql: Queries,
   sqlName: string,
 ): Promise<TargetTable | undefined> {
-  const [, [table]] = await sql.batch([
-    sql`select set_config('search_path', '', true)`,
+  const [table] = await readCatalog(
+    sql,
     sql<TargetTable[]>`
       with family(member) as (
         select to_regclass(${sqlName}) union select relid from pg_partition_tree(to_regclass(${sqlName}))
       )
       select c.oid::bigint::float8 as id, relkind = 'p' as "isPartitioned",
+        pg_has_role(relowner, 'usage') as "isOwned",
+        (
+          select json_build_object('schema', nspname, 'name', root.relname)
+          from pg_class root join pg_namespace n on n.oid = root.relnamespace
+          where c.relispartition and root.oid = pg_partition_root(c.oid)
+        ) as "partitionOf",
         exists(select from pg_constraint, family where confrelid = member) as "isReferenced",
         relhasrules or exists(
           select from pg_trigger, family where tgrelid = member and tgenabled = 'O'
@@ -101,7 +105,7 @@ export async function readTarget(
           select json_build_object(
             'name', attname, 'type', format_type(atttypid, atttypmod),
             'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
-            'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
+            'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
             'isAlwaysIdentity', attidentity = 'a')
           from pg_attribute, lateral (
             with recursive bases(plain, depth) as (
@@ -114,8 +118,7 @@ export async function readTarget(
         )) as columns,
         to_json(array(
           select json_build_object(
-            'primaryName', (
-              select conname from pg_constraint where conindid = indexrelid and contype = 'p'),
+            'name', (select relname from pg_class where oid = indexrelid), 'isPrimary', indisprimary,
             'findsRows', indisvalid and indimmediate and indpred is null,
             'parts', array(
               select json_build_object(
@@ -128,7 +131,7 @@ export async function readTarget(
           from pg_index where indrelid = c.oid and indisunique order by indisprimary desc
         )) as "uniqueKeys"
       from pg_class c where c.oid = to_regclass(${sqlName}) and relkind in ('r', 'p')`,
-  ]);
+  );
   return table && { ...table, sqlName };
 }
 
@@ -137,7 +140,10 @@ export function alone({ sqlName, isPartitioned }: TargetTable): string {
   return isPartitioned ? sqlName : `only ${sqlName}`;
 }
 
-export async function hasRows(sql: Sql, table: TargetTable): Promise<boolean> {
+export async function hasRows(
+  sql: Queries,
+  table: TargetTable,
+): Promise<boolean> {
   const rows = await sql.unsafe(`select from ${alone(table)} limit 1`);
   return rows.length > 0;
 }

@@ -1,9 +1,10 @@
 /**
  * Commits the changes of one batch, in order. The changes between two notices are one transaction, in which
  * each key is written once. If the server refuses that, as when two rows swap a unique value, the
- * changes are applied in halves. A change that is refused alone stops the mirror.
+ * changes are applied in halves. A change that is refused alone stops the mirror, unless the refusal comes
+ * from a rule that the source has relaxed.
  */
-import postgres from "postgres";
+import type postgres from "postgres";
 import { ConveyorError } from "../../../../base/errors.ts";
 import {
   MalformedChange,
@@ -12,16 +13,17 @@ import {
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { isTemporary, wordsOf } from "../database.ts";
 import {
   postgresCopyPauseBatches,
   postgresCopyRowsMin,
   postgresKeptBytesMax,
 } from "../limits.ts";
+import { isRefusal, shownWords } from "./alteration.ts";
 import { Overtaken } from "./ledger.ts";
 import { type TablePair, TableStatements } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
-import { readTarget, sqlNameOf } from "./target_table.ts";
+import { sqlNameOf } from "./sql_names.ts";
+import { readTarget } from "./target_table.ts";
 
 /** The server has refused a transaction. The cursor is back at its first change. */
 class Refused extends Error {}
@@ -110,8 +112,8 @@ export class Transactions {
       changes.moveTo(first);
       if (!isRefusal(error)) throw error;
       if (this.#hasFailed) {
-        if (first === last) throw changes.refusal(reasonOf(error));
-        this.#size = last - first + 1 >> 1;
+        if (first === last) await this.#makeWay(error);
+        else this.#size = last - first + 1 >> 1;
       } else if (error.code !== uniqueViolation) {
         // The target may have been migrated.
         this.#target.epoch++;
@@ -119,6 +121,12 @@ export class Transactions {
       this.#hasFailed = true;
       throw new Refused();
     }
+  }
+
+  /** Stops the mirror, unless the target can be changed so that it takes the change at the cursor. */
+  async #makeWay(refusal: postgres.PostgresError): Promise<void> {
+    if (await this.#target.makeWay(this.changes, refusal)) return;
+    throw this.changes.refusal(reasonOf(refusal));
   }
 
   #add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
@@ -206,12 +214,6 @@ function isWholeInsert({ reader }: TablePair, i: number): boolean {
   }
 }
 
-function isRefusal(error: unknown): error is postgres.PostgresError {
-  return error instanceof postgres.PostgresError &&
-    error.severity !== "FATAL" &&
-    !isTemporary(error);
-}
-
 function reasonOf(error: postgres.PostgresError): string {
   const { code, schema_name, table_name, column_name } = error;
   const mend = code === "23502" && table_name && column_name
@@ -219,9 +221,5 @@ function reasonOf(error: postgres.PostgresError): string {
       sqlNameOf({ schema: schema_name!, name: table_name })
     } alter ${identifier(column_name)} drop not null`
     : "The mirror goes on when the target is mended";
-  // The detail of a failed check has the whole row, which a viewer of the status must not see.
-  const words = code === uniqueViolation
-    ? wordsOf(error)
-    : `${error.message} (SQLSTATE ${code})`;
-  return `${words.replace(/\.$/, "")}. ${mend}`;
+  return `${shownWords(error)}. ${mend}`;
 }

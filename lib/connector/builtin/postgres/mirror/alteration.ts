@@ -1,0 +1,177 @@
+/**
+ * One transaction that changes the definition of a mirrored table. It lists all that it takes away in
+ * `conveyor.set_aside`, so that no data and no definition is lost.
+ */
+import postgres from "postgres";
+import type { TableName } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { isTemporary, type Queries, wordsOf } from "../database.ts";
+import type { Claim } from "./ledger.ts";
+import type { TableState } from "./table_state.ts";
+import { sqlNameOf, stemOf } from "./sql_names.ts";
+import { readTarget, type TargetTable } from "./target_table.ts";
+
+/** A row of `conveyor.set_aside`. */
+export interface SetAside {
+  /** "rows" and "table" name a table that has data. The other kinds name an object that was dropped. */
+  readonly kind: string;
+  readonly name: string;
+  readonly reason: string;
+  /** The statements that create the object again. */
+  readonly definition?: string | null;
+}
+
+export const missingRight = "42501";
+
+export class Alteration {
+  /** The statements that a person could run in place of the mirror. Undefined once one has moved rows. */
+  advice: string[] | undefined = [];
+  /** For the log, after the commit. */
+  warnings: string[] = [];
+
+  /** `state` is stored at the commit. */
+  constructor(
+    readonly sql: Queries,
+    readonly name: TableName,
+    readonly claim: Claim,
+    public state: TableState,
+  ) {}
+
+  get sqlName(): string {
+    return sqlNameOf(this.name);
+  }
+
+  /** The table as it is now. It must exist. */
+  async table(): Promise<TargetTable> {
+    return (await readTarget(this.sql, this.sqlName))!;
+  }
+
+  async run(text: string): Promise<void> {
+    this.advice?.push(text);
+    await this.sql.unsafe(text).simple();
+  }
+
+  /** Runs a statement that deletes or writes rows, and returns their number. A person's run would fire foreign keys. */
+  async write(text: string): Promise<number> {
+    this.advice = undefined;
+    return (await this.sql.unsafe(text).simple()).count;
+  }
+
+  /** Returns the server's refusal, if there is one. All of the work is then undone. */
+  async attempt(
+    work: string | (() => Promise<unknown>),
+  ): Promise<postgres.PostgresError | undefined> {
+    const { sql, state } = this;
+    const advice = this.advice?.slice(), warnings = this.warnings.slice();
+    await sql`savepoint attempt`;
+    try {
+      await (typeof work === "string" ? this.run(work) : work());
+      await sql`release attempt`;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      await sql`rollback to attempt; release attempt`.simple();
+      Object.assign(this, { state, advice, warnings });
+      return error;
+    }
+  }
+
+  async setAside(entry: SetAside): Promise<void> {
+    const { kind, name, reason, definition = null } = entry;
+    await this.sql`
+      insert into conveyor.set_aside (table_id, kind, name, reason, definition)
+      values (${this.claim.id}, ${kind}, ${name}, ${reason}, ${definition})`;
+    this.warnings.push(
+      `Set aside the ${kind} ${name} at the target: ${reason}. See conveyor.set_aside there`,
+    );
+  }
+
+  /** Creates dropped objects again where that works by now. An object can wait for another table's new type. */
+  async restore(scope: "of this table" | "of all tables"): Promise<void> {
+    const { sql, claim } = this;
+    const entries = await sql<{ id: number; definition: string }[]>`
+      select s.id, definition from conveyor.set_aside s join conveyor.mirror_tables t on t.id = table_id
+      where definition is not null and kind not in ('default', 'generated column') and mirror = ${claim.mirror}
+        and (table_id = ${claim.id} or ${scope === "of all tables"})
+      order by s.id`;
+    for (const { id, definition } of entries) {
+      if (await this.attempt(definition)) continue;
+      await sql`delete from conveyor.set_aside where id = ${id}`;
+    }
+  }
+
+  /** Gives a table another name, in the schema `conveyor` if its indexes can have their names there. */
+  async moveAside(table: TableName, reason: string): Promise<void> {
+    const name = await this.freeName(table);
+    const renamed = sqlNameOf({ ...table, name });
+    await this.run(
+      `alter table ${sqlNameOf(table)} rename to ${identifier(name)}`,
+    );
+    const stays = await this.attempt(
+      `alter table ${renamed} set schema conveyor`,
+    );
+    await this.setAside({
+      kind: "table",
+      name: stays ? renamed : sqlNameOf({ schema: "conveyor", name }),
+      reason,
+    });
+  }
+
+  /** A name such as `orders_old_1` that no table or type has, in this schema and in `conveyor`. */
+  async freeName({ schema, name }: TableName): Promise<string> {
+    for (let n = 1;; n++) {
+      const free = `${stemOf(name)}_old_${n}`;
+      if (
+        !await this.isTaken({ schema, name: free }) &&
+        !await this.isTaken({ schema: "conveyor", name: free })
+      ) return free;
+    }
+  }
+
+  async isTaken({ schema, name }: TableName): Promise<boolean> {
+    const rows = await this.sql`
+      select from pg_namespace n where nspname = ${schema} and (
+        exists(select from pg_class where relnamespace = n.oid and relname = ${name}) or
+        exists(select from pg_type where typnamespace = n.oid and typname = ${name}))`;
+    return rows.length > 0;
+  }
+
+  /** `if not exists` would need the right to create one. */
+  async requireSchema(schema: string): Promise<void> {
+    const [found] = await this
+      .sql`select from pg_namespace where nspname = ${schema}`;
+    if (!found) await this.run(`create schema ${identifier(schema)}`);
+  }
+
+  async renameTable(from: TableName, to: TableName): Promise<void> {
+    const rename = (table: TableName, name: string) =>
+      this.run(`alter table ${sqlNameOf(table)} rename to ${identifier(name)}`);
+    let { name } = from;
+    if (from.schema !== to.schema) {
+      await this.requireSchema(to.schema);
+      if (name !== to.name && await this.isTaken({ ...to, name })) {
+        await rename(from, name = await this.freeName({ ...to, name }));
+      }
+      await this.run(
+        `alter table ${sqlNameOf({ ...from, name })} set schema ${
+          identifier(to.schema)
+        }`,
+      );
+    }
+    if (name !== to.name) await rename({ ...to, name }, to.name);
+  }
+}
+
+/** True if the server would refuse the statement again. */
+export function isRefusal(error: unknown): error is postgres.PostgresError {
+  return error instanceof postgres.PostgresError &&
+    error.severity !== "FATAL" && !isTemporary(error);
+}
+
+/** The detail of a failed check has the whole row, which a viewer of the status must not see. */
+export function shownWords(error: postgres.PostgresError): string {
+  const { code, message } = error;
+  const words = code === "23505" || !code.startsWith("2")
+    ? wordsOf(error)
+    : `${message} (SQLSTATE ${code})`;
+  return words.replace(/\.$/, "");
+}

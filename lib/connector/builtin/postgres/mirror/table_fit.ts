@@ -1,0 +1,136 @@
+/** Creates a table of the target, or makes it fit a notice of the source. A table that fits costs no transaction. */
+import {
+  announcesCopy,
+  type TableNotice,
+} from "../../../../data/table_change.ts";
+import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import type { Alteration } from "./alteration.ts";
+import { widenColumn } from "./columns.ts";
+import { fitPartitions, hasPartitions } from "./partitions.ts";
+import type { Place } from "./place.ts";
+import { awaitRebuild } from "./rebuild.ts";
+import { followRules } from "./rules.ts";
+import { sqlNameOf } from "./sql_names.ts";
+import {
+  columnSql,
+  planColumns,
+  planRules,
+  tableCreation,
+} from "./table_plan.ts";
+import type { PostgresTarget } from "./target.ts";
+import { keyIndexOf, type TargetTable } from "./target_table.ts";
+
+export async function fitTable(
+  target: PostgresTarget,
+  place: Place,
+  changes: ChangeCursor,
+  notice: TableNotice,
+): Promise<void | "copy"> {
+  const { table: source, position } = changes;
+  // The target has seen later changes, so it may rightly differ.
+  const isOld = position < target.ledger.position;
+  if (await target.fitTypes(place, notice.types, isOld ? "add" : "hold")) {
+    place = await target.placeOf(source);
+  }
+  let lacksValues = false;
+  if (!await fits(target, place, changes, notice, isOld)) {
+    lacksValues = await target.alter(place, "", async (alteration) => {
+      const { sql, claim } = alteration;
+      await sql`update conveyor.mirror_tables set lost_changes = false where id = ${claim.id}`;
+      if (!place.table) await create(alteration, place, changes, notice);
+      return await alter(target, alteration, place, changes, notice, isOld);
+    });
+  }
+  if (lacksValues || place.state.rebuild === "due") return "copy";
+}
+
+async function fits(
+  target: PostgresTarget,
+  { table, next, claim, state }: Place,
+  { table: source }: ChangeCursor,
+  notice: TableNotice,
+  isOld: boolean,
+): Promise<boolean> {
+  if (!table || !claim || claim.lost_changes) return false;
+  const { added, widened, freed, misfits } = planColumns(
+    source,
+    notice,
+    next ?? table,
+  );
+  const { dropped, renamed, optional, state: after } = planRules(
+    source,
+    notice,
+    table,
+    state,
+    isOld,
+  );
+  const { partitioning } = notice;
+  return [added, widened, freed, misfits, dropped, renamed, optional]
+    .every(({ length }) => length === 0) &&
+    keyIndexOf(next ?? table, source.key) !== undefined &&
+    JSON.stringify(after) === JSON.stringify(state) &&
+    (state.rebuild !== "running" || next !== undefined) &&
+    (!partitioning || !table.isPartitioned ||
+      await hasPartitions(
+        target.sql,
+        table.sqlName,
+        partitioning,
+        target.nameOf,
+      ));
+}
+
+async function create(
+  alteration: Alteration,
+  { name, isPartition }: Place,
+  { table: source }: ChangeCursor,
+  { serials = [] }: TableNotice,
+): Promise<void> {
+  if (isPartition) {
+    const free = { ...name, name: await alteration.freeName(name) };
+    await alteration.renameTable(name, free);
+  }
+  await alteration.requireSchema(name.schema);
+  await alteration.run(tableCreation(sqlNameOf(name), source, serials));
+  if (alteration.state.rebuild) await awaitRebuild(alteration);
+}
+
+/** True if the rows then lack values, so that a copy must follow. */
+async function alter(
+  target: PostgresTarget,
+  alteration: Alteration,
+  { next }: Place,
+  { table: source }: ChangeCursor,
+  notice: TableNotice,
+  isOld: boolean,
+): Promise<boolean> {
+  const table = await alteration.table(), { sqlName } = table;
+  const keyIndex = keyIndexOf(table, source.key);
+  await followRules(
+    alteration,
+    planRules(source, notice, table, alteration.state, isOld),
+    keyIndex?.name,
+  );
+  const { added, widened, freed, misfits } = planColumns(source, notice, table);
+  for (const column of added) {
+    const text = columnSql(column, notice.serials ?? []);
+    await alteration.run(`alter table ${sqlName} add ${text}`);
+  }
+  for (const clause of freed) {
+    await alteration.run(`alter table ${sqlName} ${clause}`);
+  }
+  if (notice.partitioning && table.isPartitioned) {
+    await fitPartitions(alteration, notice.partitioning, target.nameOf);
+  }
+  const takesRows = (each: TargetTable | undefined): boolean => {
+    if (!each || !keyIndexOf(each, source.key)) return false;
+    const { added, widened, misfits } = planColumns(source, notice, each);
+    return added.length + widened.length + misfits.length === 0;
+  };
+  const { rebuild } = alteration.state;
+  let canWrite = rebuild ? takesRows(next) : keyIndex && misfits.length === 0;
+  for (const [name, type] of rebuild ? [] : widened) {
+    canWrite &&= await widenColumn(alteration, name, type);
+  }
+  if (!canWrite && !isOld) return Boolean(await awaitRebuild(alteration));
+  return added.length > 0 && !isOld && !announcesCopy(notice);
+}

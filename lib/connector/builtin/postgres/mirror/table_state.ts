@@ -1,0 +1,83 @@
+/** What a mirror remembers at the target about one table. It is written in the transaction of each migration. */
+import type { Queries } from "../database.ts";
+import type { Claim } from "./ledger.ts";
+
+/** The stored form, in `conveyor.table_states`. Later versions must read it. */
+export interface TableState {
+  /** The source's rules. The mirror relaxes only these, and none that the target's owner has added. */
+  readonly constraints: readonly {
+    readonly id: string;
+    readonly name: string;
+  }[];
+  readonly required: readonly string[];
+  readonly domains: readonly string[];
+  readonly hasPartitions: boolean;
+  /** The columns that a function fills. */
+  readonly fields: readonly string[];
+  /** The earlier names of columns, each with the present one. */
+  readonly renamed: readonly (readonly [from: string, to: string])[];
+  /** With "due", changes are skipped until a copy begins. With "running", they go into the next table. */
+  readonly rebuild: "due" | "running" | null;
+  /** The columns that get the source's type in the next table, also if their own would hold the values. */
+  readonly retyped: readonly string[];
+}
+
+export const newState: TableState = {
+  constraints: [],
+  required: [],
+  domains: [],
+  hasPartitions: false,
+  fields: [],
+  renamed: [],
+  rebuild: null,
+  retyped: [],
+};
+
+export async function stateOf(
+  sql: Queries,
+  { id }: Claim,
+): Promise<TableState> {
+  const [row] =
+    await sql`select state from conveyor.table_states where id = ${id}`;
+  return { ...newState, ...row?.state };
+}
+
+export async function saveState(
+  sql: Queries,
+  { id }: Claim,
+  state: TableState,
+): Promise<void> {
+  await sql`
+    insert into conveyor.table_states values (${id}, ${
+    JSON.stringify(state)
+  }::text::jsonb)
+    on conflict (id) do update set state = excluded.state`;
+}
+
+export function withColumnRenamed(
+  state: TableState,
+  from: string,
+  to: string,
+): TableState {
+  const follow = (name: string): string => name === from ? to : name;
+  const earlier = state.renamed.filter(([old]) => old !== from && old !== to);
+  return {
+    ...state,
+    required: state.required.map(follow),
+    retyped: state.retyped.map(follow),
+    // A function still writes its field under the old name.
+    fields: state.fields.filter((name) => name !== from && name !== to),
+    renamed: [
+      ...earlier.map(([old, now]) => [old, follow(now)] as const),
+      [from, to],
+    ],
+  };
+}
+
+/** Adds the names that the list lacks. */
+export function including(
+  list: readonly string[],
+  ...names: readonly string[]
+): string[] {
+  return [...new Set([...list, ...names])];
+}

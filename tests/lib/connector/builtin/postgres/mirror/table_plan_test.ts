@@ -1,0 +1,90 @@
+import { assertEquals } from "@std/assert";
+import {
+  isBound,
+  planColumns,
+  planRules,
+  rowsSql,
+} from "../../../../../../lib/connector/builtin/postgres/mirror/table_plan.ts";
+import { newState } from "../../../../../../lib/connector/builtin/postgres/mirror/table_state.ts";
+import type { TargetColumn } from "../../../../../../lib/connector/builtin/postgres/mirror/target_table.ts";
+import type {
+  SourceTable,
+  TableNotice,
+} from "../../../../../../lib/data/table_change.ts";
+
+const source: SourceTable = {
+  ...{ origin: "o", schema: "s", name: "t", key: ["id"] },
+  columns: [["id", "bigint"], ["a", "uuid"], ["b", "integer"], ["c", "date"]],
+};
+const details = source.columns.map(([id]) => ({ id, isRequired: id === "id" }));
+const column = (name: string, type: string, more = {}) =>
+  ({ name, type, ...more }) as TargetColumn;
+
+Deno.test("planColumns() tells what can be altered from what must be built again", () => {
+  const columns = [
+    column("id", "integer", { isAlwaysIdentity: true }),
+    column("a", "integer"),
+    column("b", "integer", { isGenerated: true }),
+  ];
+  assertEquals(planColumns(source, { details }, { columns }), {
+    added: [["c", "date"]],
+    widened: [["id", "bigint"]],
+    freed: ['alter "b" drop expression'],
+    misfits: ["a"],
+  });
+});
+
+Deno.test("planRules() relaxes only what the source had, and nothing for a repeat", () => {
+  const rule = (name: string) => ({ id: name, name });
+  const gone = rule("gone"), old = rule("old"), same = rule("same");
+  const now = [{ id: "old", name: "new" }, { id: "other", name: "same" }];
+  const notice: TableNotice = {
+    kind: "table",
+    types: [],
+    details,
+    constraints: now.map((each) => ({ ...each, definition: "" })),
+    excluded: [{ id: "9", name: "secret" }],
+  };
+  const columns = ["id", "a", "b", "secret"].map((name) =>
+    column(name, "text", { isRequired: true })
+  );
+  const state = {
+    ...newState,
+    constraints: [gone, old, same],
+    required: ["id", "a"],
+  };
+  assertEquals(planRules(source, notice, { columns }, state, false), {
+    dropped: [gone],
+    renamed: [[old, "new"]],
+    optional: ["a", "secret"],
+    state: { ...newState, constraints: now, required: ["id"] },
+  });
+  assertEquals(planRules(source, notice, { columns }, state, true), {
+    dropped: [],
+    renamed: [],
+    optional: ["secret"],
+    state: { ...state, constraints: [...now, gone, old] },
+  });
+});
+
+Deno.test("rowsSql() keeps values as text", () => {
+  assertEquals(rowsSql([]), "(false)");
+  assertEquals(
+    rowsSql([[{ column: "a", among: ["it's"] }, { column: "b", below: "2" }]]),
+    `(t."a" in (E'it''s') and t."b" < E'2')`,
+  );
+});
+
+Deno.test("isBound() takes only what the server prints", () => {
+  const bounds = {
+    "DEFAULT": true,
+    "FOR VALUES IN ('a''b', NULL, 1.5, true)": true,
+    "FOR VALUES FROM (MINVALUE, '-1') TO ('2024-01-01', MAXVALUE)": true,
+    "FOR VALUES WITH (modulus 2, remainder 1)": true,
+    "FOR VALUES IN (now())": false,
+    "DEFAULT; select": false,
+  };
+  for (const [text, is] of Object.entries(bounds)) {
+    assertEquals(isBound(text), is, text);
+  }
+});
