@@ -14,8 +14,10 @@ import type {
 } from "../../connector/inspection.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { verifyLookUpKeys, verifySuspectsMax } from "../limits.ts";
+import { hasRow } from "../migrations/row_sets.ts";
 import { tableLabel } from "../stops.ts";
 import { keyReader } from "./record_keys.ts";
+import type { Remembered } from "./remembered.ts";
 import {
   isAtLastLook,
   judge,
@@ -24,7 +26,7 @@ import {
   suspectOf,
 } from "./suspects.ts";
 
-export interface Sides {
+export interface Sides extends Pick<Remembered, "kept"> {
   readonly source: Pick<SourceInspector, "scan" | "lookUp" | "lacks">;
   readonly target: Pick<MirrorInspector, "compare" | "keys">;
   /** One record for each of these rows, as it would reach the mirror. */
@@ -197,7 +199,13 @@ export class Comparison {
     const differences = await this.#sides.target.compare(expected);
     if (differences.length === 0) return seen;
     const given = new BatchView(rows.batch), keyOf = keyReader(given, table);
+    const kept = await this.#sides.kept(table);
+    const isKept = (key: RowKey): boolean =>
+      kept.some(({ rows }) =>
+        rows && hasRow(rows, (name) => key[table.key.indexOf(name)] ?? "")
+      );
     for (const { index, ...difference } of differences) {
+      if (!versions[index] && isKept(keyOf(index))) continue;
       // A migration can change a row without a write.
       const source = versions[index]
         ? `${versions[index]}/${crc32c(given.payload(index))}`

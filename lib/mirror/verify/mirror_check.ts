@@ -5,8 +5,10 @@ import type {
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
 import { systemClock } from "../../base/clock.ts";
-import type { Recopy } from "../../connector/contract.ts";
+import type { Recopy, TableName } from "../../connector/contract.ts";
 import type { InspectedTable } from "../../connector/inspection.ts";
+import type { StoredWait } from "../copy_report.ts";
+import { idOf } from "../migrations/descriptions.ts";
 import { verifyProgressMs, verifyResponseRows } from "../limits.ts";
 import {
   activity,
@@ -14,9 +16,10 @@ import {
   type ComparisonEvent,
   type Sides,
 } from "./comparison.ts";
+import type { Remembered } from "./remembered.ts";
 import { Tally } from "./tally.ts";
 
-export interface MirrorParts extends Sides {
+export interface MirrorParts extends Sides, Remembered {
   tables(): Promise<readonly InspectedTable[]>;
   leftOut(): Promise<Readonly<Record<string, string>>>;
   notMirrored(): Promise<readonly string[]>;
@@ -33,9 +36,14 @@ export async function* checkMirror(
   const found: Tallies = new Map(), left: Tallies = new Map();
   yield* responses(compareAll(parts, found), found, true);
   if (repairs) yield* responses(repair(parts, found, left), left, false);
+  const waiting = (await waitingTables(parts))
+    .map((wait) => [nameOf(wait), `it waits for ${wait.waitsFor}`]);
   yield {
-    leftOut: await parts.leftOut(),
-    notMirrored: await parts.notMirrored(),
+    leftOut: { ...await parts.leftOut(), ...Object.fromEntries(waiting) },
+    notMirrored: [
+      ...await parts.notMirrored(),
+      ...await keptLines(parts, found),
+    ],
     tables: Array.from(found, ([table, { counts, wrong }]) => ({
       name: nameOf(table),
       rows: BigInt(counts.rows),
@@ -53,9 +61,15 @@ async function* compareAll(parts: MirrorParts, found: Tallies): Events {
   const comparison = new Comparison(parts);
   for (;;) {
     yield* parts.catchUp(false);
-    const compared = new Set(found.keys().map(nameOf));
+    // The mirror has asked for such a copy after the mark of that wait.
+    if ((await waitingTables(parts)).some(({ isBlocked }) => !isBlocked)) {
+      yield* parts.catchUp(false);
+    }
+    const passed = new Set(
+      [...found.keys(), ...await waitingTables(parts)].map(nameOf),
+    );
     const due = (await parts.tables())
-      .filter((table) => !compared.has(nameOf(table)));
+      .filter((table) => !passed.has(nameOf(table)));
     if (due.length === 0) return;
     for (const table of due) {
       found.set(table, new Tally());
@@ -63,6 +77,34 @@ async function* compareAll(parts: MirrorParts, found: Tallies): Events {
     }
     yield* comparison.settle();
   }
+}
+
+/** The waits of the tables that the source still has, with their present names. */
+async function waitingTables(parts: MirrorParts): Promise<StoredWait[]> {
+  const waits = await parts.waits();
+  if (waits.length === 0) return [];
+  return (await parts.tables()).flatMap((table) => {
+    const wait = waits.find((each) => idOf(each) === idOf(table));
+    return wait ? { ...wait, schema: table.schema, name: table.name } : [];
+  });
+}
+
+async function keptLines(
+  parts: MirrorParts,
+  found: Tallies,
+): Promise<string[]> {
+  const lines: string[] = [];
+  for (const table of found.keys()) {
+    const kept = (await parts.kept(table)).filter(({ rows }) => rows);
+    if (kept.length === 0) continue;
+    const more = kept.length > 1 ? ` and ${kept.length - 1} more` : "";
+    lines.push(
+      `rows that ${nameOf(table)} keeps of old partitions: ${
+        nameOf(kept[0]!)
+      }${more}`,
+    );
+  }
+  return lines;
 }
 
 /** Lets the source send the wrong rows again, and compares them once more. */
@@ -109,6 +151,6 @@ async function* responses(
   if (rows.length > 0) yield { rows };
 }
 
-function nameOf({ schema, name }: InspectedTable): string {
+function nameOf({ schema, name }: TableName): string {
   return `${schema}.${name}`;
 }

@@ -42,7 +42,7 @@ export function storeInspector(
     compare: (batch) => compare(store, listing, batch),
     keys: async ({ table, after }) => {
       const target = store.targetOf(table);
-      return after || await listing.readable(target, [])
+      return after || await readable(listing, target, table, [])
         ? await listing.keys(target, table, after)
         : { keys: [], strays: [] };
     },
@@ -60,7 +60,7 @@ async function compare(
 ): Promise<readonly Difference[]> {
   const rows = new ExpectedRows(batch), { table, reader, cells, width } = rows;
   const target = store.targetOf(table);
-  const names = await listing.readable(target, reader.names);
+  const names = await readable(listing, target, table, reader.names);
   const textAt = (i: number, n: number): string | null => {
     const text = reader.textAt(cells, n, i * width) ?? null;
     return text === null ? null : store.storedText(table.columns[n]!, text);
@@ -94,6 +94,19 @@ async function compare(
       },
     );
   });
+}
+
+/** Undefined if the target has no row with such a key, as while a table with a new key is built. */
+async function readable(
+  listing: StoreListing,
+  target: string,
+  { key }: SourceTable,
+  columns: readonly string[],
+): Promise<readonly string[] | undefined> {
+  const found = await listing.readable(target, [
+    ...new Set([...columns, ...key]),
+  ]);
+  return key.every((name) => found?.includes(name)) ? found : undefined;
 }
 
 /** A float can have other digits for the same number, and a decimal other zeros at its end. */

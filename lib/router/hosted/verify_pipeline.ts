@@ -17,6 +17,7 @@ import {
   checkMirror,
   type MirrorParts,
 } from "../../mirror/verify/mirror_check.ts";
+import { remembered } from "../../mirror/verify/remembered.ts";
 import {
   expectedRows,
   type RowFunction,
@@ -116,6 +117,7 @@ async function partsOf(
     return [{ stage, port }];
   });
   return {
+    ...remembered(run.host.memoryOf({ pipelineId, stageId: path.at(-1)!.id })),
     source,
     target: { keys: target.keys, compare: (it) => target.compare(it.bytes) },
     tables: source.tables,

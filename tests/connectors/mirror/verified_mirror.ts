@@ -49,13 +49,22 @@ export class VerifiedMirror implements AsyncDisposable {
     return new VerifiedMirror(source, router);
   }
 
-  /** `code` is that of a function before the mirror. */
+  /** `code` is that of a function before the mirror, and `source` has further options. */
   async apply(
     connector: object,
-    { code, buffer }: { readonly code?: string; readonly buffer?: object } = {},
+    { code, buffer, source }: {
+      readonly code?: string;
+      readonly buffer?: object;
+      readonly source?: object;
+    } = {},
   ): Promise<void> {
     const { url } = this.source;
-    const postgres = { url, tables: ["public.*"], existing_rows: true };
+    const postgres = {
+      url,
+      tables: ["public.*"],
+      existing_rows: true,
+      ...source,
+    };
     await this.router.apply(JSON.stringify({
       id: "shop",
       enabled: true,

@@ -1,0 +1,51 @@
+/** What `conveyor verify` says after migrations, with SQLite as the target. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { postgresMissing } from "../servers/postgres.ts";
+import { sqliteTarget } from "./stores.ts";
+import { difference } from "./targets.ts";
+import { VerifiedMirror } from "./verified_mirror.ts";
+
+testOrSkip(postgresMissing, "verify after migrations", async (t) => {
+  await using target = sqliteTarget();
+  await using mirror = await VerifiedMirror.start();
+  const { source: { sql }, router } = mirror, { file } = target;
+  await sql.unsafe(`
+    delete from orders where id > 9; delete from "Tags" where length(name) > 2;
+    create table days (at timestamptz primary key) partition by range (at);
+    create table old_days partition of days for values from (minvalue) to ('2026-01-01 00:00Z');
+    create table new_days partition of days for values from ('2026-01-01 00:00Z') to (maxvalue);
+    insert into days values ('2025-12-31 23:59:59.5Z'), ('2026-01-01 00:00Z')`);
+  await mirror.apply(target.connector, { source: { old_partitions: "keep" } });
+  await mirror.assertSound();
+
+  await t.step("fails while tables wait, and both ways out work", async () => {
+    // SQLite renames nothing while a view is broken.
+    file.exec("create view broken as select * from gone");
+    await sql.unsafe(
+      `alter table orders rename email to login; alter table "Tags" rename used to seen`,
+    );
+    const { code, stdout } = await router.ctl("verify", "shop");
+    assertEquals(code, 1);
+    assertMatch(
+      stdout,
+      /orders is not mirrored.*error in view broken.*Mend that, or remove the table "public_orders"/,
+    );
+    await sql`update orders set login = 'later' where id = 1`;
+    file.exec("drop table public_Tags; drop view broken");
+    await until(async () => !await difference(sql, target));
+  });
+
+  await t.step("spares only the rows of a partition that is kept", async () => {
+    await sql`drop table old_days`;
+    file.exec("insert into public_days (at) values ('2026-01-01T00:00:00.5Z')");
+    const { code, stdout } = await router.ctl("verify", "shop", "--repair");
+    assertEquals(code, 0, stdout);
+    assertMatch(stdout, /public.days keeps of old partitions: public.old_days/);
+    assertEquals(
+      file.values("select at from public_days order by at"),
+      [["2025-12-31T23:59:59.5Z"], ["2026-01-01T00:00:00Z"]],
+    );
+  });
+});
