@@ -26,6 +26,15 @@ export const mirrorFields: Record<"mirror" | "replace_rows", Field<boolean>> = {
 
 export type MirrorOptions = ValuesOf<typeof mirrorFields>;
 
+/** For a target whose new columns were text in earlier versions. `what` names these types of the source. */
+export function keepTextField(what: string): Field<boolean> {
+  return optional(
+    flag,
+    `Lets a mirror create columns of text for ${what}.`,
+    { default: false, since: 4 },
+  );
+}
+
 export const mirrorBatch: MessageInit<BatchPolicy> = {
   maxRecords: mirrorBatchRecords,
   maxBytes: mirrorBatchBytes,
@@ -45,14 +54,15 @@ export function recopyWayOut(pipelineId: string): string {
  * has the options that only an ordinary sink uses, each with whether it is set.
  */
 export function mirrorConflict(
-  { mirror, replace_rows }: MirrorOptions,
+  { mirror, replace_rows, keep_text }: MirrorOptions & {
+    readonly keep_text?: boolean;
+  },
   [name, template]: readonly [string, string],
   plain: Readonly<Record<string, unknown>>,
 ): string | undefined {
   if (!mirror) {
-    return replace_rows
-      ? 'has "replace_rows", which needs mirror: true'
-      : undefined;
+    const set = replace_rows ? "replace_rows" : keep_text && "keep_text";
+    return set ? `has "${set}", which needs mirror: true` : undefined;
   }
   const unused = Object.keys(plain).find((each) => plain[each]);
   if (unused) return `has "${unused}", which a mirror does not use: remove it`;

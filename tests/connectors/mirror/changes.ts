@@ -17,10 +17,11 @@ export const unchanged: readonly string[] = ["big"];
 /** Makes the records of one table, each at the next position. */
 export class Changes {
   table: SourceTable;
-  #lsn = 0n;
+  #lsn: bigint;
   #since = "";
 
-  constructor(name: string, origin = "first") {
+  constructor(name: string, origin = "first", lsn = 0n) {
+    this.#lsn = lsn;
     const columns = [["id", "integer"], ["email", "text"], [
       "big",
       "text",

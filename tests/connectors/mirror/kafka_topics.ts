@@ -10,6 +10,7 @@ import { openSink } from "../../fixtures/drivers/direct_stage.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { compact, ids, type Situations, Trial } from "./kafka_trial.ts";
 import { Memory } from "./memory.ts";
+import { MigratingTable } from "./migrating_table.ts";
 
 export const topicSituations: Situations = {
   "stops at a refused message, and goes on when the topic takes it": async (
@@ -86,6 +87,50 @@ export const topicSituations: Situations = {
       `${await trial.check({ name: "missed" })}`,
       "none of the tables",
     );
+  },
+
+  "stops at a topic that has missed the copy of a new origin": async (
+    server,
+  ) => {
+    const trial = new Trial(server, "origin"), { changes } = trial;
+    await trial.write([
+      ...changes.start(),
+      changes.copied({ id: 1 }),
+      changes.end(),
+    ]);
+    changes.table = { ...changes.table, origin: "second" };
+    await assertRejects(
+      () => trial.write([changes.announce({ hasCopy: true })]),
+      Error,
+      "has not got the rows",
+    );
+    await trial.write([
+      ...changes.start(),
+      changes.copied({ id: 2 }),
+      changes.end(),
+    ]);
+    await trial.write([changes.announce({ hasCopy: true })]);
+    assertEquals(await trial.rows(), [[2, null, null]]);
+  },
+
+  "follows an empty column and old partitions without a copy": async (
+    server,
+  ) => {
+    for (const envelope of ["none", "debezium_with_schema"]) {
+      const trial = new Trial(server, `days_${envelope}`, { envelope });
+      const table = new MigratingTable(
+        `days_${envelope}`,
+        (stage) => openSink(driver, trial.options, stage),
+      );
+      await table.startMonths();
+      await table.migrate({
+        columns: { ...table.columns, 9: ["note", "text"] },
+      });
+      assertEquals((await trial.messages()).length, 3);
+      await table.endMonths(async (ids) =>
+        assertEquals((await trial.rows()).map(([id]) => `${id}`), ids)
+      );
+    }
   },
 
   "stops at a topic that was created again, unless a copy starts": async (

@@ -1,6 +1,9 @@
 /** What the tests of the mirrors in ClickHouse, OpenSearch and SQLite share: a driver, and steps with every type. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import type { SinkDriver } from "../../../lib/connector/contract.ts";
+import type {
+  SinkDriver,
+  StageContext,
+} from "../../../lib/connector/contract.ts";
 import type { Spec } from "../../../lib/connector/definition.ts";
 import {
   openSink,
@@ -24,6 +27,7 @@ export async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
   return {
     open: (id: string, more = {}) =>
       openSink(driver, options(more), stageOf(id)),
+    openFor: (stage: StageContext) => openSink(driver, options({}), stage),
     check: (id: string, more = {}) =>
       driver.check!(options(more), stageOf(id), {
         database: "",

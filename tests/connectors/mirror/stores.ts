@@ -18,6 +18,8 @@ import type { Table, Target } from "./targets.ts";
 export interface StoreTarget extends Target {
   /** The stored texts of a table of the schema `public`. */
   texts(table: Table): Promise<readonly Texts[]>;
+  /** The highest value of a column, by a query of the target. */
+  highest(table: string, column: string): Promise<string>;
 }
 
 export async function clickHouseTarget(): Promise<
@@ -25,9 +27,12 @@ export async function clickHouseTarget(): Promise<
 > {
   const server = new PythonServer("clickhouse_server.py");
   await server.restart();
+  const sql = async (query: string) => (await sqlAt(server.url)(query)).trim();
   return {
     ...storeOf("clickhouse", clickHouseCopies(server.url)),
-    sql: async (query) => (await sqlAt(server.url)(query)).trim(),
+    sql,
+    highest: (table, column) =>
+      sql(`SELECT max(${column}) FROM public_${table} FINAL`),
     crash: () => server.restart(),
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
   };
@@ -41,6 +46,14 @@ export async function openSearchTarget(): Promise<
   return {
     ...storeOf("opensearch", openSearchCopies(server)),
     server,
+    async highest(table, field) {
+      const aggs = { most: { max: { field } } };
+      await server.ask("POST", `public.${table}/_refresh`);
+      const text = await server.ask("POST", `public.${table}/_search`, {
+        aggs,
+      });
+      return `${JSON.parse(text).aggregations?.most.value ?? text}`;
+    },
     crash: () => server.restart(),
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
   };
@@ -51,6 +64,10 @@ export function sqliteTarget(): StoreTarget & { readonly file: SqliteFile } {
   return {
     ...storeOf("sqlite", sqliteCopies(file)),
     file,
+    highest: (table, column) =>
+      Promise.resolve(
+        `${file.values(`select max(${column}) from public_${table}`)}`,
+      ),
     lacksNegativeZero: true,
     // The file has no server. It crashes with the router.
     crash: () => Promise.resolve(),

@@ -17,6 +17,7 @@ import { openSearchMissing } from "../servers/opensearch.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { pythonMissing } from "../servers/python_server.ts";
 import { Changes, unchanged } from "./changes.ts";
+import { migrationSteps } from "./store_migrations.ts";
 import { pipelineSteps, stop, trialOf } from "./store_steps.ts";
 import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 
@@ -78,6 +79,34 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     );
   });
 
+  await t.step(
+    "waits at a table with another key until it is dropped",
+    async () => {
+      const c = new Changes("other"),
+        records = [...c.start(), c.put({ id: 1 })];
+      file.exec("create table public_other (id int, email text primary key)");
+      await using sink = await open("other");
+      assertMatch(
+        await stop(sink.write(records)),
+        /another key.*Rename or drop it/,
+      );
+      file.exec("drop table public_other");
+      await sink.write(records);
+      assertEquals(await rows("other", ["id"]), ["1"]);
+    },
+  );
+
+  await t.step("keep_text keeps the zeros of a decimal", async () => {
+    const c = new Changes("texts");
+    c.table = { ...c.table, columns: [["id", "numeric(5,2)"]] };
+    await using sink = await open("texts", { keep_text: true });
+    await sink.write([...c.start(), c.put({ id: "1.50" })]);
+    await using later = await open("texts");
+    await later.write([c.announce({ hasCopy: true }), c.put({ id: "2.00" })]);
+    assertEquals(await rows("texts", ["id"]), ["1.50", "2.00"]);
+  });
+
+  await migrationSteps(t, sqliteSink, target);
   await pipelineSteps(t, target);
 });
 
@@ -139,16 +168,37 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
       "CREATE TABLE public_plain (id Int64) ENGINE MergeTree ORDER BY id",
     );
     await using sink = await open("plain");
+    const c = new Changes("plain"), records = [...c.start(), c.put({ id: 1 })];
     assertMatch(
-      await stop(sink.write(new Changes("plain").start())),
-      /another key, engine or version.*CREATE TABLE/,
+      await stop(sink.write(records)),
+      /another key, engine or version.*Rename or drop it.*CREATE TABLE/,
     );
+    await sql("DROP TABLE public_plain");
+    await sink.write(records);
+    assertEquals(await rows("plain", ["id"]), ["1"]);
     assertMatch(
       await stop(check("a", { database: "no" })),
       /CREATE DATABASE/,
     );
   });
 
+  await t.step("keep_text gives the columns of text", async () => {
+    const c = new Changes("texts");
+    c.table = { ...c.table, columns: [["id", "date"], ["n", "numeric"]] };
+    await using sink = await open("texts", { keep_text: true });
+    await sink.write(c.start());
+    await using later = await open("texts");
+    await later.write([
+      c.announce({ hasCopy: true }),
+      c.put({ id: "2026-01-31", n: "1.50" }),
+    ]);
+    assertEquals(
+      await sql("SELECT toTypeName(id), n FROM public_texts"),
+      "String\t1.50",
+    );
+  });
+
+  await migrationSteps(t, clickHouseSink, target);
   const hasTypes = async (types: string): Promise<void> =>
     assertEquals(
       (await sql(
@@ -213,6 +263,22 @@ testOrSkip(
       },
     );
 
+    await t.step("goes on after its index was deleted under it", async () => {
+      const c = new Changes("deleted");
+      await using sink = await open("deleted");
+      await sink.write([...c.start(), c.copied({ id: 1 }), c.end()]);
+      await server.ask("DELETE", "public.deleted");
+      // The server creates an index for this write.
+      await sink.write([c.copied({ id: 2 })]);
+      assertMatch(
+        await stop(sink.write([c.announce({ hasCopy: true })])),
+        /is missing.*Run: conveyor recopy/,
+      );
+      await sink.write([...c.start(), c.copied({ id: 1 }), c.end()]);
+      assertEquals(await rows("deleted", ["id"]), ["1"]);
+    });
+
+    await migrationSteps(t, elasticsearchSink, target);
     await pipelineSteps(t, target);
     await t.step(
       "numbers, times and a changed type can be searched",
@@ -225,7 +291,7 @@ testOrSkip(
           await count({ range: { "%5Fid": { lt: "2026-01-03" } } }),
           2,
         );
-        assertEquals(await count({ match: { "n.text": "7x" } }), 1);
+        assertEquals(await count({ match: { n: "7x" } }), 1);
       },
     );
   },

@@ -56,6 +56,5 @@ export function clickHouseCopies(url: string): Copies {
         `ALTER TABLE ${name} UPDATE total = toDecimal128('${total}', 2) WHERE id = 2 ${now}`,
       );
     },
-    stopsAt: { key: { reason: /another key.*Rename or drop it/, mend: drop } },
   };
 }

@@ -33,7 +33,6 @@ export function sqliteCopies(file: SqliteFile): Copies {
       file.exec(`insert into ${nameOf(table)} (id) values (99);
         delete from ${nameOf(table)} where id = 1;
         update ${nameOf(table)} set total = '${total}' where id = 2`),
-    stopsAt: { key: { reason: /another key.*Rename or drop it/, mend: drop } },
   };
 }
 

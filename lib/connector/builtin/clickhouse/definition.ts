@@ -1,5 +1,9 @@
 /** Defines `clickhouse`. */
-import { mirrorConflict, mirrorFields } from "../../../mirror/options.ts";
+import {
+  keepTextField,
+  mirrorConflict,
+  mirrorFields,
+} from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { readsJson, recordFields } from "../../field_option.ts";
 import {
@@ -43,6 +47,9 @@ const options = group({
     { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
   ),
   ...mirrorFields,
+  keep_text: keepTextField(
+    "`numeric` without a precision, and for each key that is no integer or UUID",
+  ),
   columns: optional(
     recordFields,
     "The value of each column: `{ total: json.order.total, at: event_time, body: text }`.",

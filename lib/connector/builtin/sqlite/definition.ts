@@ -1,6 +1,6 @@
 /** Defines `sqlite`. */
 import { dirname, normalize, resolve } from "node:path";
-import { mirrorFields } from "../../../mirror/options.ts";
+import { keepTextField, mirrorFields } from "../../../mirror/options.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Facts } from "../../facts.ts";
 import { nameOption } from "../../names/name_option.ts";
@@ -44,6 +44,7 @@ const sinkOptions = group({
     { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
   ),
   ...mirrorFields,
+  keep_text: keepTextField("`numeric`, which keep the zeros of `1.50`"),
   ...rowFields,
   replace: replaceField,
 }, (options) => tableConflict(options) ?? replaceConflict(options));

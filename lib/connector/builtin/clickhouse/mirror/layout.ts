@@ -55,18 +55,29 @@ export function targetOf(
  * The type without `Nullable`. A new type for a key moves all rows, so its integers are wide from the start.
  * A float and a decimal without a scale have several texts for one value, so a key has neither type.
  */
-export function typeOf(column: SourceColumn, isKey: boolean): string {
+export function typeOf(
+  column: SourceColumn,
+  isKey: boolean,
+  keepsText = false,
+): string {
   const type = columnType(column);
+  const wasText = isKey
+    ? !isInteger(type) && type.kind !== "uuid"
+    : type.kind === "bigDecimal";
+  if (keepsText && wasText) return "String";
   if (type.kind === "bigDecimal") return isKey ? "Int64" : plainDecimals[0]!;
   if (isKey && isInteger(type)) return "Int64";
   return isKey && isFloat(type) ? "String" : nameOf(type);
 }
 
 /** The types for a column that has values already. The best is first. */
-export function typesToTry(column: SourceColumn): readonly string[] {
-  return columnType(column).kind === "bigDecimal"
+export function typesToTry(
+  column: SourceColumn,
+  keepsText: boolean,
+): readonly string[] {
+  return columnType(column).kind === "bigDecimal" && !keepsText
     ? plainDecimals
-    : [typeOf(column, false)];
+    : [typeOf(column, false, keepsText)];
 }
 
 /** The type for a column that does not hold these texts. A decimal gets more digits while that helps. */
@@ -148,9 +159,11 @@ export function storedText(column: SourceColumn, text: string): string {
 export function createStatement(
   table: string,
   { columns, key }: SourceTable,
+  keepsText: boolean,
 ): string {
   const lines = columns.map((column) => {
-    const isKey = key.includes(column[0]), type = typeOf(column, isKey);
+    const isKey = key.includes(column[0]),
+      type = typeOf(column, isKey, keepsText);
     return `${identifier(column[0])} ${isKey ? type : `Nullable(${type})`}`;
   });
   return `CREATE TABLE IF NOT EXISTS ${table} (${

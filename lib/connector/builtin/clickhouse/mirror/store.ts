@@ -5,7 +5,7 @@
 import { Code, type ConveyorError, hasCode } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { mirrorStop, tableStop } from "../../../../mirror/stops.ts";
+import { mirrorStop, TableWait } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   Key,
@@ -59,6 +59,7 @@ export class ClickHouseStore implements MirrorStore {
   readonly storedText = storedText;
   readonly server: MirrorServer;
   readonly editor: ClickHouseEditor = new ClickHouseEditor(this);
+  readonly keepsText: boolean;
   readonly #options: ClickHouseOptions;
   readonly #log: Log;
   /** The columns of each table, as they were read last. */
@@ -68,6 +69,7 @@ export class ClickHouseStore implements MirrorStore {
   constructor(options: ClickHouseOptions, log: Log) {
     this.#options = options;
     this.#log = log;
+    this.keepsText = options.keep_text;
     this.serverName = new URL(options.url).origin;
     this.server = new MirrorServer(options, log);
   }
@@ -111,13 +113,20 @@ export class ClickHouseStore implements MirrorStore {
     const table = this.sqlNameOf(target);
     let found = await this.describe(target);
     if (found.size === 0) {
-      await this.#migrate(source, createStatement(table, source));
+      await this.#migrate(
+        source,
+        createStatement(table, source, this.keepsText),
+      );
       found = await this.describe(target);
     }
     await this.#requireEngine(target, source, found);
     const changes = source.columns.flatMap((column) => {
       const [name] = column, { type } = found.get(name) ?? {};
-      const wanted = typeOf(column, source.key.includes(name));
+      const wanted = typeOf(
+        column,
+        source.key.includes(name),
+        this.keepsText && type === undefined,
+      );
       if (type === undefined) {
         return `ADD COLUMN IF NOT EXISTS ${
           identifier(name)
@@ -125,7 +134,7 @@ export class ClickHouseStore implements MirrorStore {
       }
       const inner = innerType(type);
       if (!holderOf(inner)) {
-        throw tableStop(
+        throw new TableWait(
           source,
           `the type ${type} ` +
             `of the target may change values. Run: ALTER TABLE ${table} ${
@@ -312,7 +321,7 @@ export class ClickHouseStore implements MirrorStore {
   async #migrate(source: SourceTable, statement: string): Promise<void> {
     await this.server.run(statement).catch((error: ConveyorError) => {
       if (error.code === Code.Unavailable) throw error;
-      throw tableStop(
+      throw new TableWait(
         source,
         `${error.message}. ` +
           `Mend that, or run at the target: ${statement}`,
@@ -334,11 +343,11 @@ export class ClickHouseStore implements MirrorStore {
       sorted.every(([name]) => source.key.includes(name));
     if (fits) return void this.#engines.set(target, engine);
     const table = this.sqlNameOf(target);
-    throw tableStop(
+    throw new TableWait(
       source,
       `${table} has another ` +
         `key, engine or version than a copy needs. Rename or drop it, and the mirror runs: ${
-          createStatement(table, source)
+          createStatement(table, source, this.keepsText)
         }`,
     );
   }

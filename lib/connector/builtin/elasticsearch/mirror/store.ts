@@ -9,7 +9,7 @@ import {
   type SourceTable,
   versionOf,
 } from "../../../../data/table_change.ts";
-import { mirrorStop, tableLabel, tableStop } from "../../../../mirror/stops.ts";
+import { mirrorStop, tableLabel, TableWait } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   DeleteLog,
@@ -176,7 +176,7 @@ export class ElasticsearchStore implements MirrorStore {
           settings: { "mapping.total_fields.limit": 5_000 },
         })).catch((error: ConveyorError) => {
           if (error.code === Code.Unavailable) throw error;
-          throw tableStop(
+          throw new TableWait(
             source,
             `${error.message}. ` +
               `Mend the index ${

@@ -16,8 +16,10 @@ const movingTable = "_conveyor_moving";
 export class SqliteEditor implements StoreEditor {
   readonly #database: Database;
   readonly #log: Log;
+  readonly #keepsText: boolean;
 
-  constructor(database: Database, log: Log) {
+  constructor(database: Database, log: Log, keepsText: boolean) {
+    this.#keepsText = keepsText;
     this.#database = database;
     this.#log = log;
   }
@@ -51,7 +53,7 @@ export class SqliteEditor implements StoreEditor {
     text: string,
   ): Promise<void> {
     const table = identifier(target), name = identifier(column[0]);
-    const type = typeOf(column, false);
+    const type = typeOf(column, false, this.#keepsText);
     if (this.#column(target, column[0])) this.convert(target, column, type);
     else await this.#run(`alter table ${table} add column ${name} ${type}`);
     const value = valueOf(
@@ -72,7 +74,7 @@ export class SqliteEditor implements StoreEditor {
 
   retype(target: string, column: SourceColumn): Promise<void> {
     return Promise.try(() =>
-      void this.convert(target, column, typeOf(column, false))
+      void this.convert(target, column, typeOf(column, false, this.#keepsText))
     );
   }
 

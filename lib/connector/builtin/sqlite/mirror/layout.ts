@@ -20,8 +20,13 @@ const booleans = new Map([["t", "1"], ["true", "1"], ["f", "0"], [
 ]]);
 
 /** A REAL would forget the zeros of `1.50`, which belong to the text of a key without a scale. */
-export function typeOf(column: SourceColumn, isKey: boolean): Affinity {
+export function typeOf(
+  column: SourceColumn,
+  isKey: boolean,
+  keepsText: boolean,
+): Affinity {
   const type = columnType(column);
+  if (keepsText && /decimal/i.test(type.kind)) return "text";
   return type.kind === "boolean" || isKey && type.kind === "bigDecimal"
     ? "integer"
     : typeName(type).toLowerCase() as Affinity;

@@ -8,7 +8,7 @@ import type {
   SourceTable,
 } from "../../../../data/table_change.ts";
 import { targetName } from "../../../../mirror/options.ts";
-import { tableStop } from "../../../../mirror/stops.ts";
+import { TableWait } from "../../../../mirror/stops.ts";
 import type {
   Claim,
   DeleteLog,
@@ -55,6 +55,7 @@ export class SqliteStore implements MirrorStore {
   readonly database: Database;
   readonly editor: SqliteEditor;
   readonly #template: string;
+  readonly #keepsText: boolean;
 
   readonly deletes: DeleteLog = {
     position: (mirror, origin) =>
@@ -69,12 +70,13 @@ export class SqliteStore implements MirrorStore {
       this.#run("replace into _conveyor_deletes values (?, ?, ?)", ...row),
   };
 
-  constructor({ path, table }: SinkOptions, stage: StageContext) {
+  constructor({ path, table, keep_text }: SinkOptions, stage: StageContext) {
     // Tables are copied one after the other, so a foreign key would refuse rows.
     this.database = new Database(path, stage, "create", "foreign_keys = off");
     this.serverName = labelOf(path);
     this.#template = table || "{{schema}}_{{table}}";
-    this.editor = new SqliteEditor(this.database, stage.log);
+    this.editor = new SqliteEditor(this.database, stage.log, keep_text);
+    this.#keepsText = keep_text;
   }
 
   targetOf(table: TableName): string {
@@ -127,7 +129,7 @@ export class SqliteStore implements MirrorStore {
   ): Promise<string[]> {
     const { database } = this, { columns, key } = source;
     const types = columns.map((column) =>
-      typeOf(column, key.includes(column[0]))
+      typeOf(column, key.includes(column[0]), this.#keepsText)
     );
     const definitions = columns.map(([name], n) =>
       `${identifier(name)} ${types[n]}`
@@ -144,7 +146,7 @@ export class SqliteStore implements MirrorStore {
       !primary?.isPlain || primary.columns.length !== key.length ||
       key.some((name) => !primary.columns.includes(name))
     ) {
-      throw tableStop(
+      throw new TableWait(
         source,
         `${quote(target)} has ` +
           `another key than a copy needs. Rename or drop it, and the mirror runs: ${creation}`,
@@ -156,7 +158,12 @@ export class SqliteStore implements MirrorStore {
     });
     if (!found.has(versionColumn)) database.exec(`${add} ${versionDefinition}`);
     columns.forEach((column, n) => {
-      const holdsAll = [undefined, "text", "blob", types[n]]
+      const holdsAll = [
+        undefined,
+        "text",
+        "blob",
+        typeOf(column, key.includes(column[0]), false),
+      ]
         .includes(found.get(column[0]));
       if (holdsAll || this.editor.convert(target, column, types[n]!)) return;
       this.editor.makeText(target, column);
