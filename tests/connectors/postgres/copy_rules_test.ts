@@ -154,8 +154,8 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
       );
       await copiesAgain("alter table items alter n type int using id * 2");
       await copy.stop();
-      await copiesAgain("alter table items drop early, add early float8");
-      assert(copy.rows("items").every(({ early }) => early === null));
+      await copiesAgain("alter table items drop token, add token uuid");
+      assert(copy.rows("items").every(({ token }) => token === null));
     },
   );
 });

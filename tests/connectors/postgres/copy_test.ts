@@ -94,6 +94,31 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
   });
 
   await t.step(
+    "apply gives the statement that makes a unique index the key",
+    async () => {
+      await using copy = await trial(
+        `create table "Links" (a int not null, b int not null, c int unique, unique (a, b));
+      create unique index on "Links" (a) where b = 0;
+      create table parts (id int not null unique) partition by hash (id);
+      create table part partition of parts for values with (modulus 1, remainder 0);
+      create table late (id int primary key deferrable);
+      insert into "Links" values (1, 2); insert into parts values (3)`,
+      );
+      const warnings = await copy.check();
+      assertMatch(warnings, /late is left out: its primary key is deferrable/);
+      for (
+        const [, statement] of warnings.matchAll(
+          /run at the source: (.*)\. To end/g,
+        )
+      ) {
+        await sql.unsafe(statement!);
+      }
+      await copy.equals("Links", 'table "Links"');
+      await copy.equals("parts");
+    },
+  );
+
+  await t.step(
     "copies partitions, also those that join with rows",
     async () => {
       await using copy = await trial(

@@ -295,7 +295,10 @@ edges: [in -> out]`);
       create user guest replication password 'elephant';
       alter table sums owner to guest`);
     assertMatch(await refusal({ tables: ["fleeting"] }), /unlogged/);
-    assertMatch(await refusal({ tables: ["deferred"] }), /needs a primary key/);
+    assertMatch(
+      await refusal({ tables: ["deferred"] }),
+      /primary key that is not deferrable/,
+    );
     assertMatch(await check({ tables: ["sums"] }), /generated columns "twice"/);
     const guest = url.replace("//postgres", "//guest");
     assertMatch(await refusal({ url: guest, tables: ["sums"] }), /CREATE/);

@@ -74,6 +74,8 @@ export const postgresCatalogCheckMs = 2_000;
 export const postgresFillCharsMax = 1_000;
 /** Partitions of a table that its notice lists. With more, a dropped partition costs a copy of the table. */
 export const postgresListedPartitionsMax = 1_500;
+/** Tables and partitions whose columns fit into a cursor. With more, each migration costs a copy of its table. */
+export const postgresDetailedTablesMax = 5_000;
 /** Dropped columns that one entry of `exclude_columns` remembers. The entry forgets the oldest. */
 export const postgresGoneExclusionsMax = 100;
 /** Columns by which a new table is compared with the table of an excluded column. Later columns do not count. */

@@ -1,6 +1,11 @@
 /** Finds what `apply` must say about a source: what cannot work, and which changes may not arrive. */
 import { quote } from "../../../base/errors.ts";
-import type { SourceTables, StageName, TableName } from "../../contract.ts";
+import type {
+  SourceTables,
+  StageContext,
+  StageName,
+  TableName,
+} from "../../contract.ts";
 import { checkCopy } from "./copy/copy_check.ts";
 import { databaseIdOf, misfit, type Sql, withDatabase } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
@@ -22,7 +27,7 @@ interface Server {
 export async function checkSource(
   sql: Sql,
   options: SourceOptions,
-  stage: StageName,
+  stage: StageContext,
 ): Promise<string[]> {
   const name = slotOf(options, stage);
   const inspection = await inspect(sql, options, stage);
@@ -55,7 +60,7 @@ export async function checkSource(
     `Replication slot "${name}" has lost its WAL, so changes are lost. The source reports this gap`,
     ...plan.warnings,
     ...options.existing_rows
-      ? await checkCopy(sql, options, plan.tables ?? [])
+      ? await checkCopy(sql, options, plan.tables ?? [], stage.memory)
       : [],
     inspection.getsFailover && server.absentStandbys.length > 0 &&
     `The source gets no changes until a standby reads slot ${

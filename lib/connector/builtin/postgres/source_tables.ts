@@ -17,6 +17,12 @@ export interface SourceTable {
   readonly hasFullIdentity: boolean;
   /** The columns of the index that is the replica identity. */
   readonly identity: readonly string[];
+  readonly hasDeferrableKey: boolean;
+  /** The indexes that can become the replica identity, the best first. `root` is the id at the top of a partition's. */
+  readonly candidates: readonly {
+    readonly name: string;
+    readonly root: number;
+  }[];
   /** The generated columns of both kinds. */
   readonly stored: readonly string[];
   readonly virtual: readonly string[];
@@ -64,6 +70,17 @@ export async function describeTables(
           and case relreplident when 'd' then indisprimary when 'i' then indisreplident end
         order by attname
       )) as identity,
+      exists(select from pg_index where indrelid = id and indisprimary and not indimmediate) as "hasDeferrableKey",
+      to_json(array(
+        select json_build_object(
+          'name', quote_ident(i.relname), 'root', coalesce(pg_partition_root(i.oid)::oid, i.oid)::bigint)
+        from pg_index join pg_class i on i.oid = indexrelid
+        where indrelid = id and indisunique and indisvalid and indimmediate and indpred is null and indexprs is null
+          and not exists(
+            select from pg_attribute where attrelid = id and attnum = any((indkey::int2[])[0:indnkeyatts - 1])
+              and (not attnotnull or attgenerated <> ''))
+        order by indisprimary desc, indnkeyatts, i.oid
+      )) as candidates,
       to_json(array(
         select attname from pg_attribute
         where attrelid = id and attgenerated = 's' and not attisdropped order by attnum
@@ -93,7 +110,9 @@ export async function describeTables(
 export function writeHazard(table: SourceTable): string | undefined {
   if (!table.hasRows || !table.writesWal) return undefined;
   if (!table.hasFullIdentity && table.identity.length === 0) {
-    return "needs a primary key or REPLICA IDENTITY FULL. " +
+    return (table.hasDeferrableKey
+      ? "needs REPLICA IDENTITY FULL, or a primary key that is not deferrable. "
+      : "needs a primary key or REPLICA IDENTITY FULL. ") +
       "Without one, PostgreSQL refuses all updates and deletes of a published table";
   }
   if (table.hasFullIdentity && table.virtual.length > 0) {
@@ -111,12 +130,37 @@ export const needsKey =
 /** Says why the rows of a table cannot be copied by one key. */
 export function copyObstacle(table: TableTree): string | undefined {
   const key = table.hasFullIdentity ? table.primaryKey : table.identity;
-  if (key.length === 0) return needsKey;
+  if (key.length === 0) return missingKey(table);
   const other = table.partitions.find(({ hasFullIdentity, identity }) =>
     !hasFullIdentity && identity.join("\0") !== key.join("\0")
   );
   return other &&
     `its partition ${other.name} has another replica identity. Give it that of the table, or FULL`;
+}
+
+function missingKey(
+  { name, candidates: [best], hasDeferrableKey, partitions }: TableTree,
+): string {
+  const lack = hasDeferrableKey
+    ? "its primary key is deferrable, so two rows can share it during a transaction"
+    : "it has no key";
+  if (!best) {
+    return hasDeferrableKey
+      ? `${lack}. Create the key again without DEFERRABLE`
+      : needsKey;
+  }
+  // A partition does not inherit the identity.
+  const statements = [{ name, candidates: [best] }, ...partitions].flatMap((
+    table,
+  ) =>
+    table.candidates.filter(({ root }) => root === best.root)
+      .map((index) =>
+        `ALTER TABLE ${table.name} REPLICA IDENTITY USING INDEX ${index.name}`
+      )
+  );
+  return `${lack}. To make a unique index its key, run at the source: ${
+    statements.join("; ")
+  }`;
 }
 
 /** Says why the source cannot add the table to its publication. */

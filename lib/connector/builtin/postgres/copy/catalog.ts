@@ -33,6 +33,7 @@ import {
   type Excluder,
   excluderOf,
   type Exclusions,
+  exclusionsName,
   review,
 } from "./exclusions.ts";
 import { sumOf } from "./layouts.ts";
@@ -49,9 +50,6 @@ export interface CatalogStage extends Pick<StageContext, "log"> {
   readonly load: (name: string) => Promise<string | undefined> | undefined;
   readonly save?: (name: string, text: string) => Promise<void> | undefined;
 }
-
-/** The name of the exclusions in the memory of the stage. */
-const exclusionsName = "exclusions";
 
 /** The settings of a connection that reads the catalog and writes markers. */
 export const catalogSettings: Settings = {
@@ -82,6 +80,7 @@ export class Catalog {
   readonly #publication: string;
   readonly #stage: CatalogStage;
   #exclusions: string | undefined;
+  #reviewed = "";
   /** Types that changes have, and the tables may no longer have. */
   readonly #ofStream: TypeUse[] = [];
   #published: readonly Published[] | undefined;
@@ -147,13 +146,19 @@ export class Catalog {
     if (await this.#readLabelSum() !== this.#labelSum) await this.refresh();
   }
 
-  /** False if the table was altered since the last refresh. */
+  /** False if the table was renamed since the last refresh, or a column was altered. It runs for each chunk. */
   async isCurrent(table: KnownTable): Promise<boolean> {
-    const { id, entry, names, filter, sendsGenerated } = table;
-    const published = { id, entry, names, filter, sendsGenerated } as Published;
-    const [now] = await catalogTables(this.#sql, this.options, [published]);
-    return now !== undefined &&
-      without(now, this.isExcluded).shape === table.shape;
+    const [now] = await this.#sql`
+      select nspname as schema, relname as name, (
+        select sum(xmin::text::bigint)::float8 from pg_attribute
+        where attrelid = c.oid and attnum > 0 and not attisdropped
+          and (attgenerated = '' or attgenerated = 's' and ${
+      table.sendsGenerated === true
+    })
+      ) as altered
+      from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = ${table.id}::oid`;
+    return now?.schema === table.schema && now.name === table.name &&
+      now.altered === table.altered;
   }
 
   isPartition(id: number): boolean {
@@ -175,6 +180,19 @@ export class Catalog {
     const { options } = this, stage = this.#stage;
     // Without patterns, the cluster must still forget the columns of earlier ones.
     if (!options.exclude_columns && this.#exclusions === "{}") return tables;
+    const reviewed = JSON.stringify(
+      tables.map((it) => [it.id, it.shape, it.altered]),
+    );
+    if (reviewed !== this.#reviewed) await this.#review(tables);
+    // Only the running source knows that the cluster has nothing newer.
+    if (stage.save) this.#reviewed = reviewed;
+    return options.exclude_columns
+      ? tables.map((table) => without(table, this.isExcluded))
+      : tables;
+  }
+
+  async #review(tables: readonly CatalogTable[]): Promise<void> {
+    const { options } = this, stage = this.#stage;
     const stored = this.#exclusions ?? await stage.load(exclusionsName) ?? "{}";
     const { exclusions, doubts } = review(
       JSON.parse(stored) as Exclusions,
@@ -187,7 +205,6 @@ export class Catalog {
     if (stage.save) this.#exclusions = text;
     this.doubts = doubts;
     this.isExcluded = excluderOf(exclusions, options);
-    return tables.map((table) => without(table, this.isExcluded));
   }
 
   /** Returns the tables that have a key and no doubt, and notes the others. */

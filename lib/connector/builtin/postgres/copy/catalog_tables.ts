@@ -60,6 +60,29 @@ export interface CatalogColumn extends Omit<MarkedColumn, "labels"> {
   readonly fill: string | null;
 }
 
+interface Row extends Omit<CatalogTable, "tree"> {
+  readonly tree: readonly (TreeNode & Partition)[];
+  readonly attributes: readonly Attribute[];
+  /** By the name of the column. Null if the partitions disagree, or the text is too long. */
+  readonly fills: Readonly<Record<string, string | null>>;
+}
+
+type Attribute = [
+  name: string,
+  type: number,
+  modifier: number,
+  typeName: string,
+  number: number,
+  isRequired: boolean,
+];
+
+/** The ids of the types of booleans, times and numbers. */
+const kinds: readonly (readonly [string, readonly number[]])[] = [
+  ["B", [16]],
+  ["D", [1082, 1083, 1114, 1184]],
+  ["N", [20, 21, 23, 700, 701, 1700]],
+];
+
 /** A publication of the user can have filters and whole schemas. Its view can wait for a lock. */
 export async function publishedTables(
   sql: Sql,
@@ -89,13 +112,11 @@ export async function catalogTables(
   options: SourceOptions,
   published: readonly Published[],
 ): Promise<readonly CatalogTable[]> {
-  const rows = await sql<
-    (Omit<CatalogTable, "tree"> & { tree: (TreeNode & Partition)[] })[]
-  >`
+  const rows = await sql<Row[]>`
     select p.id::bigint::float8 as id, nspname as schema, relname as name,
       format('%s%I.%I', case relkind when 'r' then 'only ' end, nspname, relname) as "from",
       relfilenode::bigint::float8 as file, greatest(reltuples, 0)::float8 as rows,
-      a.streamed, a.altered, a.serials, relnatts::int as last, f.tree,
+      a.attributes, m.fills, a.altered, a.serials, relnatts::int as last, f.tree,
       (coalesce(a.altered, 0) + (
         select coalesce(sum(hashtext(oid || '/' || xmin::text)), 0) from pg_constraint where conrelid = any(f.ids)
       ) + (
@@ -111,19 +132,19 @@ export async function catalogTables(
     join pg_class c on c.oid = p.id join pg_namespace n on n.oid = relnamespace,
     lateral (
       with recursive tree(id, parent, depth, joined, "isDefault") as (
-        select c.oid, null::oid, 0, 0::bigint, false
+        select c.oid, null::oid, 0, 0::bigint, false where c.relkind = 'p'
         union all
         select inhrelid, id, depth + 1, joined + i.xmin::text::bigint,
           "isDefault" or exists(select from pg_partitioned_table where partrelid = id and partdefid = inhrelid)
-        from tree join pg_inherits i on inhparent = id where c.relkind = 'p'
+        from tree join pg_inherits i on inhparent = id
       )
-      select array_agg(id) as ids, array_agg(id) filter (where relkind = 'r') as leaves,
+      select coalesce(array_agg(id), array[c.oid]) as ids, array_agg(id) filter (where relkind = 'r') as leaves,
         coalesce(json_agg(json_build_object(
           'id', id::bigint, 'parent', parent::bigint, 'schema', nspname, 'name', relname,
           'bound', pg_get_expr(relpartbound, 0), 'joined', joined, 'isDefault', "isDefault",
           'file', relfilenode::bigint, 'rows', greatest(reltuples, 0)::float8,
           'from', case relkind when 'r' then id::regclass::text end,
-          'by', (
+          'by', case relkind when 'p' then (
             select json_build_object(
               'method', case partstrat when 'r' then 'range' when 'l' then 'list' else 'hash' end,
               'columns', json_agg(coalesce(attname, '') order by nth),
@@ -131,30 +152,31 @@ export async function catalogTables(
             from pg_partitioned_table cross join unnest(partattrs::int2[]) with ordinality u (number, nth)
             left join pg_attribute on attrelid = partrelid and attnum = number
             where partrelid = id group by partstrat
-          )) order by depth, id) filter (where c.relkind = 'p'), '[]') as tree
-      from tree join pg_class part on part.oid = id join pg_namespace s on s.oid = part.relnamespace
+          ) end) order by depth, id), '[]') as tree
+      from tree, lateral (
+        select relname, relkind, relpartbound, relfilenode, reltuples, nspname
+        from pg_class part join pg_namespace s on s.oid = part.relnamespace where part.oid = id offset 0
+      ) part
     ) f,
     lateral (
-      select coalesce(json_agg(json_build_object(
-          'name', attname, 'type', atttypid::bigint, 'modifier', atttypmod,
-          'typeName', format_type(atttypid, atttypmod), 'number', attnum, 'isRequired', attnotnull,
-          'kind', (select translate(typcategory::text, 'ACEGIPRTUVXZ', 'SSSSSSSSSSSS') from pg_type where oid = atttypid),
-          'fill', case when m."isKnown" then m.fill end, 'hasKnownFill', m."isKnown") order by attnum), '[]') as streamed,
+      select coalesce(json_object_agg(attname, fill), '{}') as fills from (
+        select attname, case when count(*) = coalesce(cardinality(f.leaves), 1) and count(distinct text) = 1
+          and length(min(text)) <= ${postgresFillCharsMax} then min(text) end as fill
+        from pg_attribute, array_to_string(attmissingval, '') text
+        where attrelid = any(coalesce(f.leaves, f.ids)) and atthasmissing and not attisdropped group by attname
+      ) missing
+    ) m,
+    lateral (
+      select coalesce(json_agg(json_build_array(
+          attname, atttypid::bigint, atttypmod, format_type(atttypid, atttypmod), attnum, attnotnull
+        ) order by attnum), '[]') as attributes,
         sum(xmin::text::bigint)::float8 as altered,
         coalesce(json_agg(attname) filter (where attidentity <> '' or atthasdef and exists(
           select from pg_depend join pg_sequence on seqrelid = objid
           where classid = 'pg_class'::regclass and refclassid = classid
             and refobjid = c.oid and refobjsubid = attnum
         )), '[]') as serials
-      from pg_attribute own, lateral (
-        select min(fill) as fill, count(distinct fill) = 0 or count(distinct fill) = 1 and count(fill) = count(*)
-          and length(min(fill)) <= ${postgresFillCharsMax} as "isKnown"
-        from (
-          select array_to_string(attmissingval, '') as fill from pg_attribute
-          where attrelid = any(f.leaves) and attname = own.attname
-        ) leaf
-      ) m
-      where attrelid = c.oid and attnum > 0 and not attisdropped
+      from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
         and (attgenerated = '' or attgenerated = 's' and "sendsGenerated")
     ) a,
     lateral (
@@ -167,20 +189,38 @@ export async function catalogTables(
     order by nspname, relname`;
   const isExcluded = excluderOf({}, options);
   const entries = new Map(published.map((each) => [each.id, each]));
-  return rows.map((row) => {
+  return rows.map(({ attributes, fills, ...row }) => {
     const { entry, names, filter, sendsGenerated } = entries.get(row.id)!;
     const partitions = row.tree.filter(({ from }) => from !== null)
       .sort((a, b) => a.id - b.id);
     return without({
       ...row,
       ...{ entry, names, filter, sendsGenerated, partitions },
-      streamed: row.streamed.filter(({ name }) =>
-        names?.includes(name) !== false
-      ),
+      streamed: attributes.filter(([name]) => names?.includes(name) !== false)
+        .map((attribute) => columnOf(attribute, fills)),
       rows: partitions.reduce((sum, { rows }) => sum + rows, 0) || row.rows,
       publishing: sumOf([entry, filter]),
     } as CatalogTable, isExcluded);
   });
+}
+
+function columnOf(
+  [name, type, modifier, typeName, number, isRequired]: Attribute,
+  fills: Row["fills"],
+): CatalogColumn {
+  const fill = Object.hasOwn(fills, name) ? fills[name] : undefined;
+  const kind = kinds.find(([, types]) => types.includes(type))?.[0] ?? "S";
+  return {
+    name,
+    type,
+    modifier,
+    typeName,
+    number,
+    isRequired,
+    kind,
+    fill: fill ?? null,
+    hasKnownFill: fill !== null,
+  };
 }
 
 /** The table with the columns that are sent. Cursors have its `shape`, so the form of that sum never changes. */

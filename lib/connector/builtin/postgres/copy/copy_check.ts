@@ -1,15 +1,18 @@
 /** Finds what `apply` must say about a source with `existing_rows`. */
 import { quote } from "../../../../base/errors.ts";
+import type { StageMemory } from "../../../contract.ts";
 import { misfit, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { matcherOf } from "../table_patterns.ts";
 import { catalogTables, keyObstacle } from "./catalog_tables.ts";
+import { type Exclusions, exclusionsName } from "./exclusions.ts";
 
 /** `names` are the tables that will be published. Returns warnings, or throws FailedPrecondition. */
 export async function checkCopy(
   sql: Sql,
   options: SourceOptions,
   names: readonly string[],
+  memory: StageMemory | undefined,
 ): Promise<string[]> {
   const server = (await sql`
     select current_setting('server_version_num')::int as version, pg_is_in_recovery() as "isStandby",
@@ -48,15 +51,28 @@ export async function checkCopy(
       }
     }
   }
-  // A misspelt name would let a secret column through.
+  const warnings: string[] = [];
+  const stored = unused.size > 0 && await memory?.load(exclusionsName);
+  const exclusions: Exclusions = JSON.parse(stored || "{}");
   for (const pattern of unused) {
+    const { name, column, isGone } = exclusions[pattern]?.held.at(-1) ?? {};
+    if (column) {
+      warnings.push(
+        `"exclude_columns" has ${quote(pattern)}, whose column ${
+          isGone
+            ? "was dropped"
+            : `is now ${quote(`${name}.${column.name}`)}. It stays excluded`
+        }`,
+      );
+      continue;
+    }
+    // A misspelt name would let a secret column through.
     throw misfit(
       `"exclude_columns" has ${
         quote(pattern)
       }, which matches no column of the tables. Correct or remove it`,
     );
   }
-  const warnings: string[] = [];
   for (const table of await catalogTables(sql, options, published)) {
     const name = `${table.schema}.${table.name}`;
     if (!table.isReadable) {

@@ -3,7 +3,7 @@
  * What a source has copied, and what it must still copy. The state is a part of each cursor, so a copy
  * goes on from its last chunk on any router. Each function returns the same object if nothing changes.
  */
-import { postgresAgainKeysMax } from "../limits.ts";
+import { postgresAgainKeysMax, postgresDetailedTablesMax } from "../limits.ts";
 import {
   hasOnlyGrown,
   type MigrationRules,
@@ -95,8 +95,10 @@ export function follow(
   unsettled: readonly number[] = [],
 ): CopyState {
   const rules = rulesOf(options, state);
+  const count = found.reduce((sum, it) => sum + 1 + it.partitions.length, 0);
+  const hasDetails = rules.sendsDetails && count <= postgresDetailedTablesMax;
   const tables: CopyState["tables"] = Object.fromEntries([
-    ...found.map((it) => [it.id, seenOf(it, rules)]),
+    ...found.map((it) => [it.id, seenOf(it, hasDetails)]),
     ...unsettled.flatMap((id) =>
       id in state.tables ? [[id, state.tables[id]]] : []
     ),

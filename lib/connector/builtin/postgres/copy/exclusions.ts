@@ -29,6 +29,9 @@ interface Column {
   readonly kind: string;
 }
 
+/** The name of the exclusions in the memory of the stage. */
+export const exclusionsName = "exclusions";
+
 /** By pattern. The cluster stores it, so later versions must read this form. */
 export type Exclusions = { readonly [pattern: string]: Exclusion };
 
@@ -119,24 +122,21 @@ export function excluderOf(
   { exclude_columns = [] }: ExclusionOptions,
 ): Excluder {
   const matches = matcherOf(exclude_columns);
-  const marks = new Set(
-    exclude_columns.flatMap((it) => exclusions[it]?.held ?? []).flatMap(
-      marksOf,
-    ),
-  );
-  return (table, column) =>
-    matches(table.schema, table.name, column.name) ||
-    marksOf({ ...table, column }).some((mark) => marks.has(mark));
-}
-
-/** A column is held if it has the identity or the name of a held column, in its table or in one of that name. */
-function marksOf(
-  { id, schema, name, column }: Parameters<Excluder>[0] & {
-    readonly column: Parameters<Excluder>[1];
-  },
-): string[] {
-  return [[id, column.number], [id, column.name], [schema, name, column.name]]
-    .map((parts) => JSON.stringify(parts));
+  const held = exclude_columns.flatMap((it) => exclusions[it]?.held ?? []);
+  const byId = Map.groupBy(held, ({ id }) => id);
+  const byName = Map.groupBy(held, ({ name }) => name);
+  return ({ id, schema, name: table }, { name, number }) =>
+    matches(schema, table, name) ||
+    Boolean(
+      byId.get(id)?.some(({ column }) =>
+        column.number === number || column.name === name
+      ),
+    ) ||
+    Boolean(
+      byName.get(table)?.some((it) =>
+        it.schema === schema && it.column.name === name
+      ),
+    );
 }
 
 /** Adds the columns that the pattern now stands for, and gives the others their present names. */

@@ -79,32 +79,28 @@ type Details = readonly [
 
 type ByPartition = { readonly [id: number]: number };
 
-export function seenOf(marks: TableMarks, rules: MigrationRules): Seen {
+export function seenOf(marks: TableMarks, hasDetails: boolean): Seen {
   const { shape, file, altered, partitions } = marks;
   const labels = labelsOf(marks.columns);
   const each = (mark: "file" | "joined"): ByPartition =>
     Object.fromEntries(partitions.map((it) => [it.id, it[mark]]));
-  const seen: Seen = [
+  const seen = [
     shape,
     file,
     altered,
     labels.length,
     sumOf(labels),
     each("file"),
-  ];
-  return !rules.sendsDetails ? seen : seen.toSpliced(
-    6,
-    0,
-    [
-      layoutOf(marks),
-      nameSum(marks),
-      keyNumbers(marks),
-      excludedNumbers(marks),
-      marks.publishing,
-      marks.definitions,
-      each("joined"),
-    ] satisfies Details,
-  ) as unknown as Seen;
+  ] as const;
+  return !hasDetails ? seen : [...seen, [
+    layoutOf(marks),
+    nameSum(marks),
+    keyNumbers(marks),
+    excludedNumbers(marks),
+    marks.publishing,
+    marks.definitions,
+    each("joined"),
+  ]];
 }
 
 /** True if the changes and the notices cannot make the old rows right. */
