@@ -1,7 +1,9 @@
-/** Compares the mirrors of a pipeline with their sources. */
+/** Compares the mirrors of a pipeline with their sources, and cuts over to one. */
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
+  CutoverRequest,
+  CutoverResponse,
   VerifyRequest,
   VerifyResponse,
 } from "../proto/messages/router.ts";
@@ -24,5 +26,12 @@ export class VerifyClient extends Client {
   /** Yields progress and findings. Leaving the loop ends the comparison. */
   verify(request: MessageInit<VerifyRequest>): AsyncIterable<VerifyResponse> {
     return this.transport.stream(methods.verify, onlyItem(request));
+  }
+
+  /** Yields progress, differences and the result. Leaving the loop interrupts the cutover. */
+  cutover(
+    request: MessageInit<CutoverRequest>,
+  ): AsyncIterable<CutoverResponse> {
+    return this.transport.stream(methods.cutover, onlyItem(request));
   }
 }

@@ -7,6 +7,7 @@ import type { Command } from "./command.ts";
 import { connectorsCommand } from "./connectors/connectors.ts";
 import { scopes } from "./letters/holders.ts";
 import * as letters from "./letters/letters.ts";
+import { cutoverCommand } from "./mirrors/cutover.ts";
 import { recopyCommand } from "./mirrors/mirrors.ts";
 import { verifyCommand } from "./mirrors/verify.ts";
 import { pipelineFlag } from "./pipeline_file/chosen_pipeline.ts";
@@ -197,6 +198,7 @@ export const commands: readonly Command[] = [
   ...gapCommands,
   recopyCommand,
   verifyCommand,
+  cutoverCommand,
   {
     name: "services",
     help: "list registered services",

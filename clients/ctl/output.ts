@@ -81,7 +81,7 @@ export function tableOf(rows: readonly (readonly string[])[]): string {
   const cells = rows.map((row) =>
     row.map((cell) => printable(cell).replaceAll("\n", " "))
   );
-  const widths = cells[0]!.map((_, at) =>
+  const widths = (cells[0] ?? []).map((_, at) =>
     cells.reduce((most, row) => Math.max(most, widthOf(row[at]!)), 0)
   );
   const padded = (cell: string, at: number): string =>

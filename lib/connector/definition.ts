@@ -4,6 +4,7 @@
  */
 import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Facts } from "./facts.ts";
+import type { OpenMove } from "./move.ts";
 import type { Group } from "./option.ts";
 
 export interface Connector {
@@ -32,6 +33,8 @@ export interface Spec<Options = unknown> {
   load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
   /** Set for a sink that can be a mirror. With `mirror: true` it replaces `load`. */
   readonly loadMirror?: Spec<Options>["load"];
+  /** Set for a mirror that an application can move to, from a source of the same connector. */
+  readonly loadMove?: () => Promise<{ readonly openMove: OpenMove }>;
   /** Gets valid options. Their texts can have references to secrets. */
   facts(options: Options, stage: StageName): Facts;
   /**
@@ -67,7 +70,7 @@ export interface BufferOptions {
  * Makes a `load`. Deno reads and downloads all that it finds behind a literal `import()`, so every
  * user would get every library. `lib/pack/` finds the module by its `new URL`.
  */
-export function driverAt<Options>(module: URL): Spec<Options>["load"] {
+export function driverAt<Module>(module: URL): () => Promise<Module> {
   return () => import(module.href);
 }
 

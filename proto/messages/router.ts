@@ -99,6 +99,15 @@ export interface SourceAdminMethods {
     response: VerifyResponse;
     kind: "server_stream";
   };
+  /**
+   * Makes the target of a mirror the application's database. It ends when the
+   * caller goes away, and can then be called again.
+   */
+  cutover: {
+    request: CutoverRequest;
+    response: CutoverResponse;
+    kind: "server_stream";
+  };
 }
 
 /**
@@ -797,6 +806,72 @@ export interface VerifiedTable {
   busy: bigint;
   /** Rows that are wrong at the end, after a repair. */
   wrong: bigint;
+}
+
+/** The mirror whose target takes the place of its source. */
+export interface CutoverRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Id of the mirror; empty: the only one that can be cut over. */
+  stageId: string;
+  /** Only lists the differences. */
+  check: boolean;
+  /** Only gives the target the source's schema. */
+  prepare: boolean;
+  /** Goes on although the pipeline does not bring all data. */
+  partial: boolean;
+  /** Leaves owners and grants as the target has them. */
+  noOwner: boolean;
+}
+
+/** News of a cutover. One of the fields is set. */
+export interface CutoverResponse {
+  /** What the router does now, for people. */
+  activity: string;
+  /** What an operator should know, for people. */
+  warning: string;
+  /**
+   * With "check", one of all differences. Otherwise one that stays, before the
+   * call fails.
+   */
+  difference?: CutoverDifference | undefined;
+  /** The last response of a call that succeeds. */
+  result?: CutoverResult | undefined;
+}
+
+/** One way in which the target is not yet like the source. */
+export interface CutoverDifference {
+  /** Kind and name, such as "index public.orders_total". */
+  object: string;
+  /**
+   * "missing", "different", "extra", "left out", or "obstacle" if an operator
+   * must mend it.
+   */
+  state: string;
+  /** What mends it at the target. Can be empty. */
+  statement: string;
+  /** Why it stays, for people. Can be empty. */
+  reason: string;
+  /** Whether it would disturb the mirror, so that only the switch mends it. */
+  atSwitch: boolean;
+}
+
+/** What a call of Cutover has done. */
+export interface CutoverResult {
+  /** "checked", "prepared" or "switched". */
+  phase: string;
+  /** Differences that were mended. */
+  changes: number;
+  /** Tables that were verified. */
+  tables: number;
+  /** Rows that were verified. */
+  rows: bigint;
+  /** What the mirror cannot follow, and the switch has copied. */
+  copies: string[];
+  /** Sequences that were set. */
+  sequences: number;
+  /** Materialized views that were refreshed. */
+  views: number;
 }
 
 /** The gaps of one source stage. */

@@ -33,6 +33,7 @@ import type {
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
+import type { Move } from "../move.ts";
 import { FolderFallback } from "../sink/folder_fallback.ts";
 import type { SourceGaps } from "./gap_gate.ts";
 import { KnownLease } from "./known_lease.ts";
@@ -50,6 +51,8 @@ import type {
   InspectRequest,
   LagRequest,
   LogLine,
+  MoveRequest,
+  MoveSetup,
   OfRead,
   RouterCalls,
   Sharing,
@@ -79,6 +82,7 @@ export class DriverHost implements DriverCalls {
   #reads: SourceReads | undefined;
   #fallback: FolderFallback | undefined;
   #inspector: Promise<Inspector> | undefined;
+  #move: Move | undefined;
   #isClosed = false;
 
   constructor(port: LinkPort) {
@@ -182,6 +186,21 @@ export class DriverHost implements DriverCalls {
       inspector,
       name === "compare" ? new BatchView(request as Uint8Array) : request,
     );
+  }
+
+  async openMove({ source, settings }: MoveSetup): Promise<void> {
+    const { options, setup, stage } = this.#loaded;
+    const { openMove } = await specOf(setup)!.loadMove!();
+    if (this.#isClosed) throw stopped();
+    const from = {
+      options: resolvedOptions(source, setup.secrets),
+      stage: source,
+    };
+    this.#move = openMove(from, { options, stage }, settings);
+  }
+
+  move({ name, request }: MoveRequest): Promise<unknown> {
+    return this.#move![name](request as never);
   }
 
   async exists(): Promise<boolean> {
@@ -291,6 +310,7 @@ export class DriverHost implements DriverCalls {
     this.#isClosed = true;
     await this.#opening?.then((open) => open.close?.(), () => {});
     await this.#inspector?.then((open) => open.close(), () => {});
+    await this.#move?.close();
   }
 
   #opened(): Promise<Opened> {

@@ -26,6 +26,7 @@ import type {
   SourceInspector,
 } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
+import type { Move, MoveSettings } from "../move.ts";
 import type { Secrets } from "../references/secret_references.ts";
 
 /** The methods of a Worker. */
@@ -108,6 +109,20 @@ export interface InspectRequest {
   readonly request: unknown;
 }
 
+export interface MoveSetup {
+  /** The setup of the mirror has the secrets of both. */
+  readonly source: Pick<
+    DriverSetup,
+    "name" | "role" | "options" | keyof StageName
+  >;
+  readonly settings: MoveSettings;
+}
+
+export interface MoveRequest {
+  readonly name: keyof Move;
+  readonly request: unknown;
+}
+
 /** The methods of a stage in a Worker. */
 export interface DriverCalls {
   /** Loads the driver. It is the first call. */
@@ -121,6 +136,9 @@ export interface DriverCalls {
   kept(waitMs: number): Promise<string | undefined>;
   recopy(wanted: Recopy): Promise<readonly string[]>;
   inspect(request: InspectRequest): Promise<unknown>;
+  /** For a mirror with `loadMove`. It comes before the calls of `move`. */
+  openMove(setup: MoveSetup): Promise<void>;
+  move(request: MoveRequest): Promise<unknown>;
   exists(): Promise<boolean>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;

@@ -11,11 +11,19 @@ export interface Backlogs {
   /** In the order of the flow. */
   readonly inspectors: readonly Omit<BacklogInspector, "close">[];
   readonly signal: AbortSignal;
+  /** Follows "Cannot". @default "verify" */
+  readonly action?: string | undefined;
   readonly stallMs?: number;
 }
 
 export async function* catchUp(
-  { pipelineId, inspectors, signal, stallMs = verifyStallMs }: Backlogs,
+  {
+    pipelineId,
+    inspectors,
+    signal,
+    action = "verify",
+    stallMs = verifyStallMs,
+  }: Backlogs,
   writers: boolean,
 ): AsyncGenerator<Activity> {
   for (const inspector of inspectors) {
@@ -28,7 +36,7 @@ export async function* catchUp(
       if (nowMs - movedMs >= stallMs) {
         throw new ConveyorError(
           Code.Unavailable,
-          `Cannot verify pipeline ${quote(pipelineId)}: ` +
+          `Cannot ${action} pipeline ${quote(pipelineId)}: ` +
             `it has waited ${stallMs / 1_000} s without progress for ` +
             `${backlog.waitsFor}. See: conveyor status ${pipelineId}`,
         );

@@ -77,6 +77,7 @@ export const methodRoles: Readonly<
     Recopy: operators,
     // It shows the keys of rows.
     Verify: operators,
+    Cutover: operators,
   },
   "conveyor.router.DeadLetters": {
     Stats: viewers,

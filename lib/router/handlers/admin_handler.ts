@@ -19,7 +19,7 @@ import { commandLevel } from "../../metadata/state/command_levels.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../plan/stored_plan.ts";
 import type { ClusterLags } from "../cluster_lags.ts";
-import { mirrorStatuses } from "../hosted/copy_reports.ts";
+import { copyWarnings, mirrorStatuses } from "../hosted/copy_reports.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
@@ -204,6 +204,7 @@ export class AdminHandler implements AdminHandlers {
         return { success: false, error };
       }
     }
+    const copies = copyWarnings(this.#replicated.state, pipelineId);
     try {
       await this.#replicated.change(
         `delete pipeline "${pipelineId}"`,
@@ -213,10 +214,11 @@ export class AdminHandler implements AdminHandlers {
       );
       audit(context, "delete", { pipeline: pipelineId });
       await this.#hosted.gaps.remove(pipelineId, context.signal);
-      return {
-        success: true,
-        warnings: plan && await this.#hosted.remove(plan),
-      };
+      const left = plan
+        ? [this.#hosted.remove(plan), this.#hosted.shortfalls(plan)]
+        : [];
+      const warnings = [copies, ...await Promise.all(left)].flat();
+      return { success: true, warnings };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
     }

@@ -1,6 +1,8 @@
-/** SourceAdmin: an operator accepts the gaps of sources, and copies or verifies their mirrors. */
+/** SourceAdmin: an operator accepts the gaps of sources, and copies, verifies or cuts over their mirrors. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  CutoverRequest,
+  CutoverResponse,
   SourceAdminMethods,
   VerifyRequest,
   VerifyResponse,
@@ -13,7 +15,7 @@ import { storedPlan } from "../../plan/stored_plan.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
 import { gapsByStage } from "../hosted/open_gaps.ts";
 import { noPipeline } from "../hosted/replicated_gaps.ts";
-import { audit } from "./audit.ts";
+import { audit, authorOf } from "./audit.ts";
 
 type SourceAdminHandlers = Required<Handlers<SourceAdminMethods>>;
 
@@ -54,6 +56,24 @@ export class SourceAdminHandler implements SourceAdminHandlers {
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
     const plan = await this.#planOf(request.pipelineId, signal);
     yield* this.#hosted.verify(plan, request, signal);
+  }
+
+  async *cutover(
+    request: CutoverRequest,
+    context: CallContext,
+  ): AsyncGenerator<MessageInit<CutoverResponse>> {
+    const { pipelineId, check } = request, { signal } = context;
+    const plan = await this.#planOf(pipelineId, signal);
+    if (!check) audit(context, "cutover", { pipeline: pipelineId });
+    const setEnabled = async (enabled: boolean): Promise<void> => {
+      const author = authorOf(context);
+      await this.#replicated.change(
+        `cut over pipeline "${pipelineId}"`,
+        { setPipelineEnabled: { pipelineId, enabled, author } },
+        signal,
+      );
+    };
+    yield* this.#hosted.cutover(plan, request, setEnabled, signal);
   }
 
   async #planOf(pipelineId: string, signal: AbortSignal): Promise<Plan> {

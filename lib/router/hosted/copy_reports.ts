@@ -15,6 +15,7 @@ import {
   type TableReport,
   waitsName,
 } from "../../mirror/copy_report.ts";
+import { listed } from "../../mirror/cutover/names.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
@@ -110,6 +111,22 @@ export function waitsOf(state: GapState, pipelineId: string): StoredWait[] {
       return entry && "note" in entry ? JSON.parse(entry.note) : [];
     },
   );
+}
+
+/** Names the tables that a mirror would leave incomplete if its pipeline ended now. */
+export function copyWarnings(state: GapState, pipelineId: string): string[] {
+  const skipped = waitsOf(state, pipelineId).map(({ schema, name }) =>
+    `${schema}.${name}`
+  );
+  return copyReports(state, pipelineId).flatMap(({ tables }) => {
+    const open = tables.filter(({ name, phase }) =>
+      phase === "copying" || phase === "queued" || skipped.includes(name)
+    );
+    if (open.length === 0) return [];
+    return `The copy of these tables is not complete, so the target lacks rows or values: ${
+      listed(open.map(({ name }) => name))
+    }`;
+  });
 }
 
 /** By stage id, as messages have them. */

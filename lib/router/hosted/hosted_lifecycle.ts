@@ -4,6 +4,8 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  CutoverRequest,
+  CutoverResponse,
   VerifyRequest,
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
@@ -142,18 +144,34 @@ export class HostedLifecycle {
     request: VerifyRequest,
     signal: AbortSignal,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
-    try {
-      if (++this.#verifyRuns > verifyRunsMax) {
-        throw new ConveyorError(
-          Code.ResourceExhausted,
-          `Cannot verify now: the router runs ${verifyRunsMax} comparisons already`,
-        );
-      }
-      const { verifyPipeline } = await import("./verify_pipeline.ts");
-      yield* verifyPipeline(plan, request, this.#host, signal);
-    } finally {
-      this.#verifyRuns--;
-    }
+    using _run = this.#comparison("verify");
+    const { verifyPipeline } = await import("./verify_pipeline.ts");
+    yield* verifyPipeline(plan, request, this.#host, signal);
+  }
+
+  /** Makes the target of a mirror the application's database, unless `signal` aborts. */
+  async *cutover(
+    plan: Plan,
+    request: CutoverRequest,
+    setEnabled: (enabled: boolean) => Promise<void>,
+    signal: AbortSignal,
+  ): AsyncGenerator<MessageInit<CutoverResponse>> {
+    using _run = this.#comparison("cut over");
+    const { cutoverPipeline } = await import("./cutover_pipeline.ts");
+    const release = () =>
+      this.#eachCreator(
+        plan,
+        (stage) => placedStep(this.#host, plan, stage, "remove"),
+      );
+    const control = { setEnabled, release };
+    yield* cutoverPipeline(plan, request, this.#host, control, signal);
+  }
+
+  /** What an application would miss at the targets of the pipeline's mirrors. */
+  async shortfalls(plan: Plan): Promise<readonly string[]> {
+    if (mirrorFeeds(plan).length === 0 || this.#host.local) return [];
+    const { shortfallsOf } = await import("./cutover_pipeline.ts");
+    return await shortfallsOf(plan, this.#host);
   }
 
   /** Describes the records that a deletion would destroy. */
@@ -182,6 +200,17 @@ export class HostedLifecycle {
           return `Cannot remove ${created}, so remove it by hand: ${reason}`;
         }),
     );
+  }
+
+  #comparison(action: string): Disposable {
+    if (this.#verifyRuns >= verifyRunsMax) {
+      throw new ConveyorError(
+        Code.ResourceExhausted,
+        `Cannot ${action} now: the router runs ${verifyRunsMax} comparisons already`,
+      );
+    }
+    this.#verifyRuns++;
+    return { [Symbol.dispose]: () => void this.#verifyRuns-- };
   }
 
   /** A mirror that comes back has its old tables, so nothing else shows what it has missed. */

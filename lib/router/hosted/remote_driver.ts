@@ -89,7 +89,7 @@ export class RemoteDriver implements Tenant {
 
   /** Throws if the options are invalid, or need something that is not granted. */
   constructor(
-    stage: ConnectorStage,
+    stage: ConnectorStage & { readonly startsProcesses?: true },
     secrets: Secrets,
     host: ConnectorHost,
     group: string,
@@ -117,7 +117,11 @@ export class RemoteDriver implements Tenant {
       );
     };
     // After a crash `group` splits the stages, which these must not be.
-    const spec = specOf(stage)!;
+    const { startsProcesses } = stage;
+    const spec = {
+      ...specOf(stage)!,
+      ...startsProcesses && { startsProcesses },
+    };
     this.#worker = workers.choose(
       spec.oneWorker ? groupOf(stage) : group,
       spec,

@@ -88,19 +88,21 @@ function checkedPaths(
   });
 }
 
-interface Run {
+export interface Run {
   readonly config: PipelineConfig;
   readonly host: ConnectorHost;
   readonly signal: AbortSignal;
+  /** Follows "Cannot" in errors. @default "verify" */
+  readonly action?: string;
   /** Gets a function for each thing that must be stopped. */
   readonly stops: (() => Promise<void>)[];
 }
 
-async function partsOf(
+export async function partsOf(
   path: readonly CompiledStage[],
   run: Run,
 ): Promise<MirrorParts> {
-  const { config: { id: pipelineId }, signal, stops } = run;
+  const { config: { id: pipelineId }, signal, action, stops } = run;
   const inspectors = path.filter(({ kind }) => kind === "source")
     .map((stage) => inspectorOf(stage, run));
   const source = inspectors[0]!, target = inspectorOf(path.at(-1)!, run);
@@ -125,7 +127,8 @@ async function partsOf(
     notMirrored: source.notMirrored,
     recopy: source.recopy,
     expected: (table, rows) => expectedRows(functions, table, rows, signal),
-    catchUp: (writers) => catchUp({ pipelineId, inspectors, signal }, writers),
+    catchUp: (writers) =>
+      catchUp({ pipelineId, inspectors, signal, action }, writers),
   };
 }
 

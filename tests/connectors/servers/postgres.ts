@@ -92,7 +92,11 @@ export class PostgresServer implements AsyncDisposable {
 
   /** The script of `pg_dump --schema-only`. */
   dumpSchema(url = this.url): Promise<string> {
-    return this.#client("pg_dump", "--schema-only", "--no-publications", url);
+    return this.dump(url, "--schema-only", "--no-publications");
+  }
+
+  dump(url: string, ...flags: string[]): Promise<string> {
+    return this.#client("pg_dump", ...flags, url);
   }
 
   /** Runs a script of `pg_dump`. */

@@ -12,7 +12,7 @@ import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
 const { listChanges, getVersion } = historyService.methods;
-const { acceptGaps, recopy, verify } = sourceAdminService.methods;
+const { acceptGaps, cutover, recopy, verify } = sourceAdminService.methods;
 
 export const adminWalks: readonly Walk[] = [
   {
@@ -35,6 +35,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
       await here.refuses(Code.NotFound, recopy, of);
       await here.refuses(Code.NotFound, verify, of);
+      await here.refuses(Code.NotFound, cutover, of);
       await here.refuses(Code.NotFound, listChanges, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {

@@ -224,6 +224,7 @@ export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
+  loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options) => {
     const { url, table, mirror } = options;
     return {

@@ -197,6 +197,8 @@ export function removeSlot(
 ): Promise<string | undefined> {
   const slot = slotOf(options, stage);
   return withDatabase(options, async (sql) => {
+    // An operator may have stopped the application's writes with this setting.
+    await sql`set default_transaction_read_only = off`;
     const reason = await otherOwner(sql, slot, stage.pipelineId);
     if (reason) return `Replication slot "${slot}" stays, because ${reason}`;
     const [found] = await sql`

@@ -136,7 +136,7 @@ class SlotReader implements Reader {
     this.#connections = joinDatabase(options, {
       statement_timeout: `${postgresStatementTimeoutMs}`,
     });
-    this.lag = slotLag(this.#connections, this.#slot);
+    this.lag = slotLag(this.#connections, this.#slot, options.existing_rows);
   }
 
   close(): Promise<void> {

@@ -44,6 +44,7 @@ const refused: Requests = {
   acceptGaps: { pipelineId },
   recopy: { pipelineId },
   verify: { pipelineId },
+  cutover: { pipelineId },
   streamSnapshot: { snapshotId },
   restoreSnapshot: { snapshotId },
 };

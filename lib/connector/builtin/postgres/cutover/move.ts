@@ -1,0 +1,299 @@
+/** Moves a database from the source of a mirror to its target, for `cutover`. */
+import postgres from "postgres";
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
+import { listed } from "../../../../mirror/cutover/names.ts";
+import type {
+  Activity,
+  Comparison,
+  Move,
+  MoveEnd,
+  MoveSettings,
+  Obstacle,
+  OpenMove,
+  Seal,
+  Snapshot,
+} from "../../../move.ts";
+import { disconnect, misfit, wordsOf } from "../database.ts";
+import type { SinkOptions, SourceOptions } from "../definition.ts";
+import { defaultTemplate } from "../mirror/sql_names.ts";
+import { hasSlot } from "../slot.ts";
+import { copyLargeObjects, copyTable } from "./copies.ts";
+import { coverageOf } from "./coverage.ts";
+import { Dumps, tableKey } from "./dumps.ts";
+import { keptName } from "./schema/plan.ts";
+import { plainName } from "./schema/sql_text.ts";
+import type { SchemaPair, Side } from "./schema_pair.ts";
+import {
+  sequenceValues,
+  type SourceRelation,
+  SourceSide,
+} from "./source_side.ts";
+import { differenceOf, keptWarning, runStep } from "./steps.ts";
+import { TargetSide } from "./target_side.ts";
+
+const largeObjects = "large objects";
+
+export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
+  new PostgresMove(...parts);
+
+class PostgresMove implements Move {
+  readonly #from: MoveEnd<SourceOptions>;
+  readonly #settings: MoveSettings;
+  readonly #source: SourceSide;
+  readonly #target: TargetSide;
+  readonly #dumps: Dumps;
+  /** The sum of the source's schema at the last survey. */
+  #surveyed = "";
+  /** The results of the last comparison. */
+  #pair!: SchemaPair;
+  #copies: readonly SourceRelation[] = [];
+  /** The texts from which objects were created since then. */
+  #fresh = new Map<string, string>();
+
+  constructor(
+    source: MoveEnd<SourceOptions>,
+    { options, stage }: MoveEnd<SinkOptions>,
+    settings: MoveSettings,
+  ) {
+    if ((options.table || defaultTemplate) !== defaultTemplate) {
+      throw misfit(
+        'Cannot cut over: the option "table" gives the tables other names than the application knows',
+      );
+    }
+    this.#from = source;
+    this.#settings = settings;
+    this.#source = new SourceSide(source.options);
+    this.#target = new TargetSide(options, stage);
+    this.#dumps = new Dumps(this.#source, this.#target, settings.hasOwners);
+  }
+
+  async lock(): Promise<string | undefined> {
+    const pid = await this.#target.answer(this.#target.lock());
+    return pid === undefined
+      ? pid
+      : `another cutover (PID ${pid} at the target)`;
+  }
+
+  async sealed(): Promise<Seal | undefined> {
+    const seal = await this.#target.answer(this.#target.sealed());
+    const { options, stage } = this.#from;
+    return seal &&
+      { ...seal, isFinal: seal.isFinal || !await hasSlot(options, stage) };
+  }
+
+  async survey(): Promise<void> {
+    this.#surveyed = await this.#dumps.sourceSum();
+  }
+
+  async compare(
+    tables: readonly SourceTable[],
+  ): Promise<Comparison | undefined> {
+    const source = this.#source, { options } = this.#from;
+    if (tables.length === 0) {
+      throw misfit("Cannot cut over: the mirror has no table with a key");
+    }
+    const all = await this.#source.answer(source.tables());
+    const { copies, unnamed, omissions } = coverageOf(
+      all,
+      tables,
+      options,
+      this.#settings.hasFunctions,
+    );
+    const { pair, sides, sourceSum, obstacles } = await this.#dumps.compare(
+      copies,
+      this.#fresh,
+    );
+    if (sourceSum !== this.#surveyed) return undefined;
+    if (!tables.every((table) => hasFollowed(pair, table))) return undefined;
+    if (pair.respelled.length > 0) {
+      await this.#target.answer(
+        this.#target.remember(this.#target.sql, pair.respelled),
+      );
+    }
+    [this.#pair, this.#copies, this.#fresh] = [pair, copies, new Map()];
+    return await this.#source.answer((async () => {
+      const filled = await source.filledViews();
+      const hasLarge = await source.hasRows({
+        from: "pg_largeobject_metadata",
+      });
+      const empty: Obstacle[] = [];
+      for (const table of unnamed) {
+        if (!await source.hasRows(table)) continue;
+        const reason = "It has rows, and the pipeline does not mirror it";
+        empty.push({ object: `table ${table.sqlName}`, reason });
+      }
+      return {
+        differences: pair.steps.map(differenceOf),
+        obstacles: [...obstacles, ...partitionObstacles(pair, tables)],
+        omissions: [...empty, ...omissions],
+        copies: [
+          ...copies.map(({ sqlName }) => sqlName),
+          ...hasLarge ? [largeObjects] : [],
+        ],
+        views: pair.wanted.filter(({ kind, name }) =>
+          kind === "MATERIALIZED VIEW" && filled.has(name)
+        ).map(({ name }) => name),
+        warnings: [...warningsOf(pair, ...sides), ...await source.warnings()],
+      };
+    })());
+  }
+
+  async mend(index: number): Promise<readonly string[]> {
+    const target = this.#target, step = this.#pair.steps[index]!;
+    const warnings = await this.#target.answer(
+      target.change((sql) => runStep(target, sql, step)).catch((error) => {
+        const isRefusal = error instanceof postgres.PostgresError &&
+          error.severity !== "FATAL";
+        throw isRefusal
+          ? new ConveyorError(Code.Aborted, wordsOf(error))
+          : error;
+      }),
+    );
+    for (const key of step.creates) {
+      this.#fresh.set(key, this.#pair.texts.get(key)!);
+    }
+    return warnings;
+  }
+
+  activity(): Promise<Activity> {
+    return this.#source.answer(this.#source.activity());
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    const schema = await this.#dumps.sourceSum();
+    const rest = await this.#source.answer(this.#source.snapshot());
+    return { ...rest, "the schema": schema };
+  }
+
+  copy(name: string): Promise<readonly string[]> {
+    const source = this.#source.sql, target = this.#target;
+    const table = this.#copies.find(({ sqlName }) => sqlName === name);
+    const copy = async () => {
+      const key = `rows of ${name}`;
+      const isOwn = (await target.created()).some((each) => each.key === key);
+      const kept = `conveyor.${
+        keptName(table?.name ?? "", await target.takenNames())
+      }`;
+      return await target.change(async (sql) => {
+        await target.remember(sql, [{ key }]);
+        if (table) {
+          const keeps = await copyTable(
+            source,
+            sql,
+            table,
+            isOwn ? undefined : kept,
+          );
+          return keeps ? [keptWarning(kept)] : [];
+        }
+        await copyLargeObjects(source, sql, this.#settings.hasOwners, isOwn);
+        return [];
+      });
+    };
+    return copy().catch((error) => {
+      throw misfit(`Cannot copy ${name}: ${wordsOf(error)}`);
+    });
+  }
+
+  /** The functions of a view can need the usual search path. */
+  async refresh(name: string): Promise<void> {
+    await this.#target.answer(
+      this.#target.sql.unsafe(
+        `set local statement_timeout = 0; refresh materialized view ${name}; analyze ${name}`,
+      ).simple(),
+    );
+  }
+
+  async seal(snapshot: Snapshot): Promise<number> {
+    const target = this.#target;
+    const values = await this.#source.answer(sequenceValues(this.#source.sql));
+    await this.#target.answer(target.change(async (sql) => {
+      for (const step of this.#pair.steps) await runStep(target, sql, step);
+      await sql`
+        select setval(name, value, "isCalled")
+        from json_to_recordset(${JSON.stringify(values)}::text::json)
+          as given (name text, value bigint, "isCalled" boolean)`;
+      await target.seal(sql, snapshot);
+    }));
+    return values.length;
+  }
+
+  unseal(): Promise<void> {
+    return this.#target.answer(this.#target.unseal());
+  }
+
+  finish(): Promise<void> {
+    return this.#target.answer(this.#target.finish());
+  }
+
+  async shortfalls(): Promise<readonly string[]> {
+    const target = this.#target;
+    const claims = await target.claims();
+    if (!claims.some(({ mirror }) => mirror === target.mirror)) return [];
+    const found = new Map(
+      (await sequenceValues(target.sql)).map((each) => [each.name, each]),
+    );
+    const behind = (await sequenceValues(this.#source.sql)).filter((each) =>
+      each.isCalled &&
+      JSON.stringify(found.get(each.name)) !== JSON.stringify(each)
+    ).map(({ name, value }) => `${name} (${value})`);
+    const schema = await this.#dumps.compare([], new Map()).then(
+      ({ pair }) => pair.steps.map(({ key }) => key),
+      () => ["maybe defaults, indexes and constraints"],
+    );
+    const start = "If an application is to move to the target,";
+    return [
+      ...schema.length > 0
+        ? [`${start} mend its schema. It differs in: ${listed(schema)}`]
+        : [],
+      ...behind.length > 0
+        ? [
+          `${start} set these sequences to the source's values: ${
+            listed(behind)
+          }`,
+        ]
+        : [],
+    ];
+  }
+
+  async close(): Promise<void> {
+    this.#dumps.close();
+    await Promise.all([this.#source.sql, this.#target.sql].map(disconnect));
+  }
+}
+
+/** A column that the cutover added itself would lack its values. */
+function hasFollowed({ found }: SchemaPair, table: SourceTable): boolean {
+  const names = found.get(tableKey(table))?.columns?.map(({ name }) =>
+    plainName(name)
+  );
+  return table.columns.every(([name]) => names?.includes(name));
+}
+
+function partitionObstacles(
+  { wanted }: SchemaPair,
+  tables: readonly SourceTable[],
+): Obstacle[] {
+  const keys = new Set(tables.map(tableKey));
+  return wanted.filter(({ key, parent }) => parent && keys.has(key))
+    .map(({ key }) => ({
+      object: key,
+      reason: "It is a partition, and the pipeline must mirror its whole table",
+    }));
+}
+
+function warningsOf(
+  { foreign }: SchemaPair,
+  source: Side,
+  target: Side,
+): string[] {
+  const names = foreign.map(({ key }) => key);
+  return [
+    ...source.locale === target.locale ? [] : [
+      `Texts can sort and compare in another way: the source has ${source.locale}, and the target has ${target.locale}`,
+    ],
+    ...names.length > 0
+      ? [`Only the target has these, and they stay: ${listed(names)}`]
+      : [],
+  ];
+}

@@ -1,0 +1,196 @@
+/** What a cutover reads at the source. It changes nothing there. */
+import type { Activity, Snapshot } from "../../../move.ts";
+import { connect, serverFault, type Sql } from "../database.ts";
+import type { SourceOptions } from "../definition.ts";
+import { cutoverLockTimeoutMs } from "../limits.ts";
+
+/** A table that is no partition. */
+export interface SourceRelation {
+  /** Both are without quotes. */
+  readonly schema: string;
+  readonly name: string;
+  readonly sqlName: string;
+  /** Follows FROM in a query. */
+  readonly from: string;
+  /** The columns that are not generated, without quotes. */
+  readonly columns: readonly string[];
+  /** True if the user's own publication has the table. */
+  readonly isPublished: boolean;
+  readonly hasFilter: boolean;
+}
+
+export interface SequenceValue {
+  readonly name: string;
+  readonly value: string;
+  readonly isCalled: boolean;
+}
+
+/** These make the text of a value mean the same on both servers. */
+export const valueSettings = {
+  search_path: "",
+  DateStyle: "ISO",
+  IntervalStyle: "postgres",
+  TimeZone: "UTC",
+  extra_float_digits: "3",
+  lc_monetary: "C",
+  xmloption: "content",
+  array_nulls: "on",
+  standard_conforming_strings: "on",
+  statement_timeout: "0",
+  lock_timeout: `${cutoverLockTimeoutMs}`,
+  idle_in_transaction_session_timeout: "0",
+  row_security: "off",
+} as const;
+
+/** The relations `c` of the application, with their schemas `n`. */
+const ownRelations = `
+  pg_class c join pg_namespace n on n.oid = relnamespace
+  where nspname !~ '^(pg_|(information_schema|conveyor)$)' and not exists(
+    select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
+const sqlName = "format('%I.%I', nspname, relname)";
+/** A query can have 1,664 columns, and deep unions are slow. */
+const sequencesPerQuery = 200;
+
+export class SourceSide {
+  readonly sql: Sql;
+
+  constructor(readonly options: SourceOptions) {
+    this.sql = connect(options, valueSettings);
+  }
+
+  /** Names this server in the errors of the work. */
+  answer<T>(work: Promise<T>): Promise<T> {
+    return work.catch((error) => {
+      throw serverFault(this.options, error);
+    });
+  }
+
+  async tables(): Promise<readonly SourceRelation[]> {
+    return await this.sql.unsafe<SourceRelation[]>(
+      `with published as materialized (
+        select schemaname, tablename, to_jsonb(t) ->> 'rowfilter' as filter
+        from pg_publication_tables t where pubname = $1
+      ), own as (
+        select nspname as schema, relname as name, ${sqlName} as "sqlName",
+          case relkind when 'r' then 'only ' else '' end || ${sqlName} as "from",
+          to_json(array(
+            select attname from pg_attribute
+            where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '' order by attnum
+          )) as columns
+        from ${ownRelations} and relkind in ('r', 'p') and not relispartition
+      )
+      select own.*, tablename is not null as "isPublished", filter is not null as "hasFilter"
+      from own left join published on schemaname = schema and tablename = name order by 1, 2`,
+      [this.options.publication ?? ""],
+    );
+  }
+
+  async hasRows({ from }: Pick<SourceRelation, "from">): Promise<boolean> {
+    return (await this.sql.unsafe(`select from ${from} limit 1`)).length > 0;
+  }
+
+  /** The names in SQL of the materialized views that have rows. */
+  async filledViews(): Promise<Set<string>> {
+    const rows = await this.sql.unsafe(
+      `select ${sqlName} as name from ${ownRelations} and relkind = 'm' and relispopulated`,
+    );
+    return new Set(rows.map(({ name }) => name));
+  }
+
+  async roles(): Promise<Set<string>> {
+    const rows = await this.sql`select rolname from pg_roles`;
+    return new Set(rows.map(({ rolname }) => rolname));
+  }
+
+  /** What pg_dump would bring, and a cutover does not. */
+  async warnings(): Promise<string[]> {
+    const rows = await this.sql`
+      select format('The target does not get the subscription %I', subname) as text from pg_subscription
+      where subdbid = (select oid from pg_database where datname = current_database())
+      union all
+      select format('The target does not get the rows that were added to these tables of the extension %I: %s',
+        extname, array_to_string(extconfig::regclass[], ', '))
+      from pg_extension where extconfig is not null`;
+    return rows.map(({ text }) => text);
+  }
+
+  /** Only the switch reads every row, so the server's statistics do here. */
+  async activity(): Promise<Activity> {
+    const { sql } = this;
+    const counts = await sql`
+      select format('table %I.%I', schemaname, relname) as name,
+        (n_tup_ins + n_tup_upd + n_tup_del)::text as count
+      from pg_stat_user_tables where schemaname !~ '^(pg_|conveyor$)'
+      union all
+      select format('sequence %I.%I', schemaname, sequencename), coalesce(last_value::text, '')
+      from pg_sequences where schemaname !~ '^(pg_|conveyor$)'`;
+    // A reader of a mirror writes markers, and autovacuum has no user.
+    const writers = await sql`
+      select format('an open transaction of %s (PID %s)', usename, pid) as text from pg_stat_activity
+      where datname = current_database() and backend_xid is not null and usename is not null
+        and (application_name <> current_setting('application_name') or exists(
+          select from pg_locks l where l.pid = pg_stat_activity.pid and mode = 'RowExclusiveLock'))
+      union all
+      select format('the prepared transaction %L', gid) from pg_prepared_xacts
+      where database = current_database()`;
+    return {
+      counts: Object.fromEntries(
+        counts.map(({ name, count }) => [name, count]),
+      ),
+      writers: writers.map(({ text }) => text),
+    };
+  }
+
+  /** Each write gives a row another `xmin`, or changes the count. */
+  async snapshot(): Promise<Snapshot> {
+    const largeObjects = { sqlName: "", from: "pg_largeobject_metadata" };
+    const entries: [string, string][] = [];
+    for (const { sqlName, from } of [...await this.tables(), largeObjects]) {
+      const [row] = await this.sql.unsafe(
+        `select count(*) || '/' || coalesce(sum(hashtext(xmin::text)), 0) as sum from ${from}`,
+      );
+      entries.push([sqlName ? `table ${sqlName}` : "large objects", row!.sum]);
+    }
+    for (const { name, value, isCalled } of await sequenceValues(this.sql)) {
+      entries.push([`sequence ${name}`, `${value}/${isCalled}`]);
+    }
+    return Object.fromEntries(entries);
+  }
+}
+
+export async function sequenceValues(sql: Sql): Promise<SequenceValue[]> {
+  const queries = await sql.unsafe(
+    `select format('select %L as name, last_value::text as value, is_called as "isCalled" from %s',
+      ${sqlName}, ${sqlName}) as text
+    from ${ownRelations} and relkind = 'S' order by 1`,
+  );
+  const values: SequenceValue[] = [];
+  for (let at = 0; at < queries.length; at += sequencesPerQuery) {
+    const texts = queries.slice(at, at + sequencesPerQuery).map((it) =>
+      it.text
+    );
+    values.push(
+      ...await sql.unsafe<SequenceValue[]>(texts.join(" union all ")),
+    );
+  }
+  return values;
+}
+
+export interface ServerFacts {
+  readonly major: number;
+  /** Both are without quotes. */
+  readonly user: string;
+  readonly database: string;
+  /** The encoding, and how texts sort. */
+  readonly locale: string;
+}
+
+export async function serverFacts(sql: Sql): Promise<ServerFacts> {
+  const [facts] = await sql<ServerFacts[]>`
+    select current_setting('server_version_num')::int / 10000 as major,
+      current_user as user, datname as database,
+      concat_ws(' ', pg_encoding_to_char(encoding), datcollate,
+        to_jsonb(d) ->> 'daticulocale', to_jsonb(d) ->> 'datlocale') as locale
+    from pg_database d where datname = current_database()`;
+  return facts!;
+}

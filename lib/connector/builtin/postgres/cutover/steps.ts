@@ -1,0 +1,56 @@
+/** Shows and runs the steps that change the target's schema. */
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type { Difference } from "../../../move.ts";
+import { plainName } from "./schema/sql_text.ts";
+import type { Step } from "./schema/types.ts";
+import {
+  overtakeSql,
+  type TargetSide,
+  type Transaction,
+} from "./target_side.ts";
+
+/** An operator can run its statement as it is, also while the mirror writes. */
+export function differenceOf(step: Step): Difference {
+  const { key, state, isLate, statements, alters, creates } = step;
+  const all = [
+    // The body of a function can name a table that comes later.
+    ...creates.some((each) => /^(function|procedure) /.test(each))
+      ? ["SET LOCAL check_function_bodies = off"]
+      : [],
+    ...alters.length > 0 ? [overtakeSql] : [],
+    ...statements,
+  ];
+  const isOne = all.length === 1 && !all[0]!.startsWith("SET LOCAL");
+  const script = isOne ? all : ["BEGIN", ...all, "COMMIT"];
+  return { object: key, state, isLate, statement: `${script.join(";\n")};` };
+}
+
+/** Returns warnings. Fails if the mirror has migrated one of the tables since the comparison. */
+export async function runStep(
+  target: TargetSide,
+  sql: Transaction,
+  { statements, alters, creates, discards, keeps }: Step,
+): Promise<string[]> {
+  for (const { name, columns } of alters) {
+    const now = await sql`
+      select attname from pg_attribute where attrelid = to_regclass(${name}) and attnum > 0 and not attisdropped`;
+    const names = new Set(columns!.map((column) => plainName(column.name)));
+    if (now.length === names.size && now.every((it) => names.has(it.attname))) {
+      continue;
+    }
+    throw new ConveyorError(
+      Code.Aborted,
+      `Table ${name} has changed meanwhile`,
+    );
+  }
+  await sql.unsafe(statements.join(";\n")).simple();
+  await target.remember(sql, creates.map((key) => ({ key })));
+  for (const { key, create } of discards) {
+    await sql`insert into conveyor.cutover_dropped values (${key}, ${create})`;
+  }
+  return keeps.map(keptWarning);
+}
+
+export function keptWarning(table: string): string {
+  return `Data that only the target had is now in the table ${table}`;
+}

@@ -1,0 +1,103 @@
+/**
+ * What `cutover` asks a connector that can move a database. A move has its own connections to the source
+ * and to the target. The router makes one call at a time, and decides what the answers mean.
+ */
+import type { SourceTable } from "../data/table_change.ts";
+import type { StageName } from "./contract.ts";
+
+/** The options of a stage have their secrets. */
+export interface MoveEnd<Options> {
+  readonly options: Options;
+  readonly stage: StageName;
+}
+
+export interface MoveSettings {
+  /** False if owners and grants stay as the target has them. */
+  readonly hasOwners: boolean;
+  /** True if a function can change the rows, so no row may pass it by. */
+  readonly hasFunctions: boolean;
+}
+
+export type OpenMove<Source = unknown, Target = unknown> = (
+  source: MoveEnd<Source>,
+  target: MoveEnd<Target>,
+  settings: MoveSettings,
+) => Move;
+
+/** A text for each table, each sequence and the schema of the source. It changes with each write. */
+export type Snapshot = Readonly<Record<string, string>>;
+
+export interface Move {
+  /** Takes the target until `close`. Returns the holder if another move has it. */
+  lock(): Promise<string | undefined>;
+  /** What an earlier `seal` has stored. */
+  sealed(): Promise<Seal | undefined>;
+  /** Reads the source's schema. The mirror must catch up before `compare`. */
+  survey(): Promise<void>;
+  /** Undefined if a migration has come since `survey`. `tables` are those of the mirror. */
+  compare(tables: readonly SourceTable[]): Promise<Comparison | undefined>;
+  /** Runs the statement of a difference of the last comparison. Returns warnings. Aborted if the target refuses it. */
+  mend(index: number): Promise<readonly string[]>;
+  /** Cheap, and it can be some seconds behind the writes. */
+  activity(): Promise<Activity>;
+  /** Exact. It reads all rows. */
+  snapshot(): Promise<Snapshot>;
+  /** Replaces the rows of one of the comparison's `copies`. Returns warnings. */
+  copy(name: string): Promise<readonly string[]>;
+  /** Fills one of the comparison's `views`. */
+  refresh(name: string): Promise<void>;
+  /**
+   * In one transaction, mends the late differences, sets the sequences, and forbids the mirror to write.
+   * Returns the number of sequences.
+   */
+  seal(snapshot: Snapshot): Promise<number>;
+  /** Lets the mirror write again. */
+  unseal(): Promise<void>;
+  /** Notes that the source keeps no more changes, so the seal is final. */
+  finish(): Promise<void>;
+  /** What an application would miss at the target now. `delete` warns of it. */
+  shortfalls(): Promise<readonly string[]>;
+  close(): Promise<void>;
+}
+
+export interface Seal {
+  readonly snapshot: Snapshot;
+  /** False while the source still keeps the changes that have come since. */
+  readonly isFinal: boolean;
+}
+
+export interface Comparison {
+  /** In the order in which their statements must run. */
+  readonly differences: readonly Difference[];
+  /** What an operator must mend first. */
+  readonly obstacles: readonly Obstacle[];
+  /** The data that the pipeline does not bring. */
+  readonly omissions: readonly Obstacle[];
+  /** The data that the mirror cannot follow, and that the switch copies. */
+  readonly copies: readonly string[];
+  /** The materialized views, in the order in which they can be filled. */
+  readonly views: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export interface Difference {
+  readonly object: string;
+  readonly state: "missing" | "different" | "extra";
+  readonly statement: string;
+  /** True if it would disturb the mirror, so only `seal` mends it. */
+  readonly isLate: boolean;
+}
+
+export interface Obstacle {
+  readonly object: string;
+  readonly reason: string;
+  /** For the target. */
+  readonly statement?: string;
+}
+
+export interface Activity {
+  /** A count of writes for each table and sequence. */
+  readonly counts: Snapshot;
+  /** Describes each open transaction that has written. */
+  readonly writers: readonly string[];
+}

@@ -1,0 +1,169 @@
+/**
+ * Runs `cutover` on the router, which has the secrets and the grants. One Worker gets the options of both
+ * the source and the mirror, so rows and schemas never pass the router's own thread.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  CutoverRequest,
+  CutoverResponse,
+} from "../../../proto/messages/router.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { connectors, specOf } from "../../connector/builtin/connectors.ts";
+import type { Move } from "../../connector/move.ts";
+import { waitsName } from "../../mirror/copy_report.ts";
+import { cutover, type CutoverParts } from "../../mirror/cutover/cutover.ts";
+import { checkMirror } from "../../mirror/verify/mirror_check.ts";
+import { pathsOf } from "../../plan/mirror_paths.ts";
+import type { Plan } from "../../plan/plan.ts";
+import type { CompiledStage } from "../../records/pipeline/types.ts";
+import { shortfallsMs } from "../limits.ts";
+import {
+  type ConnectorHost,
+  type ConnectorStage,
+  RemoteDriver,
+  requireAllowed,
+} from "./remote_driver.ts";
+import { resolveConnector } from "./secrets.ts";
+import { partsOf, type Run } from "./verify_pipeline.ts";
+
+/** What a cutover does to its pipeline. */
+export type PipelineControl = Pick<CutoverParts, "setEnabled" | "release">;
+
+type Path = readonly CompiledStage[];
+
+export async function* cutoverPipeline(
+  plan: Plan,
+  request: CutoverRequest,
+  host: ConnectorHost,
+  control: PipelineControl,
+  signal: AbortSignal,
+): AsyncGenerator<MessageInit<CutoverResponse>> {
+  const { config } = plan, path = pathToMove(plan, request.stageId);
+  const run: Run = { config, host, signal, action: "cut over", stops: [] };
+  try {
+    const move = await moveOf(path, !request.noOwner, run);
+    const mirror = await partsOf(path, run);
+    const memory = host.memoryOf(endsOf(path, config.id)[1]);
+    yield* cutover({
+      ...control,
+      signal,
+      isEnabled: config.enabled,
+      move,
+      catchUp: () => mirror.catchUp(false),
+      waits: async () => JSON.parse(await memory.load(waitsName) ?? "[]"),
+      tables: mirror.tables,
+      verify: () => checkMirror(mirror, false),
+    }, request);
+  } finally {
+    await Promise.all(run.stops.map((stop) => stop()));
+  }
+}
+
+/** What an application would miss at the targets of a pipeline. A server that does not answer gives nothing. */
+export async function shortfallsOf(
+  plan: Plan,
+  host: ConnectorHost,
+): Promise<string[]> {
+  const signal = AbortSignal.timeout(shortfallsMs);
+  const run: Run = { config: plan.config, host, signal, stops: [] };
+  const paths = pathsOf(plan.running).map(({ path }) => path.toReversed());
+  const found = await Promise.all(
+    paths.filter(canMove).map((path) =>
+      moveOf(path, false, run).then((move) => move.shortfalls()).catch(() => [])
+    ),
+  );
+  await Promise.all(run.stops.map((stop) => stop()));
+  return found.flat();
+}
+
+/** The stages from the source to the one mirror that takes its place. */
+function pathToMove(plan: Plan, stageId: string): Path {
+  const refusal = (reason: string): ConveyorError =>
+    new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot cut over pipeline ${quote(plan.config.id)}: ${reason}`,
+    );
+  const paths = pathsOf(plan.running).map(({ path }) => path.toReversed())
+    .filter((path) => !stageId || path.at(-1)!.id === stageId);
+  const [path, other] = paths.filter(canMove);
+  if (paths.length === 0) {
+    throw refusal(
+      `it has no stage ${stageId && `${quote(stageId)} `}with mirror: true`,
+    );
+  }
+  if (!path) {
+    const [from, to] = endsOf(paths[0]!).map(({ name }) => name);
+    const known = connectors.filter(({ sink }) => sink?.loadMove)
+      .map(({ name }) => `from ${name} to ${name}`).join(", or ");
+    throw refusal(
+      `it mirrors from ${from} to ${to}, and an application can move only ${known}`,
+    );
+  }
+  if (other) throw refusal("it has several mirrors. Choose one with --stage");
+  const sources = plan.pipeline!.stages.filter(({ kind }) => kind === "source");
+  if (sources.length > 1) {
+    throw refusal(
+      "it has several sources, and the switch would stop them all. Move the others to a pipeline of their own",
+    );
+  }
+  const service = path.find(({ kind, selector }) =>
+    !selector.hosted || kind === "lookup"
+  );
+  if (!service) return path;
+  throw refusal(
+    `its rows pass stage ${quote(service.id)}, so they cannot be verified`,
+  );
+}
+
+function canMove(path: Path): boolean {
+  const [source, target] = endsOf(path);
+  return source.name === target.name && Boolean(specOf(target)?.loadMove);
+}
+
+function endsOf(path: Path, pipelineId = ""): [ConnectorStage, ConnectorStage] {
+  const stageOf = ({ id: stageId, selector: { hosted } }: CompiledStage) => ({
+    ...hosted as typeof hosted & { kind: "connector" },
+    pipelineId,
+    stageId,
+  });
+  return [stageOf(path[0]!), stageOf(path.at(-1)!)];
+}
+
+async function moveOf(
+  path: Path,
+  hasOwners: boolean,
+  { config, host, signal, stops }: Run,
+): Promise<Omit<Move, "close">> {
+  const [from, to] = endsOf(path, config.id);
+  const source = await resolveConnector(from, host.grants);
+  const target = await resolveConnector(to, host.grants);
+  requireAllowed(source.stage, source.secrets, host);
+  const driver = new RemoteDriver(
+    { ...target.stage, startsProcesses: true },
+    new Map([...source.secrets, ...target.secrets]),
+    host,
+    `${to.name} cutover`,
+    () => {},
+  );
+  stops.push(() => driver.close());
+  const hasFunctions = path.some(({ kind }) => kind === "transform");
+  const settings = { hasOwners, hasFunctions };
+  await driver.call("openMove", { source: source.stage, settings }, signal);
+  const method = (name: keyof Move) => (request?: unknown) =>
+    driver.call("move", { name, request }, signal) as Promise<never>;
+  return {
+    lock: method("lock"),
+    sealed: method("sealed"),
+    survey: method("survey"),
+    compare: method("compare"),
+    mend: method("mend"),
+    activity: method("activity"),
+    snapshot: method("snapshot"),
+    copy: method("copy"),
+    refresh: method("refresh"),
+    seal: method("seal"),
+    unseal: method("unseal"),
+    finish: method("finish"),
+    shortfalls: method("shortfalls"),
+  };
+}

@@ -1,0 +1,77 @@
+/** Runs the page "Move an application" on the mirror of the manual, with users who are no superusers. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import postgres from "postgres";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { scriptOf } from "./moving.ts";
+
+function blocksOf(page: string, language: string): string[] {
+  return scriptOf(`../../../docs/${page}`).split(`\`\`\`${language}\n`).slice(1)
+    .map((rest) => rest.split("```")[0]!.trim());
+}
+
+testOrSkip(postgresMissing, "the manual's cutover", async () => {
+  await using server = await PostgresServer.start();
+  const setup = blocksOf("mirror.md", "sql").slice(0, 2).join("");
+  await server.restore(
+    `create role app login password 'secret'; create database shop owner app; ${setup}`,
+  );
+  const urlOf = (user: string, database: string) =>
+    `postgres://${user}:secret@127.0.0.1:${server.port}/${database}`;
+  await using clients = new AsyncDisposableStack();
+  const appAt = (database: string) =>
+    clients.adopt(postgres(urlOf("app", database)), (sql) => sql.end());
+  const source = appAt("shop"), target = appAt("shop_copy");
+  await source.unsafe(`
+    create table customers (id serial primary key, email text unique);
+    create table orders (id serial primary key, customer int references customers);
+    create table history (note text);
+    insert into customers (email) values ('ada@example.com'); insert into history values ('kept')`);
+  await using router = await HostedRouter.start({
+    env: {
+      SOURCE_URL: urlOf("reader", "shop"),
+      TARGET_URL: urlOf("writer", "shop_copy"),
+    },
+    deno: [
+      "--allow-net=127.0.0.1",
+      "--allow-run=pg_dump",
+      "--allow-env",
+      "--allow-read",
+      "--allow-write",
+      "--allow-sys",
+    ],
+  });
+  await router.apply(blocksOf("mirror.md", "yaml")[0]!);
+  const [grants, setSequences] = blocksOf("cutover.md", "sql");
+  const [prepare, check, cutover, remove] = blocksOf("cutover.md", "sh");
+  const run = async (command: string | undefined, code = 0) => {
+    const ended = await router.ctl(...command!.split(" ").slice(1));
+    assertEquals(ended.code, code, ended.stderr + ended.stdout);
+    return ended;
+  };
+  const asSuperuser = (script: string) =>
+    server.restore(script, server.url.replace(/postgres$/, "shop_copy"));
+
+  // The statements for the obstacles are those of the page.
+  await asSuperuser((await run(prepare, 78)).stdout);
+  await run(prepare);
+  await asSuperuser(`${grants}\n${setSequences}`);
+  await source.unsafe(
+    "alter table orders add state text not null default 'new'",
+  );
+  assertStringIncludes((await run(check, 1)).stdout, "SET DEFAULT 'new'");
+  // An operator can stop the writes in this way.
+  await source.unsafe(
+    "alter database shop set default_transaction_read_only = on",
+  );
+  assertStringIncludes((await run(cutover)).stdout, "is cut over");
+  assertEquals((await run(remove)).stderr, "");
+
+  const [row] = await target`
+    with added as (insert into customers (email) values ('bob@example.com') returning id)
+    insert into orders (customer) select id from added
+    returning customer, state, (select note from history)`;
+  assertEquals(row, { customer: 2, state: "new", note: "kept" });
+  assertEquals(await server.count("pg_replication_slots"), 0);
+});
