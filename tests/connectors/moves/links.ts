@@ -1,7 +1,9 @@
 /**
  * The connections of each router to one server, with faults for each router alone. All routers dial
  * the same port, so `/proc` tells which process a connection comes from. It needs Linux.
+ * No read of `/proc` may block: this process carries all links, and routers drop a link that stalls.
  */
+import { readdir } from "node:fs/promises";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import type { RouterNode } from "../../fixtures/routers/router_cluster.ts";
 
@@ -15,11 +17,13 @@ export class Links implements AsyncDisposable {
     for (const router of routers) {
       this.#links.set(router, new TcpProxy(entrance.target));
     }
-    entrance.route = (clientPort) => {
-      const socket = socketBetween(clientPort, entrance.port);
-      const router = routers.find(({ runs, process }) =>
-        runs && hasOpen(process.pid, socket)
-      );
+    entrance.route = async (clientPort) => {
+      const running = routers.filter(({ runs }) => runs);
+      const [socket, ...files] = await Promise.all([
+        socketBetween(clientPort, entrance.port),
+        ...running.map(({ process }) => filesOf(process.pid)),
+      ]);
+      const router = running.find((_, at) => files[at]!.includes(socket));
       if (!router) throw new Error("The router of this connection has ended");
       return this.from(router).port;
     };
@@ -36,23 +40,23 @@ export class Links implements AsyncDisposable {
 }
 
 /** The name that the client's socket has in `/proc/PID/fd`. */
-function socketBetween(clientPort: number, serverPort: number): string {
+async function socketBetween(
+  clientPort: number,
+  serverPort: number,
+): Promise<string> {
   const [client, server] = [clientPort, serverPort].map((port) =>
     `\\w+:${port.toString(16).padStart(4, "0")}`
   );
   const [, inode] = new RegExp(`${client} ${server}(?: +\\S+){6} +(\\d+)`, "i")
-    .exec(Deno.readTextFileSync("/proc/net/tcp")) ?? [];
+    .exec(await Deno.readTextFile("/proc/net/tcp")) ?? [];
   return `socket:[${inode}]`;
 }
 
-function hasOpen(pid: number, socket: string): boolean {
+/** The process can close a file, or end, at any time. */
+async function filesOf(pid: number): Promise<string[]> {
   const folder = `/proc/${pid}/fd`;
-  return [...Deno.readDirSync(folder)].some(({ name }) => {
-    try {
-      return Deno.readLinkSync(`${folder}/${name}`) === socket;
-    } catch {
-      // The process has just closed this file.
-      return false;
-    }
-  });
+  const names = await readdir(folder).catch(() => []);
+  return await Promise.all(
+    names.map((name) => Deno.readLink(`${folder}/${name}`).catch(() => "")),
+  );
 }
