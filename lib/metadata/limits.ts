@@ -126,6 +126,11 @@ export const raftQueueMessagesMax = 10_000;
 export const raftQueueBytesMax = 32 * 1024 * 1024;
 /** Time for a peer to answer a ping. Then it counts as dead, and its stream is closed. */
 export const peerDeadMs = 1_000;
+/**
+ * The same time in a router, in election timeouts. The election timeout finds a silent leader. With a shorter time, a
+ * busy machine closes sound streams, and each closed stream to the leader starts an election.
+ */
+export const peerDeadElections = 4;
 /** First and longest pause before a peer is dialled again. */
 export const peerBackoffMs = 25;
 export const peerBackoffMsMax = 1_000;

@@ -9,6 +9,7 @@ import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
 import { PeerGate } from "../metadata/consensus/peer_gate.ts";
 import { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
+import { peerDeadElections } from "../metadata/limits.ts";
 import { State } from "../metadata/state/state.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
@@ -54,7 +55,8 @@ export async function startNode(
       gate = new PeerGate(port, met);
       return new GrpcTransport(gate, events, {
         ...dial,
-        peerDeadMs: consensus.electionTicks * consensus.tickMs,
+        peerDeadMs: peerDeadElections * consensus.electionTicks *
+          consensus.tickMs,
         onPeers,
       });
     },
