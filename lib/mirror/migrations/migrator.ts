@@ -116,6 +116,12 @@ export class Migrator {
       table: label,
       step: step.kind,
     });
+    const { log, feed } = this.#session.stage;
+    if (step.kind.startsWith("rename") && await feed?.isDirect() === false) {
+      log.warn(
+        `Table ${label} or one of its columns was renamed: a function that looks for the old name no longer changes these values`,
+      );
+    }
     Object.assign(changes, { table: open!.table, notice: open!.notice });
     try {
       return await this.#target.migrate?.(changes, step) === "done";

@@ -5,6 +5,7 @@
  * Debian's PostgreSQL and on 18. The first round starts with the first copy. A PostgreSQL target has half
  * of the tables from `pg_dump`, and must never stop. At another target the test takes the advice of a stop.
  *
+ * Each round has `--scenes` groups of tables, and five kinds of migration for each.
  * With `--kinds PATTERN [--dumped] [--behind] [--18]`, each kind of migration whose name matches runs alone
  * and without crashes.
  */
@@ -26,7 +27,7 @@ const { values: flags } = parseArgs({
     seed: { type: "string", default: `${Math.floor(Math.random() * 1e9)}` },
     rounds: { type: "string", default: "2" },
     rows: { type: "string", default: "12000" },
-    scenes: { type: "string", default: "0" },
+    scenes: { type: "string", default: "4" },
     target: { type: "string" },
     kinds: { type: "string" },
     dumped: { type: "boolean", default: false },
@@ -55,7 +56,9 @@ async function runKinds(name: string, version: 18 | undefined): Promise<void> {
     isBehind: flags.behind,
   });
   console.log(
-    router.process.lines.filter((line) => /(WARN|ERROR).*stage=copy/.test(line))
+    router.process.lines.filter((line) =>
+      /(WARN|ERROR).*stage=(\w+\/)?copy/.test(line)
+    )
       .join("\n"),
   );
   assertEquals(failed, []);
@@ -68,7 +71,10 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   await using router = await HostedRouter.start();
   const workload = new Workload(source.sql, random, Number(flags.rows));
   const inRound = Number(flags.scenes);
-  const scenes = drawScenes(random, Number(flags.rounds) * inRound);
+  // Both versions draw from one deck, so a short run repeats no kind.
+  const count = Number(flags.rounds) * inRound;
+  const scenes = drawScenes(seededRandom(Number(flags.seed)), 2 * count)
+    .splice(version ? count : 0, count);
   const create = async (parity: number): Promise<void> => {
     for (const [at, scene] of scenes.entries()) {
       if (at % 2 === parity) await workload.insist(scene.setupSql);
@@ -81,6 +87,7 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   await workload.create();
   const mirror = new RunningMirror("shop", source, target, router);
   await mirror.apply();
+  await mirror.begun();
   const crashes = [
     () => router.restart(),
     () => source.crash(),

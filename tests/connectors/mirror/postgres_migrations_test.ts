@@ -181,10 +181,18 @@ const scenarios: Record<string, (trial: Trial) => Promise<void>> = {
     await started(trial, shop, shopRows);
     await target.unsafe(`create role writer login password 'secret';
       grant set on parameter session_replication_role to writer;
-      grant all on customers, orders to writer; create schema conveyor authorization writer`);
-    await trial.apply({
-      sink: { url: url.replace("postgres:elephant", "writer:secret") },
-    });
+      grant all on customers, orders to writer`);
+    const sink = { url: url.replace("postgres:elephant", "writer:secret") };
+    await target.unsafe(
+      /create schema .*/.exec(await trial.refusal({ sink }))![0],
+    );
+    await trial.apply({ sink });
+    await trial.equal();
+    await source.unsafe(`alter table customers drop constraint one_email;
+      update customers set email = 'same'`);
+    await target.unsafe(
+      await trial.advice("alter table public.customers drop constraint"),
+    );
     await trial.equal();
     const obey = async (migration: string, start: string): Promise<void> => {
       await source.unsafe(migration);

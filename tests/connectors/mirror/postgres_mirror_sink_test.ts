@@ -187,6 +187,17 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
     },
   );
 
+  await t.step("takes the table of a mirror that has ended", async () => {
+    const c = new Changes("heirloom");
+    await using ended = await open("ended");
+    await ended.write([...c.start(), c.put({ id: 1 })]);
+    await using heir = await open("heir", { replace_rows: true });
+    const batch = [...c.start(), c.copied({ id: 2 }), c.end()];
+    await sql.unsafe(/delete from .*/.exec(await stop(heir.write(batch)))![0]);
+    await heir.write(batch);
+    assertEquals(await rows("heirloom"), ["(2,,)"]);
+  });
+
   await t.step("gives a table without a key the source's key", async () => {
     await sql`create table theirs as select 1 as id`;
     const c = new Changes("theirs");

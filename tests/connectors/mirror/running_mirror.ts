@@ -40,6 +40,13 @@ export class RunningMirror {
     await this.#ask((admin) => admin.putPipeline(file!.config));
   }
 
+  /** Waits for the first notices. A mirror knows nothing of a migration between a dump and its start. */
+  begun(): Promise<void> {
+    return until(async () =>
+      Boolean((await this.router.stage(this.id, "copy"))?.recordsProcessed)
+    );
+  }
+
   delete(): Promise<unknown> {
     return this.#ask((admin) => admin.deletePipeline(this.id, true));
   }

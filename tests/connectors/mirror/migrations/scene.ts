@@ -5,6 +5,7 @@
 import type { Random } from "../../../../lib/base/random.ts";
 import { columnKinds } from "./column_kinds.ts";
 import { tableKinds } from "./table_kinds.ts";
+import { typeKinds } from "./type_kinds.ts";
 
 /** In each text, `$t` is the table, `$n` starts the other names of the scene, and `$some` picks a few rows. */
 export interface Kind {
@@ -22,7 +23,8 @@ export interface Kind {
 
 export type Kinds = Readonly<Record<string, Kind>>;
 
-export const kinds: Kinds = { ...columnKinds, ...tableKinds };
+const sharingKinds: Kinds = { ...columnKinds, ...typeKinds };
+export const kinds: Kinds = { ...sharingKinds, ...tableKinds };
 
 /**
  * `trial.churn` changes, deletes or brings back a row of each table of a scene, whatever columns these
@@ -117,7 +119,7 @@ export function drawScenes(random: Random, count: number): Scene[] {
       return left.splice(0, count);
     };
   };
-  const columns = deckOf(columnKinds), tables = deckOf(tableKinds);
+  const columns = deckOf(sharingKinds), tables = deckOf(tableKinds);
   return Array.from({ length: count }, (_, at) =>
     new Scene(
       `s${100 + at}`,

@@ -100,6 +100,60 @@ export const tableKinds: Kinds = {
       "drop table $n_notes_old",
     ],
   },
+  "drop table and rename another to its name": {
+    steps: [
+      "create table $n_notes_new (id text primary key, body text)",
+      `lock $n_notes; insert into $n_notes_new select 'n' || id, body from $n_notes;
+        drop table $n_notes; alter table $n_notes_new rename to $n_notes`,
+    ],
+  },
+  "table becomes partitioned": {
+    steps: [
+      `alter table $n_notes rename to $n_notes_low;
+        create table $n_notes (like $n_notes_low including all) partition by range (id);
+        alter table $n_notes attach partition $n_notes_low for values from (minvalue) to (100);
+        create table $n_notes_high partition of $n_notes for values from (100) to (maxvalue)`,
+      "insert into $n_notes (id) values (100)",
+    ],
+  },
+  "new type of a partition key": {
+    setup: events(""),
+    steps: [
+      `drop table $n_events;
+        create table $n_events (id int, day int, name text, primary key (id, day)) partition by list (day);
+        create table $n_events_1 partition of $n_events for values in (1); insert into $n_events values (1, 1)`,
+    ],
+  },
+  "split hash partitions": {
+    setup:
+      `create table $n_hits (id int primary key, size int) partition by hash (id);
+      create table $n_hits_0 partition of $n_hits for values with (modulus 2, remainder 0);
+      create table $n_hits_1 partition of $n_hits for values with (modulus 2, remainder 1);
+      insert into $n_hits select n, n from generate_series(1, 30) n`,
+    steps: [
+      `alter table $n_hits detach partition $n_hits_1;
+        create table $n_hits_1a partition of $n_hits for values with (modulus 4, remainder 1);
+        create table $n_hits_1b partition of $n_hits for values with (modulus 4, remainder 3);
+        insert into $n_hits table $n_hits_1; drop table $n_hits_1`,
+    ],
+  },
+  "rename partition and its key": {
+    setup: events(""),
+    steps: [
+      "alter table $n_events_1 rename to $n_events_jan; alter table $n_events rename day to since",
+      "drop table $n_events_jan",
+    ],
+  },
+  "change an inherited column": {
+    setup:
+      `create table $n_logs (id int primary key, line text not null, size text);
+      create table $n_child (primary key (id)) inherits ($n_logs);
+      insert into $n_child values (1, 'a', '1'), (2, 'b', '2')`,
+    steps: [
+      "alter table $n_logs rename line to message; alter table $n_logs add level int default 3",
+      "alter table $n_logs alter size type int using length(size); alter table $n_child no inherit $n_logs",
+    ],
+  },
   "drop table and create it again": {
     steps: [
       `drop table $n_notes; create table $n_notes (id uuid primary key, body jsonb);

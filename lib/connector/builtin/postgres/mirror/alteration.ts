@@ -80,6 +80,8 @@ export class Alteration {
     await this.sql`
       insert into conveyor.set_aside (table_id, kind, name, reason, definition)
       values (${this.claim.id}, ${kind}, ${name}, ${reason}, ${definition})`;
+    // A replaced type goes with its last column.
+    if (kind === "type") return;
     this.warnings.push(
       `Set aside the ${kind} ${name} at the target: ${reason}. See conveyor.set_aside there`,
     );

@@ -40,9 +40,11 @@ export async function followRules(
   const rules = dropped.length + renamed.length > 0
     ? await readRules(sql, sqlName)
     : [];
-  for (const gone of dropped) {
+  for (const { name } of [...dropped, ...renamed.map(([old]) => old)]) {
     await sql`delete from conveyor.set_aside
-      where table_id = ${claim.id} and kind in ('constraint', 'index') and name = ${gone.name}`;
+      where table_id = ${claim.id} and kind in ('constraint', 'index') and name = ${name}`;
+  }
+  for (const gone of dropped) {
     const rule = rules.find(({ name }) => name === gone.name);
     if (!rule || rule.name === keyIndex) continue;
     if (rule.isPrimary || await alteration.attempt(rule.removal)) {

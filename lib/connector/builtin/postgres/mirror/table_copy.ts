@@ -177,7 +177,8 @@ export class PostgresCopy implements TableCopy {
     const table = place.next ?? place.table!;
     const keyIndex = keyIndexOf(table, source.key);
     if (state.rebuild === "due") return skippingWriter(changes);
-    if (!keyIndex || source.columns.some(([name]) => !columnOf(table, name))) {
+    const names = new Set(table.columns.map(({ name }) => name));
+    if (!keyIndex || source.columns.some(([name]) => !names.has(name))) {
       // The copy brings a notice, and `fit` then gives the table what it has lost.
       await target.skipUntilCopy(changes, "lacks a column or the key");
       return skippingWriter(changes);

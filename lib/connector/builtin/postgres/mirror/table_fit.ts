@@ -34,6 +34,8 @@ export async function fitTable(
   }
   let lacksValues = false;
   if (!await fits(target, place, changes, notice, isOld)) {
+    // A new partition can move rows.
+    if (place.table?.isPartitioned) await target.requireNoTriggers(place.table);
     lacksValues = await target.alter(place, "", async (alteration) => {
       const { sql, claim } = alteration;
       await sql`update conveyor.mirror_tables set lost_changes = false where id = ${claim.id}`;

@@ -26,8 +26,15 @@ export async function renameTable(
   }
   const aside = isOurs ? await target.placeOf(step.aside) : undefined;
   await target.alter(from, "", async (alteration) => {
-    if (aside) await move(alteration, to, aside);
-    else if (mustMove && from.table && (to.table || to.isPartition)) {
+    if (aside) {
+      await move(alteration, to, aside);
+      alteration.warnings.push(
+        `A renamed table takes the name ${sqlNameOf(to.name)} at the target. ` +
+          `The earlier table is now ${
+            sqlNameOf(aside.name)
+          }, and its views still read it`,
+      );
+    } else if (mustMove && from.table && (to.table || to.isPartition)) {
       await alteration.moveAside(to.name, "a renamed table has taken its name");
     }
     await move(alteration, from, to);

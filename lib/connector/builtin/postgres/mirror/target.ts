@@ -203,13 +203,16 @@ export class PostgresTarget implements MirrorTarget {
     refusal: postgres.PostgresError,
   ): Promise<boolean> {
     const { table: source, isCopied } = changes;
-    // A type has changed and changed back, or has lost a label, while the mirror was behind.
-    if (/^(enum|record)_in$/.test(refusal.routine) && !isCopied) {
-      await this.skipUntilCopy(changes, "refuses a value of an earlier type");
+    const place = await this.placeOf(source);
+    // The notice of a changed type can follow its first row. A copy that fails again has another cause.
+    const isRepeat = isCopied && place.next !== undefined;
+    if (/^(enum|record)_in$/.test(refusal.routine) && !isRepeat) {
+      await this.skipUntilCopy(changes, "lacks the type of a value");
       return true;
     }
+    if (!refusal.code.startsWith("23")) return false;
     const relaxing = this.alter(
-      await this.placeOf(source),
+      place,
       "",
       (alteration) => relax(alteration, refusal, source.key),
       (_, reason) => changes.refusal(`${shownWords(refusal)}. ${reason}`),
