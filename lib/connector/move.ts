@@ -100,4 +100,6 @@ export interface Activity {
   readonly counts: Snapshot;
   /** Describes each open transaction that has written. */
   readonly writers: readonly string[];
+  /** The users whose programs are connected, apart from the router. */
+  readonly users: readonly string[];
 }

@@ -129,7 +129,7 @@ export const secretBytesMax = 1024 * 1024;
 export const traceTimeoutMs = 5_000;
 
 /** Time in which `delete` looks at the target of a mirror. Then it gives no warning of what is missing there. */
-export const shortfallsMs = 10_000;
+export const shortfallsMs = 8_000;
 /** Calls of `verify` and `cutover` that a router runs at once. Another one is refused. */
 export const verifyRunsMax = 4;
 /** Time for one page at a connector. Then `verify` fails. */

@@ -135,6 +135,14 @@ class Cutover {
       await pause(quietMs, signal);
       const now = await move.activity();
       const busy = [...changedNames(before.counts, now.counts), ...now.writers];
+      if (busy.length === 0 && now.users.length > 0) {
+        yield {
+          warning:
+            `These users are still connected to the source, and must not write again: ${
+              listed(now.users)
+            }`,
+        };
+      }
       if (busy.length === 0) return;
       if (tries === cutoverQuietTries) throw this.#stillWritten(busy);
       before = now;

@@ -81,6 +81,8 @@ create table memberships (a int not null, b int not null);
 create unique index memberships_pair on memberships (a, b);
 alter table memberships replica identity using index memberships_pair;
 create table jobs (id serial primary key);
+create table tickets (id serial primary key);
+alter table tickets alter id set default 7;
 create table audit (id serial primary key, what text);
 
 -- The mirror cannot follow these.

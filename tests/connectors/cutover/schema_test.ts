@@ -11,6 +11,7 @@ import {
   postgresMissing,
   PostgresServer,
 } from "../servers/postgres.ts";
+import { tlsFolder } from "../servers/server_program.ts";
 import { Moving, scriptOf } from "./moving.ts";
 
 /** Runs the output of `--check` with psql. */
@@ -24,13 +25,19 @@ async function runCheck(moving: Moving): Promise<string> {
 
 testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
   await using server = await PostgresServer.start();
-  await using router = await HostedRouter.start();
+  // With this flag, other Workers can start no program.
+  await using router = await HostedRouter.start({
+    args: ["--connector-hosts=127.0.0.1,localhost"],
+  });
   await server.sql`create role clerk`;
   await using moving = await Moving.create("shop", router, server);
   const { source, target } = moving;
   await source.unsafe(scriptOf("every_object.sql"));
   await target`create table own as select 1 as id`;
-  await moving.mirror();
+  await moving.mirror({}, {
+    url: moving.targetUrl.replace("127.0.0.1", "localhost"),
+    tls: { ca: await Deno.readTextFile(`${tlsFolder}/ca.pem`) },
+  });
 
   await t.step(
     "--prepare builds the schema, and the mirror goes on",

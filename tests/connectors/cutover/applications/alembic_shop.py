@@ -23,7 +23,7 @@ REVISIONS = [
     """op.add_column("users", Column("role", String(10), server_default="guest"))
     op.create_check_constraint("ck_users_role", "users", "role in ('guest', 'admin')")""",
     """op.create_table("tags", Column("id", Integer, Identity(always=True), primary_key=True), Column("label", Text))
-    op.create_table("order_tags", Column("order_id", ForeignKey("orders.id", ondelete="CASCADE")), Column("tag_id", ForeignKey("tags.id")))""",
+    op.create_table("order_tags", Column("order_id", Integer, ForeignKey("orders.id", ondelete="CASCADE")), Column("tag_id", Integer, ForeignKey("tags.id")))""",
     """Enum("new", "paid", "lost", name="state").create(op.get_bind())
     op.alter_column("orders", "state", server_default=None)
     op.alter_column("orders", "state", type_=Enum(name="state"), postgresql_using="state::state", server_default="new")""",
@@ -56,7 +56,7 @@ with context.config.attributes["engine"].connect() as connection:
         context.run_migrations()
 """
 
-engine = sa.create_engine(sys.argv[2].replace("postgres:", "postgresql+psycopg:"))
+engine = sa.create_engine(sys.argv[2].replace("postgres:", "postgresql+psycopg:", 1))
 
 
 def run(statement):

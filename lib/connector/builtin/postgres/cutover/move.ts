@@ -29,7 +29,7 @@ import {
   type SourceRelation,
   SourceSide,
 } from "./source_side.ts";
-import { differenceOf, keptWarning, runStep } from "./steps.ts";
+import { differenceOf, keptWarning, runLateStep, runStep } from "./steps.ts";
 import { TargetSide } from "./target_side.ts";
 
 const largeObjects = "large objects";
@@ -208,7 +208,7 @@ class PostgresMove implements Move {
     const target = this.#target;
     const values = await this.#source.answer(sequenceValues(this.#source.sql));
     await this.#target.answer(target.change(async (sql) => {
-      for (const step of this.#pair.steps) await runStep(target, sql, step);
+      for (const step of this.#pair.steps) await runLateStep(target, sql, step);
       await sql`
         select setval(name, value, "isCalled")
         from json_to_recordset(${JSON.stringify(values)}::text::json)

@@ -133,7 +133,11 @@ export class SourceSide {
       union all
       select format('the prepared transaction %L', gid) from pg_prepared_xacts
       where database = current_database()`;
+    const users = await sql`
+      select distinct usename from pg_stat_activity where datname = current_database()
+        and usename is not null and application_name <> current_setting('application_name') order by 1`;
     return {
+      users: users.map(({ usename }) => usename),
       counts: Object.fromEntries(
         counts.map(({ name, count }) => [name, count]),
       ),

@@ -92,7 +92,9 @@ function piecesOf(
     case "DATABASE":
       return [];
     case "DATABASE PROPERTIES":
-      return settingsOf(object, database);
+      return settingsOf(object, database).filter(({ create }) =>
+        countsRole || !create.startsWith("ALTER ROLE")
+      );
     case "SCHEMA":
       // For "public", pg_dump has only a comment.
       return object.create.startsWith("--") ? [] : [object];

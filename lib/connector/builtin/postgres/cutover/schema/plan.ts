@@ -76,8 +76,11 @@ class Planner {
 
   plan(): Step[] {
     const { wanted, found, foreign } = this.#schemas;
-    const extras = found.filter(({ key }) =>
-      !this.#wanted.has(key) && !foreign.has(key)
+    // A column gets no default while it is an identity, whatever name its sequence has.
+    const extras = found.filter(({ key, kind, host }) =>
+      this.#wanted.has(key)
+        ? kind === "SEQUENCE" && host !== this.#wanted.get(key)!.host
+        : !foreign.has(key)
     );
     const renames = this.#renames(extras), renamed = new Set(renames.values());
     const gone = extras.filter((each) => !renamed.has(each));
@@ -101,7 +104,7 @@ class Planner {
       }
     };
     ensureAll(false);
-    gone.forEach(remove);
+    gone.filter(({ key }) => !this.#wanted.has(key)).forEach(remove);
     // A step can drop an object that an earlier one has found equal.
     ensureAll(false);
     ensureAll(true);

@@ -56,14 +56,17 @@ export function plainName(name: string): string {
 }
 
 /**
- * The server reads two forms that it prints as other expressions: `x IN ('a', 'b')` on a varchar, and
- * BETWEEN before AND. With one more cast it reads the original ones, so both dumps stay equal.
+ * The server reads some forms that it prints as other expressions: `x IN ('a', 'b')` on a varchar, BETWEEN
+ * before AND, and `EXTRACT('YEAR' …)`. With these additions it reads the original ones, so both dumps stay equal.
  */
 export function restorable(text: string): string {
-  const bare = unquoted(text), casts: [at: number, type: string][] = [];
+  const bare = unquoted(text), additions: [at: number, text: string][] = [];
   const lists = /\(ARRAY\[(?:_+::character varying(?:, )?)+\](?=\)::text\[\])/g;
   for (const { index, 0: list } of bare.matchAll(lists)) {
-    casts.push([index + list.length, "character varying[]"]);
+    additions.push([index + list.length, "::character varying[]"]);
+  }
+  for (const { index, 0: field } of bare.matchAll(/(?<=EXTRACT\()[A-Z]\w*/g)) {
+    additions.push([index, "'"], [index + field.length, "'"]);
   }
   const open: { start: number; operator?: string }[] = [];
   for (const { index, 0: sign } of bare.matchAll(/[()]| (AND|OR) /g)) {
@@ -72,12 +75,12 @@ export function restorable(text: string): string {
       const { start = 0, operator } = open.pop() ?? {};
       const isNested = operator && bare[start - 1] === "(" &&
         bare.startsWith(operator, index + 1);
-      if (isNested) casts.push([index + 1, "boolean"]);
+      if (isNested) additions.push([index + 1, "::boolean"]);
     } else if (open.length > 0) open.at(-1)!.operator = sign;
   }
-  return casts.sort(([a], [b]) => b - a).reduce(
-    (result, [at, type]) =>
-      `${result.slice(0, at)}::${type}${result.slice(at)}`,
+  return additions.sort(([a], [b]) => b - a).reduce(
+    (result, [at, added]) =>
+      `${result.slice(0, at)}${added}${result.slice(at)}`,
     text,
   );
 }

@@ -29,6 +29,7 @@ Deno.test("restorable() keeps the expressions that a plain restore would change"
         `ANY ((${list}::character varying[])::text[])`,
       ],
       ["(((a) AND (b)) AND (c))", "(((a) AND (b))::boolean AND (c))"],
+      ["EXTRACT(YEAR FROM a)", "EXTRACT('YEAR' FROM a)"],
       ["(((a) AND (b)) OR (c))"],
       ["((a) AND ((b) AND (c)))"],
       ["'(((a) AND (b)) AND (c))'"],
