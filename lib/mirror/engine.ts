@@ -6,7 +6,7 @@
  * is behind the table's records, so the engine then skips them until the new copy is announced. It does the same
  * for a table that waits.
  */
-import { hasRouterBelow } from "../connector/sink/router_level.ts";
+import { isLevelOpen } from "../connector/sink/router_level.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import {
   announcesCopy,
@@ -189,6 +189,7 @@ export class MirrorEngine {
   ): Promise<void> {
     const { table } = changes, { session } = this;
     const answer = await copy.fit(changes, notice);
+    await this.#migrator.warnOfExcluded(table);
     if (!notice.hasCopy) session.waits.end(table);
     else if (answer === "copy" || session.waits.get(idOf(table))) {
       await session.requestCopy(table);
@@ -204,7 +205,7 @@ export class MirrorEngine {
     const { position } = changes.moveTo(
       Math.min(changes.index, changes.batch.count - 1),
     );
-    if (!table || !stage.feed || await hasRouterBelow(4, stage)) {
+    if (!table || !stage.feed || !await isLevelOpen(4, stage)) {
       throw mirrorStop(error.message, error);
     }
     await waits.load();

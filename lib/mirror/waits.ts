@@ -16,6 +16,8 @@ export class Waits {
   readonly #closing = new AbortController();
   #all = new Map<string, StoredWait>();
   #hasEnded = false;
+  /** True if a wait was added since the source was last asked. */
+  #isNew = false;
   #asking: Promise<void> | undefined;
 
   constructor(stage: StageContext) {
@@ -61,6 +63,7 @@ export class Waits {
     };
     this.#all.set(idOf(table), wait);
     await this.#save();
+    this.#isNew = true;
     this.#asking ??= this.#keepAsking();
   }
 
@@ -101,10 +104,14 @@ export class Waits {
   /** Ends when the source has none of the tables. Another router may have ended the waits. */
   async #keepAsking(): Promise<void> {
     const { signal } = this.#closing, { feed, log } = this.#stage;
-    for (let waitMs = mirrorRetryFirstMs, isOpen = true; isOpen;) {
+    for (
+      let waitMs = mirrorRetryFirstMs, isOpen = true;
+      isOpen || this.#isNew;
+    ) {
       await pause(waitMs, signal);
       if (signal.aborted) return;
       waitMs = Math.min(2 * waitMs, mirrorRetryMsMax);
+      this.#isNew = false;
       try {
         const asked: string[] = [];
         for (const table of await this.#stored()) {

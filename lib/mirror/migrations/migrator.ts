@@ -3,17 +3,21 @@
  * begins, and hears of each that is done. So after a crash only the last step comes again.
  */
 import { digest } from "../../connector/digest.ts";
-import { announcesCopy, type TableNotice } from "../../data/table_change.ts";
+import {
+  announcesCopy,
+  type SourceTable,
+  type TableNotice,
+} from "../../data/table_change.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import type { MirrorSession } from "../session.ts";
 import { tableLabel } from "../stops.ts";
 import type { MirrorTarget } from "../target.ts";
 import { Descriptions, type Entry, idOf, nameOf } from "./descriptions.ts";
 import {
-  descriptionOf,
   type MigrationStep,
   planMigration,
   planReplacement,
+  planStart,
 } from "./steps.ts";
 
 export class Migrator {
@@ -53,15 +57,16 @@ export class Migrator {
     const tag = digest([origin, at]).slice(0, 8);
     const plan = own
       ? planMigration(own.description, table, notice, tag)
-      : holder && planReplacement(holder.description, table, notice, tag);
-    const description = plan?.after ?? descriptionOf(table, notice);
-    if (!plan) {
+      : holder
+      ? planReplacement(holder.description, table, notice, tag)
+      : planStart(table, notice);
+    const { steps, after: description } = plan;
+    if (!own && !holder) {
       if (stored) await this.#awaitCopy(changes);
       await descriptions.hold(table);
     }
-    const steps = plan?.steps ?? [];
     // The value of a new column has not passed the functions.
-    const needsCopy = plan?.needsCopy ||
+    const needsCopy = plan.needsCopy ||
       steps.some(({ kind }) => kind === "add column") &&
         await this.#session.stage.feed?.isDirect() === false;
     const open = steps.length > 0 || holder || needsCopy
@@ -70,6 +75,18 @@ export class Migrator {
     const entry = { id, origin, at, description, open };
     await descriptions.set(entry);
     if (open) await this.#finish(changes, entry);
+  }
+
+  /** An operator may have filled such a column, so only a new copy empties it. */
+  async warnOfExcluded(table: SourceTable): Promise<void> {
+    const entry = await this.descriptions.get(idOf(table), table.origin);
+    const { unchecked } = entry?.description ?? {},
+      { log, pipelineId } = this.#session.stage;
+    if (!unchecked) return;
+    log.warn(
+      `Excluded columns may still have values at the target, if an earlier version sent them. To empty them, run: conveyor recopy ${pipelineId}`,
+      { table: tableLabel(table), columns: unchecked.join(", ") },
+    );
   }
 
   async #finish(changes: ChangeCursor, entry: Entry): Promise<void> {
@@ -120,6 +137,15 @@ export class Migrator {
     if (step.kind.startsWith("rename") && await feed?.isDirect() === false) {
       log.warn(
         `Table ${label} or one of its columns was renamed: a function that looks for the old name no longer changes these values`,
+      );
+    }
+    if (
+      step.kind === "drop partition" && step.keepsRows && !step.partition.rows
+    ) {
+      this.#session.stage.log.warn(
+        "Rows of an old partition stay only until the next copy of their table, because no simple condition names them. " +
+          "To keep them, move them to another table of the target",
+        { table: label, partition: step.partition.name },
       );
     }
     Object.assign(changes, { table: open!.table, notice: open!.notice });

@@ -42,6 +42,29 @@ export function mapValues(
   });
 }
 
+/** Undefined unless the sets differ only in their last condition, and those are lists, or ranges that touch. */
+export function unionOf(one: RowSet, other: RowSet): RowSet | undefined {
+  const outer = one.slice(0, -1), a = one.at(-1)!, b = other.at(-1)!;
+  if (
+    a.column !== b.column ||
+    JSON.stringify(outer) !== JSON.stringify(other.slice(0, -1))
+  ) return undefined;
+  if ("among" in a || "among" in b) {
+    return "among" in a && "among" in b
+      ? [...outer, { ...a, among: [...a.among, ...b.among] }]
+      : undefined;
+  }
+  const [low, high] = a.below !== undefined && a.below === b.from
+    ? [a, b]
+    : [b, a];
+  if (low.below === undefined || low.below !== high.from) return undefined;
+  return [...outer, {
+    column: a.column,
+    ...low.from && { from: low.from },
+    ...high.below && { below: high.below },
+  }];
+}
+
 /** Compares integers, dates or timestamps. The times of a source all have one zone. */
 function isBelow(a: string, b: string): boolean {
   const left = partsOf(a), right = partsOf(b);

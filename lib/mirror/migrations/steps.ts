@@ -12,6 +12,8 @@ import type {
   SourceType,
   TableNotice,
 } from "../../data/table_change.ts";
+import { mirrorKeptPartitionsMax } from "../limits.ts";
+import { unionOf } from "./row_sets.ts";
 import { compareTypes } from "./type_definitions.ts";
 
 /** Each step has the names that the steps before it have left. */
@@ -69,6 +71,8 @@ export interface Description extends TableName {
   readonly partitions: readonly SourcePartition[];
   /** The partitions that have left the table, and whose rows stay. */
   readonly kept: readonly SourcePartition[];
+  /** Excluded columns that may have values from before the first description. The next copy empties them. */
+  readonly unchecked?: readonly string[] | undefined;
 }
 
 interface IdentifiedColumn {
@@ -111,10 +115,15 @@ export function planMigration(
     Array.from(names, ([id, name]) => [name, wanted.get(id) ?? name]),
   );
   const { steps: dropped, ...parts } = partitionsOf(before, notice, moves);
+  const unchecked = notice.hasCopy ? before.unchecked : undefined;
   const steps: MigrationStep[] = [
     ...tableRename(before, table, tag),
-    ...dropped,
+    ...(unchecked ? [] : before.unchecked ?? []).filter((name) =>
+      !moves.has(name)
+    )
+      .map((name) => ({ kind: "empty column" as const, name })),
     ...columnRenames(moves, tag),
+    ...dropped,
     ...now.columns.flatMap(({ id, column: to }, n): MigrationStep[] => {
       const found = old.get(id);
       if (!found) {
@@ -142,7 +151,7 @@ export function planMigration(
     );
   return {
     steps: [...steps, ...leaving],
-    after: { ...now, leftovers, ...parts },
+    after: { ...now, leftovers, ...parts, unchecked },
     needsCopy,
   };
 }
@@ -177,6 +186,18 @@ export function planReplacement(
   const plan = planMigration(renumbered, table, notice, tag);
   const isAdding = plan.steps.some(({ kind }) => kind === "add column");
   return { ...plan, needsCopy: plan.needsCopy || isAdding };
+}
+
+/** For a table without a description. An earlier pipeline may have sent the columns that are now excluded. */
+export function planStart(table: SourceTable, notice: TableNotice): Migration {
+  const names = (notice.excluded ?? []).map(({ name }) => name);
+  const unchecked = names.length > 0 ? names : undefined;
+  return planMigration(
+    { ...descriptionOf(table, notice), unchecked },
+    table,
+    notice,
+    "",
+  );
 }
 
 /** The description of a copy that has nothing from earlier times. */
@@ -298,13 +319,27 @@ function partitionsOf(
   const leaves = gone.filter(({ by }) => !by), keepsRows = missing === "keep";
   return {
     partitions,
-    kept: keepsRows ? [...kept, ...leaves].map(renamed) : [],
+    kept: keepsRows ? bounded([...kept, ...leaves].map(renamed)) : [],
     steps: (keepsRows ? leaves : [...kept, ...leaves]).map((partition) => ({
       kind: "drop partition",
-      partition,
+      partition: renamed(partition),
       keepsRows,
     })),
   };
+}
+
+/** Joins the oldest partitions. */
+function bounded(kept: SourcePartition[]): SourcePartition[] {
+  while (kept.length > mirrorKeptPartitionsMax) {
+    const oldest = kept.shift()!;
+    for (const [n, next] of kept.entries()) {
+      const rows = oldest.rows && next.rows && unionOf(oldest.rows, next.rows);
+      if (!rows) continue;
+      kept[n] = { ...next, rows };
+      break;
+    }
+  }
+  return kept;
 }
 
 /** Has at most 63 bytes with a tag of 8, which every target takes. */

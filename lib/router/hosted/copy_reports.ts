@@ -78,39 +78,55 @@ export function copyReports(
   state: GapState,
   pipelineId: string,
 ): StoredReport[] {
-  const waits = waitsOf(state, pipelineId);
+  const waits = waitsOf(state, pipelineId).map(waitReport);
+  const names = new Set(waits.map(({ name }) => name));
   return entriesOf(state, pipelineId).map(({ atMs, report }) => ({
     ...report,
-    tables: report.tables.map((table): TableReport => {
-      const wait = waits.find(({ schema, name }) =>
-        `${schema}.${name}` === table.name
-      );
-      if (!wait) return table;
-      const { waitsFor, isBlocked } = wait;
-      return {
-        ...table,
-        phase: isBlocked ? "left out" : "queued",
-        waitsFor,
-        isBlocked,
-      };
-    }),
+    tables: [
+      ...waits.filter(({ name }) => mayHave(report, name)),
+      ...report.tables.filter(({ name }) => !names.has(name)),
+    ],
     atMs,
   }));
 }
 
-/** The tables that the mirrors of a pipeline skip. */
+/** The tables that the mirrors of a pipeline skip, unless the source no longer has them. */
 export function waitsOf(state: GapState, pipelineId: string): StoredWait[] {
   const pipeline = state.pipelines.get(pipelineId);
-  return (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
-    ({ mirror }) => {
-      const key = gapKey(
-        { pipelineId, stageId: mirror.id },
-        `note-${waitsName}`,
-      );
+  const all = (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
+    ({ mirror: { id: stageId } }): StoredWait[] => {
+      const key = gapKey({ pipelineId, stageId }, `note-${waitsName}`);
       const entry = gapEntryIn(state, state.checkpoints.get(key));
       return entry && "note" in entry ? JSON.parse(entry.note) : [];
     },
   );
+  const entries = all.length > 0 ? entriesOf(state, pipelineId) : [];
+  return all.filter(({ schema, name }) =>
+    entries.length === 0 ||
+    entries.some(({ report }) => mayHave(report, `${schema}.${name}`))
+  );
+}
+
+function waitReport(
+  { schema, name, waitsFor, isBlocked }: StoredWait,
+): TableReport {
+  const phase = isBlocked ? "left out" : "queued";
+  return {
+    name: `${schema}.${name}`,
+    phase,
+    rowsCopied: 0,
+    rowsEstimated: 0,
+    waitsFor,
+    isBlocked,
+  };
+}
+
+function mayHave(
+  { tables, tableCount }: Entry["report"],
+  name: string,
+): boolean {
+  return tables.length < tableCount ||
+    tables.some((table) => table.name === name);
 }
 
 /** Names the tables that a mirror would leave incomplete if its pipeline ended now. */

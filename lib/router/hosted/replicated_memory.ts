@@ -5,7 +5,7 @@
 import type { StageMemory, StageName } from "../../connector/contract.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
 import { typesName } from "../../connector/host/stage_types.ts";
-import { levelName } from "../../connector/sink/router_level.ts";
+import { levelName, openLevelName } from "../../connector/sink/router_level.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -42,6 +42,9 @@ export class ReplicatedMemory implements StageMemory {
   async load(name: string): Promise<string | undefined> {
     const replicated = this.#replicated, { pipelineId, stageId } = this.#stage;
     if (name === levelName) return `${replicated.metadata.levels.levelLowest}`;
+    if (name === openLevelName) {
+      return `${replicated.metadata.levels.levelOpen}`;
+    }
     if (name === historyName) {
       return (await replicatedCursors(replicated).load(this.#sourceId, 0))
         ?.cursor;

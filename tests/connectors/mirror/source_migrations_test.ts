@@ -92,6 +92,17 @@ testOrSkip(
         await shows(trial, "table staff", "1 a secret");
         await shows(trial, "table people_new order by 1", "1 a", "2 b");
         await shows(trial, "table people order by 1", "1 ", "2 ");
+        await trial.delete();
+        await trial.apply({
+          source: { tables: ["staff"], exclude_columns: ["staff.password*"] },
+        });
+        await untilEqual(
+          router,
+          () => router.process.lines.some((line) => line.includes("Gap found")),
+          true,
+        );
+        await said(router, "recopy", "secrets");
+        await shows(trial, "table staff", "1 a ");
       },
     );
 

@@ -103,6 +103,11 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
       create table part partition of parts for values with (modulus 1, remainder 0);
       create table late (id int primary key deferrable);
       insert into "Links" values (1, 2); insert into parts values (3)`,
+        {
+          tables: ["public.*"],
+          exclude_columns: ['"Links".c'],
+          old_partitions: "keep",
+        },
       );
       const warnings = await copy.check();
       assertMatch(warnings, /late is left out: its primary key is deferrable/);
@@ -113,7 +118,11 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
       ) {
         await sql.unsafe(statement!);
       }
-      await copy.equals("Links", 'table "Links"');
+      assertMatch(
+        await copy.check(),
+        /"part" is dropped or detached, its rows stay only until/,
+      );
+      await copy.equals("Links", 'select a, b from "Links"');
       await copy.equals("parts");
     },
   );

@@ -60,7 +60,7 @@ export async function checkSource(
     `Replication slot "${name}" has lost its WAL, so changes are lost. The source reports this gap`,
     ...plan.warnings,
     ...options.existing_rows
-      ? await checkCopy(sql, options, plan.tables ?? [], stage.memory)
+      ? await checkCopy(sql, options, plan, stage.memory)
       : [],
     inspection.getsFailover && server.absentStandbys.length > 0 &&
     `The source gets no changes until a standby reads slot ${

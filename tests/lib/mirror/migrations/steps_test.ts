@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { mirrorKeptPartitionsMax } from "../../../../lib/mirror/limits.ts";
 import type {
   SourceTable,
   TableNotice,
@@ -7,6 +8,7 @@ import {
   descriptionOf,
   keptRows,
   planMigration,
+  planStart,
 } from "../../../../lib/mirror/migrations/steps.ts";
 
 /** Each column is `id:name`, and maybe `:type`. The first one is the key. */
@@ -118,4 +120,40 @@ Deno.test("planMigration() drops or keeps a missing partition only when the noti
     "x",
   );
   assertEquals(keptRows(after), [[{ column: "key", among: ["1"] }]]);
+});
+
+Deno.test("planMigration() joins the oldest kept partitions, and still spares their rows", () => {
+  const by = { method: "range", columns: ["id"] } as const;
+  const partitions = Array.from(
+    { length: mirrorKeptPartitionsMax + 2 },
+    (_, n) => ({
+      ...{ id: `${n}`, schema: "s", name: "p", bound: "" },
+      rows: [{ column: "id", from: `${n}`, below: `${n + 1}` }],
+    }),
+  );
+  const before = descriptionOf(
+    ...announced("1:id", { partitioning: { by, partitions } }),
+  );
+  const none = announced("1:id", {
+    partitioning: { by, partitions: [], missing: "keep" },
+  });
+  const rows = keptRows(planMigration(before, ...none, "x").after);
+  assertEquals([rows.length, rows[0]], [mirrorKeptPartitionsMax, [{
+    column: "id",
+    from: "0",
+    below: "3",
+  }]]);
+});
+
+Deno.test("planStart() empties an excluded column at the first copy that is announced", () => {
+  const excluded = [{ id: "2", name: "secret" }];
+  const { steps, after } = planStart(
+    ...announced("1:id", { excluded, hasCopy: true }),
+  );
+  assertEquals([steps, after.unchecked], [[], ["secret"]]);
+  const next = planMigration(after, ...announced("1:id", { excluded }), "x");
+  assertEquals([next.steps, next.after.unchecked], [[{
+    kind: "empty column",
+    name: "secret",
+  }], undefined]);
 });

@@ -23,6 +23,7 @@ import {
   type CatalogTable,
   catalogTables,
   keyObstacle,
+  matchingPatterns,
   type Published,
   publishedTables,
   without,
@@ -194,11 +195,14 @@ export class Catalog {
   async #review(tables: readonly CatalogTable[]): Promise<void> {
     const { options } = this, stage = this.#stage;
     const stored = this.#exclusions ?? await stage.load(exclusionsName) ?? "{}";
+    const before: Exclusions = JSON.parse(stored);
+    const unknown = options.exclude_columns?.filter((it) => !before[it]) ?? [];
     const { exclusions, doubts } = review(
-      JSON.parse(stored) as Exclusions,
+      before,
       tables,
       options,
       ({ id, shape }) => this.copied[id]?.[0] === shape,
+      await matchingPatterns(this.#sql, unknown),
     );
     const text = JSON.stringify(exclusions);
     if (text !== stored) await stage.save?.(exclusionsName, text);

@@ -4,6 +4,7 @@ import { type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { postgresFillCharsMax } from "../limits.ts";
 import { needsKey } from "../source_tables.ts";
+import { matcherOf } from "../table_patterns.ts";
 import { type Excluder, excluderOf } from "./exclusions.ts";
 import { sumOf } from "./layouts.ts";
 import type { TreeNode } from "./partitioning.ts";
@@ -239,6 +240,25 @@ export function without(
   }));
   const shape = sumOf([schema, name, key, short, entry, filter]);
   return { ...table, columns, shape };
+}
+
+/** The patterns that match a column of any table, also of one that is not published. */
+export async function matchingPatterns(
+  sql: Sql,
+  patterns: readonly string[],
+): Promise<string[]> {
+  if (patterns.length === 0) return [];
+  const columns = await sql<{ schema: string; table: string; name: string }[]>`
+    select nspname as schema, relname as table, attname as name
+    from pg_class c join pg_namespace n on n.oid = relnamespace join pg_attribute on attrelid = c.oid
+    where relkind in ('r', 'p') and not relispartition and attnum > 0 and not attisdropped
+      and nspname not in ('pg_catalog', 'information_schema')`;
+  return patterns.filter((pattern) => {
+    const matches = matcherOf([pattern]);
+    return columns.some(({ schema, table, name }) =>
+      matches(schema, table, name)
+    );
+  });
 }
 
 /** Says why the rows of a table cannot be told apart. */

@@ -26,6 +26,7 @@ import {
   readAgain,
   type RowKey,
   type Running,
+  withDetails,
 } from "./copy_state.ts";
 import { type DescribedTable, describeKnown } from "./described_table.ts";
 import { type Message, writeMessage } from "./messages.ts";
@@ -167,9 +168,9 @@ export class Copier {
     return isWanted ? step : { ...step, read: undefined };
   }
 
-  /** All routers now read the details of notices. */
-  sendDetails(details: CopyState["details"]): void {
-    this.state = { ...this.state, details };
+  /** All routers read the details of notices. */
+  sendDetails(since: CopyState["details"], pipeline: string | undefined): void {
+    this.state = withDetails(this.state, since, pipeline);
     this.#followed = undefined;
   }
 

@@ -3,15 +3,17 @@ import { quote } from "../../../../base/errors.ts";
 import type { StageMemory } from "../../../contract.ts";
 import { misfit, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
+import type { PublicationPlan } from "../publication.ts";
 import { matcherOf } from "../table_patterns.ts";
 import { catalogTables, keyObstacle } from "./catalog_tables.ts";
 import { type Exclusions, exclusionsName } from "./exclusions.ts";
+import { partitioningOf } from "./partitioning.ts";
 
-/** `names` are the tables that will be published. Returns warnings, or throws FailedPrecondition. */
+/** Returns warnings, or throws FailedPrecondition. */
 export async function checkCopy(
   sql: Sql,
   options: SourceOptions,
-  names: readonly string[],
+  { tables: names = [], leftOut }: Pick<PublicationPlan, "tables" | "leftOut">,
   memory: StageMemory | undefined,
 ): Promise<string[]> {
   const server = (await sql`
@@ -32,16 +34,20 @@ export async function checkCopy(
       } omits some. Set its parameter publish to 'insert, update, delete, truncate'`,
     );
   }
-  const ids = await sql<{ id: number }[]>`
-    select to_regclass(name)::oid::bigint::float8 as id
-    from json_array_elements_text(${
-    textParameter(sql, JSON.stringify(names))
-  }::json) name`;
   const sendsGenerated = server.version >= 180_000;
-  const published = ids.map(({ id }) => ({ id, sendsGenerated }));
+  const named = async (names: readonly string[]) =>
+    (await sql<{ id: number }[]>`
+      select to_regclass(name)::oid::bigint::float8 as id
+      from json_array_elements_text(${
+      textParameter(sql, JSON.stringify(names))
+    }::json) name`)
+      .map(({ id }) => ({ id, sendsGenerated }));
+  const published = await named(names);
+  // A table that is left out is published when it gets a key.
+  const matching = [...published, ...await named([...leftOut?.keys() ?? []])];
   const whole = { ...options, exclude_columns: undefined };
   const unused = new Set(options.exclude_columns);
-  for (const table of await catalogTables(sql, whole, published)) {
+  for (const table of await catalogTables(sql, whole, matching)) {
     for (const pattern of unused) {
       const matches = matcherOf([pattern]);
       if (
@@ -82,6 +88,16 @@ export async function checkCopy(
     }
     const reason = keyObstacle(table);
     if (reason) warnings.push(`Table ${name} is left out: ${reason}`);
+    const { partitions = [] } = partitioningOf(table.tree) ?? {};
+    const vague = partitions.find(({ rows }) => !rows);
+    if (vague && options.old_partitions === "keep") {
+      warnings.push(
+        `If partition ${
+          quote(vague.name)
+        } is dropped or detached, its rows stay only until table ${name} is copied again. ` +
+          "A copy spares only lists, and ranges of one integer, date or timestamp",
+      );
+    }
   }
   return warnings;
 }

@@ -21,6 +21,8 @@ export interface CopyState {
   readonly offset: number;
   /** Says since when all routers read the details of notices: since the copy began, or since an update. */
   readonly details?: "always" | "later" | undefined;
+  /** Names the pipeline whose mirrors know the details in `tables`. A cursor outlives its pipeline. */
+  readonly pipeline?: string | undefined;
   /** The tables that are copied, or that are in `queue` or `running`, by id. */
   readonly tables: { readonly [id: number]: Seen };
   readonly queue: readonly Job[];
@@ -80,11 +82,22 @@ export function firstState(origin: string): CopyState {
 export function afterGap(state: CopyState, lostBytes: number): CopyState {
   // A sink can be ahead of the cursor, but not by this much WAL.
   const offset = state.offset + Math.max(0, lostBytes) + 2 ** 38;
-  return {
-    ...firstState(state.origin),
-    offset,
-    ...state.details && { details: state.details },
-  };
+  return { ...state, ...firstState(state.origin), offset, running: undefined };
+}
+
+/** From now on notices have details. The mirrors of a new pipeline cannot tell what has changed before their first. */
+export function withDetails(
+  state: CopyState,
+  since: CopyState["details"],
+  pipeline: string | undefined,
+): CopyState {
+  if (state.details && state.pipeline === pipeline) return state;
+  const tables = Object.fromEntries(
+    Object.entries(state.tables).map((
+      [id, seen],
+    ) => [id, seen.slice(0, 6) as unknown as Seen]),
+  );
+  return { ...state, details: state.details ?? since, pipeline, tables };
 }
 
 /** Queues new and changed tables, and removes missing tables from the state. The `unsettled` stay as they are. */

@@ -44,8 +44,11 @@ interface Exclusion {
 interface Held extends TableName {
   readonly id: number;
   readonly column: Column;
-  /** The table's columns up to this number are no replacements. */
+  /** The name that the column had when the pattern first held it. */
+  readonly first: string;
+  /** The highest number of a column and the highest id of a table at the last look without a doubt. */
   readonly last: number;
+  readonly newest: number;
   /** Names of the table's other columns. */
   readonly siblings: readonly string[];
   /** True if the column is gone, and no doubt came with that. */
@@ -58,19 +61,20 @@ export interface Review {
   readonly doubts: ReadonlyMap<number, string>;
 }
 
-/** `isSent` is true for a table that was copied as it is now. */
+/** `isSent` is true for a table that was copied as it is now. The `idle` patterns match only in other tables. */
 export function review<T extends Table>(
   before: Exclusions,
   tables: readonly T[],
   options: ExclusionOptions,
   isSent: (table: T) => boolean,
+  idle: readonly string[] = [],
 ): Review {
   const exclusions: Record<string, Exclusion> = {};
   const doubts = new Map<number, string>();
   for (const pattern of options.exclude_columns ?? []) {
     const known = before[pattern];
     const held = heldNow(pattern, known?.held ?? [], tables);
-    const unsure = known || held.length > 0
+    const unsure = known || held.length > 0 || idle.includes(pattern)
       ? []
       : meantBy(pattern, tables).filter((table) => !isSent(table));
     for (const { id } of unsure) {
@@ -83,15 +87,18 @@ export function review<T extends Table>(
     }
     if (unsure.length > 0) continue;
     const peers = known?.peers ??
-      tables.filter((table) => held.some((it) => twinIn(table, it)))
-        .map(({ id }) => id);
+      tables.filter((table) =>
+        held.some((it) => suspectsIn(table, it, false).length > 0)
+      ).map(({ id }) => id);
     exclusions[pattern] = { held, peers };
   }
   const isExcluded = excluderOf(exclusions, options);
-  const isIncluded = matcherOf(options.include_columns);
+  const isIncluded = matcherOf(options.include_columns),
+    newest = newestOf(tables);
   for (const [pattern, { held, peers }] of Object.entries(exclusions)) {
+    const isPeer = new Set(peers);
     const next = held.map((each): Held => {
-      const found = replacements(each, tables, peers).filter(([table, it]) =>
+      const found = replacements(each, tables, isPeer).filter(([table, it]) =>
         !isExcluded(table, it) && !isIncluded(table.schema, table.name, it.name)
       );
       for (const [table, { name }] of found) {
@@ -100,7 +107,7 @@ export function review<T extends Table>(
       const table = tables.find(({ id }) => id === each.id);
       if (found.length > 0 || each.isGone) return each;
       return table && hasColumn(table, each)
-        ? { ...each, last: table.last }
+        ? { ...each, last: table.last, newest }
         : { ...each, isGone: true };
     });
     const old = next.filter(({ isGone }) => isGone)
@@ -149,15 +156,26 @@ function heldNow(
     exclude_columns: [pattern],
   });
   const all = new Map(before.map((it) => [`${it.id}/${it.column.number}`, it]));
+  const highest = newestOf(tables);
   for (const table of tables) {
     const { id, schema, name, streamed } = table;
     for (const { name: own, number, kind } of streamed) {
       const column = { name: own, number, kind };
       if (!isHeld(table, column)) continue;
-      const { last } = all.get(`${id}/${number}`) ?? table;
+      const { first = own, last = table.last, newest = highest } =
+        all.get(`${id}/${number}`) ?? {};
       const siblings = streamed.flatMap((it) => it.name === own ? [] : it.name)
         .slice(0, postgresSiblingNamesMax);
-      all.set(`${id}/${number}`, { id, schema, name, column, last, siblings });
+      all.set(`${id}/${number}`, {
+        id,
+        schema,
+        name,
+        column,
+        first,
+        last,
+        newest,
+        siblings,
+      });
     }
   }
   return [...all.values()];
@@ -177,30 +195,58 @@ function meantBy<T extends Table>(pattern: string, tables: readonly T[]): T[] {
 function replacements(
   held: Held,
   tables: readonly Table[],
-  peers: readonly number[],
+  peers: ReadonlySet<number>,
 ): (readonly [Table, Column])[] {
+  const isOwn = ({ id, schema, name }: Table): boolean =>
+    id === held.id || schema === held.schema && name === held.name;
+  const hasGone = !held.isGone && !tables.some(isOwn);
   return tables.flatMap((table) => {
-    const isOwn = table.id === held.id;
-    if (!isOwn && (table.schema !== held.schema || table.name !== held.name)) {
-      const twin = !peers.includes(table.id) && twinIn(table, held);
-      return twin ? [[table, twin] as const] : [];
-    }
-    if (held.isGone) return [];
-    const isLost = !table.streamed.some((it) => it.name === held.column.name);
-    return table.streamed.filter(({ name, number, kind }) =>
-      (isOwn ? number > held.last : !held.siblings.includes(name)) &&
-      (kind === "S" || kind === held.column.kind) &&
-      (isLost || isAlike(name, held.column.name))
-    ).map((column) => [table, column] as const);
+    const columns = isOwn(table)
+      ? successorsIn(table, held)
+      : peers.has(table.id)
+      ? []
+      : suspectsIn(table, held, hasGone && table.id > held.newest);
+    return columns.map((column) => [table, column] as const);
   });
 }
 
-/** The column with the held column's name, if the table also has most of its siblings. */
-function twinIn({ streamed }: Table, held: Held): Column | undefined {
-  const twin = streamed.find(({ name }) => name === held.column.name);
-  const shared = twin &&
-    streamed.filter(({ name }) => held.siblings.includes(name));
-  return shared && 2 * shared.length > held.siblings.length ? twin : undefined;
+/** For the table of the held column, or a table with its name. */
+function successorsIn({ id, streamed }: Table, held: Held): Column[] {
+  if (held.isGone) return [];
+  const isLost = !streamed.some((it) => it.name === held.column.name);
+  return streamed.filter((column) =>
+    (id === held.id
+      ? column.number > held.last
+      : !held.siblings.includes(column.name)) &&
+    mayHold(column, held, isLost)
+  );
+}
+
+/** For another table. If it has most siblings of the held column, it may be a copy of that table. */
+function suspectsIn(
+  { streamed }: Table,
+  held: Held,
+  isLost: boolean,
+): Column[] {
+  const others = streamed.filter(({ name }) => !held.siblings.includes(name));
+  const isTwin = 2 * (streamed.length - others.length) > held.siblings.length;
+  return others.filter((column) =>
+    column.name === held.first || isTwin && mayHold(column, held, isLost)
+  );
+}
+
+/** If the held column is lost, any name can have taken its place. */
+function mayHold(
+  { name, kind }: Column,
+  { column }: Held,
+  isLost: boolean,
+): boolean {
+  return (kind === "S" || kind === column.kind) &&
+    (isLost || isAlike(name, column.name));
+}
+
+function newestOf(tables: readonly Table[]): number {
+  return tables.reduce((highest, { id }) => Math.max(highest, id), 0);
 }
 
 function hasColumn({ streamed }: Table, { column }: Held): boolean {

@@ -13,7 +13,7 @@ import type {
   ReadStart,
   StageContext,
 } from "../../../contract.ts";
-import { hasRouterBelow } from "../../../sink/router_level.ts";
+import { isLevelOpen } from "../../../sink/router_level.ts";
 import type { ChangeRecords } from "../change_records.ts";
 import { changeType } from "../change_type.ts";
 import {
@@ -60,6 +60,9 @@ export interface Stream {
   readonly unpublished: Unpublished;
 }
 
+/** Names a random text in the memory of the stage, which ends with its pipeline. */
+const pipelineName = "pipeline";
+
 export class MirrorRead {
   readonly observer: StreamTables;
   readonly reporter: CopyReporter;
@@ -77,6 +80,7 @@ export class MirrorRead {
   /** The cursor of the last event. Records that are not in the WAL repeat it. */
   #cursor = "";
   #place!: Place;
+  #sendsDetails = false;
   /** Since when the host has had the last event. */
   #heldSinceMs = Infinity;
 
@@ -177,9 +181,13 @@ export class MirrorRead {
   }
 
   async #checkLevel(since: CopyState["details"]): Promise<void> {
-    const copier = this.#copier;
-    if (copier.state.details || await hasRouterBelow(4, this.#stage)) return;
-    copier.sendDetails(since);
+    const { memory } = this.#stage;
+    if (this.#sendsDetails || !await isLevelOpen(4, this.#stage)) return;
+    if (!await memory?.load(pipelineName)) {
+      await memory?.save(pipelineName, crypto.randomUUID().slice(0, 8));
+    }
+    this.#copier.sendDetails(since, await memory?.load(pipelineName));
+    this.#sendsDetails = true;
   }
 
   /** Yields the changes that were read, after the notices that they need. Returns their number. */

@@ -116,7 +116,7 @@ export function needsCopy(
     // ALTER COLUMN with USING can change all values and keep the type.
     file !== now.file && altered !== now.altered ||
     labelSum !== sumOf(labels.slice(0, labelCount)) ||
-    Object.keys(files).length >= postgresListedPartitionsMax &&
+    (!details || Object.keys(files).length >= postgresListedPartitionsMax) &&
       losesRows(seen, now, rules) ||
     // The server sends no TRUNCATE of a partition, and no change of a detached one.
     now.partitions.some((it) =>

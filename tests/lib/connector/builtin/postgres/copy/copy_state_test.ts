@@ -8,6 +8,7 @@ import {
   readAgain,
   stateOf,
   streamCursorOf,
+  withDetails,
 } from "../../../../../../lib/connector/builtin/postgres/copy/copy_state.ts";
 import { postgresAgainKeysMax } from "../../../../../../lib/connector/builtin/postgres/limits.ts";
 import { copied, tableOf } from "./marks.ts";
@@ -28,6 +29,14 @@ Deno.test("follow() restarts a running copy at a rename, but not at a new column
     [{ table: 7 }],
     [],
   ]);
+});
+
+Deno.test("withDetails() lets a migration cost a copy if the pipeline was deleted meanwhile", () => {
+  const state = { ...copied([marks]), pipeline: "a" };
+  const queueOf = (pipeline: string) =>
+    follow(withDetails(state, "later", pipeline), [tableOf("id title")], {})
+      .queue;
+  assertEquals([queueOf("a"), queueOf("b")], [[], [{ table: 7 }]]);
 });
 
 Deno.test("readAgain() copies the table if there are too many keys", () => {

@@ -82,9 +82,16 @@ Deno.test("review() lets a new table wait that looks like the table of an exclud
     "id name",
   ]);
   assertEquals(sent([[first, twin]]), ["id name", "id name password"]);
+  const beside = (columns: string) =>
+    sent([[first], [first, tableOf(columns, "other", 8)]])[1];
   assertEquals(
-    sent([[first], [first, tableOf("id host password", "servers", 8)]]),
-    ["id name", "id host password"],
+    ["user_id password", "id name password_digest", "id name bio"].map(beside),
+    ["waits", "waits", "id name bio"],
+  );
+  const old = tableOf("id name bio", "old", 5);
+  assertEquals(
+    sent([[first, old], [tableOf("id name hash", "accounts", 8), old]]),
+    ["waits", "id name bio"],
   );
 });
 
