@@ -2,7 +2,7 @@
  * What `cutover` asks a connector that can move a database. A move has its own connections to the source
  * and to the target. The router makes one call at a time, and decides what the answers mean.
  */
-import type { SourceTable } from "../data/table_change.ts";
+import type { RowSet, SourceTable } from "../data/table_change.ts";
 import type { StageName } from "./contract.ts";
 
 /** The options of a stage have their secrets. */
@@ -35,7 +35,7 @@ export interface Move {
   /** Reads the source's schema. The mirror must catch up before `compare`. */
   survey(): Promise<void>;
   /** Undefined if a migration has come since `survey`. `tables` are those of the mirror. */
-  compare(tables: readonly SourceTable[]): Promise<Comparison | undefined>;
+  compare(tables: readonly MirroredTable[]): Promise<Comparison | undefined>;
   /** Runs the statement of a difference of the last comparison. Returns warnings. Aborted if the target refuses it. */
   mend(index: number): Promise<readonly string[]>;
   /** Cheap, and it can be some seconds behind the writes. */
@@ -58,6 +58,11 @@ export interface Move {
   /** What an application would miss at the target now. `delete` warns of it. */
   shortfalls(): Promise<readonly string[]>;
   close(): Promise<void>;
+}
+
+export interface MirroredTable extends SourceTable {
+  /** The rows of old partitions that the mirror keeps, although the source has removed them. */
+  readonly kept: readonly RowSet[];
 }
 
 export interface Seal {

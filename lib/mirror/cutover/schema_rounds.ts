@@ -8,10 +8,10 @@ import { Code, type ConveyorError, hasCode } from "../../base/errors.ts";
 import type {
   Comparison,
   Difference,
+  MirroredTable,
   Move,
   Obstacle,
 } from "../../connector/move.ts";
-import type { SourceTable } from "../../data/table_change.ts";
 import type { StoredWait } from "../copy_report.ts";
 import { cutoverRoundsMax, cutoverVainRoundsMax } from "../limits.ts";
 import type { Activity } from "../verify/comparison.ts";
@@ -27,7 +27,7 @@ export interface SchemaSides {
   catchUp(): AsyncIterable<Activity>;
   /** The tables that the mirror skips. */
   waits(): Promise<readonly StoredWait[]>;
-  tables(): Promise<readonly SourceTable[]>;
+  tables(): Promise<readonly MirroredTable[]>;
 }
 
 type Refusal = (reason: string, code?: Code) => ConveyorError;

@@ -51,7 +51,13 @@ export async function* cutoverPipeline(
       move,
       catchUp: () => mirror.catchUp(false),
       waits: async () => JSON.parse(await memory.load(waitsName) ?? "[]"),
-      tables: mirror.tables,
+      tables: async () =>
+        await Array.fromAsync(await mirror.tables(), async (table) => ({
+          ...table,
+          kept: (await mirror.kept(table)).flatMap(({ rows }) =>
+            rows ? [rows] : []
+          ),
+        })),
       verify: () => checkMirror(mirror, false),
     }, request);
   } finally {

@@ -2,6 +2,7 @@
  * Goal: `cutover` mends the target after any migration. Method: each kind of migration of the random test
  * of mirrors runs on tables of its own, before or after `--prepare`. It runs only with `-- long`.
  */
+import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { churnSql, kinds, Scene } from "../mirror/migrations/scene.ts";
@@ -29,6 +30,36 @@ for (const flag of Deno.args.includes("long") ? ["--check", "--prepare"] : []) {
       await moving.cutover(0);
       await moving.assertEqualDumps();
       await moving.assertEqualData();
+    },
+  );
+}
+
+for (const isPrepared of Deno.args.includes("long") ? [false, true] : []) {
+  testOrSkip(
+    postgresMissing,
+    `cutover sets the rows of old partitions aside${
+      isPrepared ? ", prepared early" : ""
+    }`,
+    async () => {
+      await using server = await PostgresServer.start();
+      await using router = await HostedRouter.start();
+      await using moving = await Moving.create("shop", router, server);
+      await moving.source.unsafe(
+        `create table logs (day int primary key) partition by range (day);
+      create table old partition of logs for values from (0) to (10);
+      create table rest partition of logs default; insert into logs values (1), (20)`,
+      );
+      await moving.mirror({ old_partitions: "keep" });
+      await moving.cutover(
+        isPrepared ? 0 : 1,
+        isPrepared ? "--prepare" : "--check",
+      );
+      await moving.source`drop table old`;
+      await moving.cutover(0);
+      await moving.assertEqualData();
+      assertEquals([...await moving.target`table conveyor.kept_logs_old_1`], [{
+        day: 1,
+      }]);
     },
   );
 }

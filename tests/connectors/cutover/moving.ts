@@ -79,7 +79,14 @@ export class Moving implements AsyncDisposable {
   async cutover(code: number, ...flags: string[]): Promise<Report & Ended> {
     const ended = await this.router
       .ctl("cutover", this.id, "-o", "json", ...flags);
-    assertEquals(ended.code, code, ended.stderr + ended.stdout);
+    if (ended.code !== code) {
+      const status = await this.router.ctl("status", this.id);
+      assertEquals(
+        ended.code,
+        code,
+        ended.stderr + ended.stdout + status.stdout,
+      );
+    }
     return { ...ended, ...JSON.parse(ended.stdout) };
   }
 

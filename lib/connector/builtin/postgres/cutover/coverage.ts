@@ -7,11 +7,14 @@ import { matcherOf } from "../table_patterns.ts";
 import type { SourceRelation } from "./source_side.ts";
 
 export interface Coverage {
-  /** The tables that the pipeline names and the mirror cannot follow, with the columns to copy. */
+  /** True if the pipeline changes or excludes values. No data may then pass it by. */
+  readonly hidesData: boolean;
+  /** The tables that the pipeline names and the mirror cannot follow. The switch copies them, or else withholds them. */
   readonly copies: readonly SourceRelation[];
-  /** The tables that stay empty. */
+  readonly withheld: readonly SourceRelation[];
+  /** The tables that get no rows, also the withheld ones. */
   readonly unnamed: readonly SourceRelation[];
-  /** The columns and rows that the other tables lack. */
+  /** The columns and rows that the mirrored tables lack. */
   readonly omissions: readonly Obstacle[];
 }
 
@@ -21,40 +24,41 @@ export function coverageOf(
   options: Pick<SourceOptions, "tables" | "exclude" | "exclude_columns">,
   hasFunctions: boolean,
 ): Coverage {
-  const [isNamed, isExcluded, isHidden] = [
-    matcherOf(options.tables),
-    matcherOf(options.exclude),
-    matcherOf(options.exclude_columns),
-  ];
+  const isNamed = matcherOf(options.tables),
+    isExcluded = matcherOf(options.exclude);
+  // Only the mirror knows an excluded column after a rename.
+  const hidesData = hasFunctions || Boolean(options.exclude_columns?.length);
   const sent = new Map(mirrored.map(({ schema, name, columns }) => [
     JSON.stringify([schema, name]),
     columns.map(([column]) => column),
   ]));
-  const copies: SourceRelation[] = [], unnamed: SourceRelation[] = [];
-  const omissions: Obstacle[] = [];
+  const copies: SourceRelation[] = [], withheld: SourceRelation[] = [];
+  const unnamed: SourceRelation[] = [], omissions: Obstacle[] = [];
   if (hasFunctions) {
     const reason = "A function of the pipeline can change or drop them";
     omissions.push({ object: "the original rows", reason });
   }
   for (const table of tables) {
     const { schema, name, sqlName, isPublished, hasFilter } = table;
-    let columns = sent.get(JSON.stringify([schema, name]));
-    const isCopied = !columns && !hasFunctions && !hasFilter &&
-      (isPublished || isNamed(schema, name) && !isExcluded(schema, name));
-    if (isCopied) {
-      columns = table.columns.filter((each) => !isHidden(schema, name, each));
-      copies.push({ ...table, columns });
+    const columns = sent.get(JSON.stringify([schema, name]));
+    if (!columns) {
+      const isDue = isPublished ||
+        isNamed(schema, name) && !isExcluded(schema, name);
+      const isCopied = isDue && !hidesData && !hasFilter &&
+        !table.hasColumnList;
+      (isCopied ? copies : unnamed).push(table);
+      if (isDue && !isCopied) withheld.push(table);
+      continue;
     }
-    if (!columns) unnamed.push(table);
-    else if (hasFilter) {
+    if (hasFilter) {
       const reason = "The publication has a row filter";
       omissions.push({ object: `rows of table ${sqlName}`, reason });
     }
-    for (const column of columns ? table.columns : []) {
-      if (columns!.includes(column)) continue;
+    for (const column of table.columns) {
+      if (columns.includes(column)) continue;
       const reason = "The pipeline does not send it";
       omissions.push({ object: `column ${sqlName}.${column}`, reason });
     }
   }
-  return { copies, unnamed, omissions };
+  return { hidesData, copies, withheld, unnamed, omissions };
 }

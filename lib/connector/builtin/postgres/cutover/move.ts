@@ -6,6 +6,7 @@ import { listed } from "../../../../mirror/cutover/names.ts";
 import type {
   Activity,
   Comparison,
+  MirroredTable,
   Move,
   MoveEnd,
   MoveSettings,
@@ -19,8 +20,9 @@ import type { SinkOptions, SourceOptions } from "../definition.ts";
 import { defaultTemplate } from "../mirror/sql_names.ts";
 import { hasSlot } from "../slot.ts";
 import { copyLargeObjects, copyTable } from "./copies.ts";
-import { coverageOf } from "./coverage.ts";
+import { type Coverage, coverageOf } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
+import { oldRows } from "./old_rows.ts";
 import { keptName } from "./schema/plan.ts";
 import { plainName } from "./schema/sql_text.ts";
 import type { SchemaPair, Side } from "./schema_pair.ts";
@@ -87,56 +89,50 @@ class PostgresMove implements Move {
   }
 
   async compare(
-    tables: readonly SourceTable[],
+    tables: readonly MirroredTable[],
   ): Promise<Comparison | undefined> {
-    const source = this.#source, { options } = this.#from;
+    const source = this.#source, target = this.#target;
     if (tables.length === 0) {
       throw misfit("Cannot cut over: the mirror has no table with a key");
     }
-    const all = await this.#source.answer(source.tables());
-    const { copies, unnamed, omissions } = coverageOf(
+    const all = await source.answer(source.tables());
+    const coverage = coverageOf(
       all,
       tables,
-      options,
+      source.options,
       this.#settings.hasFunctions,
     );
     const { pair, sides, sourceSum, obstacles } = await this.#dumps.compare(
-      copies,
+      coverage.copies,
       this.#fresh,
     );
     if (sourceSum !== this.#surveyed) return undefined;
     if (!tables.every((table) => hasFollowed(pair, table))) return undefined;
     if (pair.respelled.length > 0) {
-      await this.#target.answer(
-        this.#target.remember(this.#target.sql, pair.respelled),
-      );
+      await target.answer(target.remember(target.sql, pair.respelled));
     }
-    [this.#pair, this.#copies, this.#fresh] = [pair, copies, new Map()];
-    return await this.#source.answer((async () => {
-      const filled = await source.filledViews();
-      const hasLarge = await source.hasRows({
-        from: "pg_largeobject_metadata",
-      });
-      const empty: Obstacle[] = [];
-      for (const table of unnamed) {
-        if (!await source.hasRows(table)) continue;
-        const reason = "It has rows, and the pipeline does not mirror it";
-        empty.push({ object: `table ${table.sqlName}`, reason });
-      }
-      return {
-        differences: pair.steps.map(differenceOf),
-        obstacles: [...obstacles, ...partitionObstacles(pair, tables)],
-        omissions: [...empty, ...omissions],
-        copies: [
-          ...copies.map(({ sqlName }) => sqlName),
-          ...hasLarge ? [largeObjects] : [],
-        ],
-        views: pair.wanted.filter(({ kind, name }) =>
-          kind === "MATERIALIZED VIEW" && filled.has(name)
-        ).map(({ name }) => name),
-        warnings: [...warningsOf(pair, ...sides), ...await source.warnings()],
-      };
-    })());
+    const old = await oldRows(source, target, tables);
+    const steps = [...old.steps, ...pair.steps];
+    this.#pair = { ...pair, steps };
+    this.#copies = coverage.copies;
+    this.#fresh = new Map();
+    const filled = await source.answer(source.filledViews());
+    return {
+      ...await source.answer(this.#dataOf(coverage)),
+      differences: steps.map(differenceOf),
+      obstacles: [
+        ...obstacles,
+        ...old.obstacles,
+        ...tableObstacles(pair, tables, coverage),
+      ],
+      views: pair.wanted.filter(({ kind, name }) =>
+        kind === "MATERIALIZED VIEW" && filled.has(name)
+      ).map(({ name }) => name),
+      warnings: [
+        ...warningsOf(pair, ...sides),
+        ...await source.answer(source.warnings()),
+      ],
+    };
   }
 
   async mend(index: number): Promise<readonly string[]> {
@@ -260,6 +256,25 @@ class PostgresMove implements Move {
     this.#dumps.close();
     await Promise.all([this.#source.sql, this.#target.sql].map(disconnect));
   }
+
+  /** Only data that the source has is copied or missed. */
+  async #dataOf(
+    coverage: Coverage,
+  ): Promise<Pick<Comparison, "copies" | "omissions">> {
+    const source = this.#source, omissions = [...coverage.omissions];
+    const copies = coverage.copies.map(({ sqlName }) => sqlName);
+    for (const table of coverage.unnamed) {
+      if (!await source.hasRows(table)) continue;
+      const reason = "It has rows, and the pipeline does not mirror it";
+      omissions.push({ object: `table ${table.sqlName}`, reason });
+    }
+    if (await source.hasRows({ from: "pg_largeobject_metadata" })) {
+      const reason = "They could have what the pipeline hides";
+      if (coverage.hidesData) omissions.push({ object: largeObjects, reason });
+      else copies.push(largeObjects);
+    }
+    return { copies, omissions };
+  }
 }
 
 /** A column that the cutover added itself would lack its values. */
@@ -270,16 +285,27 @@ function hasFollowed({ found }: SchemaPair, table: SourceTable): boolean {
   return table.columns.every(([name]) => names?.includes(name));
 }
 
-function partitionObstacles(
-  { wanted }: SchemaPair,
+function tableObstacles(
+  { wanted, mirrored }: SchemaPair,
   tables: readonly SourceTable[],
+  { withheld }: Coverage,
 ): Obstacle[] {
   const keys = new Set(tables.map(tableKey));
-  return wanted.filter(({ key, parent }) => parent && keys.has(key))
-    .map(({ key }) => ({
+  return [
+    ...wanted.filter(({ key, parent }) => parent && keys.has(key)).map((
+      { key },
+    ) => ({
       object: key,
       reason: "It is a partition, and the pipeline must mirror its whole table",
-    }));
+    })),
+    ...withheld.map(tableKey).filter((key) => mirrored.includes(key)).map((
+      key,
+    ) => ({
+      object: key,
+      reason:
+        "The mirror no longer follows it, so its rows are old. The status of the pipeline says why",
+    })),
+  ];
 }
 
 function warningsOf(

@@ -7,6 +7,7 @@ import { schemaObjects } from "./schema/objects.ts";
 import { schemaSteps } from "./schema/plan.ts";
 import { databaseOwner, type SchemaObject, type Step } from "./schema/types.ts";
 import type { ServerFacts } from "./source_side.ts";
+import { removal } from "./steps.ts";
 import type { Created, Tie } from "./target_side.ts";
 
 export interface Side extends ServerFacts {
@@ -34,7 +35,7 @@ export interface PairParts {
   readonly taken: ReadonlySet<string>;
 }
 
-export interface SchemaPair {
+export interface SchemaPair extends Pick<PairParts, "mirrored"> {
   readonly wanted: readonly SchemaObject[];
   /** The text of each wanted object. */
   readonly texts: ReadonlyMap<string, string>;
@@ -89,10 +90,11 @@ export function schemaPair(parts: PairParts): SchemaPair {
     wanted,
     texts: new Map(wanted.map(({ key, text }) => [key, text])),
     found,
+    mirrored: parts.mirrored,
     respelled,
     foreign: all.filter(({ key, host }) => foreign.has(key) && !host),
     steps: [
-      ...parts.ties.map(untying),
+      ...parts.ties.map(({ key, statement }) => removal(key, [statement])),
       ...schemaSteps({
         wanted,
         found: all,
@@ -102,17 +104,6 @@ export function schemaPair(parts: PairParts): SchemaPair {
         user,
       }),
     ],
-  };
-}
-
-function untying({ key, statement }: Tie): Step {
-  const effects = { creates: [], discards: [], alters: [], keeps: [] };
-  return {
-    key,
-    state: "extra",
-    statements: [statement],
-    isLate: false,
-    ...effects,
   };
 }
 

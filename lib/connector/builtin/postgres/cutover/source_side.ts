@@ -17,6 +17,7 @@ export interface SourceRelation {
   /** True if the user's own publication has the table. */
   readonly isPublished: boolean;
   readonly hasFilter: boolean;
+  readonly hasColumnList: boolean;
 }
 
 export interface SequenceValue {
@@ -68,7 +69,7 @@ export class SourceSide {
   async tables(): Promise<readonly SourceRelation[]> {
     return await this.sql.unsafe<SourceRelation[]>(
       `with published as materialized (
-        select schemaname, tablename, to_jsonb(t) ->> 'rowfilter' as filter
+        select schemaname, tablename, to_jsonb(t) ->> 'rowfilter' as filter, to_jsonb(t) -> 'attnames' as names
         from pg_publication_tables t where pubname = $1
       ), own as (
         select nspname as schema, relname as name, ${sqlName} as "sqlName",
@@ -79,7 +80,8 @@ export class SourceSide {
           )) as columns
         from ${ownRelations} and relkind in ('r', 'p') and not relispartition
       )
-      select own.*, tablename is not null as "isPublished", filter is not null as "hasFilter"
+      select own.*, tablename is not null as "isPublished", filter is not null as "hasFilter",
+        coalesce(not names @> columns::jsonb, false) as "hasColumnList"
       from own left join published on schemaname = schema and tablename = name order by 1, 2`,
       [this.options.publication ?? ""],
     );

@@ -11,6 +11,16 @@ import {
   type Transaction,
 } from "./target_side.ts";
 
+/** A step for something of the target that no dump shows. */
+export function removal(
+  key: string,
+  statements: readonly string[],
+  keeps: readonly string[] = [],
+): Step {
+  const effects = { creates: [], discards: [], alters: [], keeps };
+  return { key, state: "extra", statements, isLate: false, ...effects };
+}
+
 /** An operator can run its statement as it is, also while the mirror writes. */
 export function differenceOf(step: Step): Difference {
   const { key, state, isLate, statements, alters, creates } = step;
