@@ -78,6 +78,8 @@ export interface ColumnDetail {
   readonly fill?: string;
   /** True if the column refuses NULL. */
   readonly isRequired?: boolean;
+  /** True if its collation takes different texts as equal, such as `a` and `A`. */
+  readonly isLoose?: boolean;
   /** The expression of a generated column, in SQL of PostgreSQL. */
   readonly generated?: string;
 }

@@ -194,23 +194,24 @@ const scenarios: Record<string, (trial: Trial) => Promise<void>> = {
       await trial.advice("alter table public.customers drop constraint"),
     );
     await trial.equal();
-    const obey = async (migration: string, start: string): Promise<void> => {
-      await source.unsafe(migration);
-      const advice = await trial.advice(start);
-      await source`update orders set id = id + 100`;
-      const ids = "select id from orders order by 1";
-      await becomes(target, ids, await texts(source, ids));
-      await target.unsafe(advice);
-      await trial.equal();
-    };
-    await obey(
-      "alter table customers rename id to customer_id",
+    await source`alter table customers rename id to customer_id`;
+    const rename = await trial.advice(
       'alter table public.customers rename "id"',
     );
-    await obey(
-      "alter table customers alter email type int using length(email) + customer_id",
-      'alter table "public"."customers" owner to',
+    await source`update orders set id = id + 100`;
+    await becomes(target, "select min(id) from orders", ["101"]);
+    await target.unsafe(rename);
+    await trial.equal();
+    await source.unsafe(`create extension hstore;
+      alter table customers alter email type hstore using hstore('mail', email)`);
+    await target`create view emails as select email from customers`;
+    await target.unsafe(await trial.advice("create extension"));
+    await target.unsafe(
+      await trial.advice('alter table "public"."customers" owner to'),
     );
+    await trial.shown('view emails (SQLSTATE 42501). Make "writer" its owner');
+    await target`alter view emails owner to writer`;
+    await trial.equal();
   },
 
   async "a function that writes an old name stops the mirror"(trial) {

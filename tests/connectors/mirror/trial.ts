@@ -95,14 +95,18 @@ export class Trial implements AsyncDisposable {
     return reason;
   }
 
+  /** Waits until the output of `status` has this text, and returns the rest of its line. */
+  async shown(text: string): Promise<string> {
+    let all = "";
+    await until(async () =>
+      (all = (await this.#router.ctl("status", this.#id)).stdout).includes(text)
+    ).catch(() => assertStringIncludes(all, text));
+    return all.split(text)[1]!.split("\n")[0]!;
+  }
+
   /** Waits until `status` advises statements with this start, and returns them. */
   async advice(start: string): Promise<string> {
-    let shown = "";
-    await until(async () =>
-      (shown = (await this.#router.ctl("status", this.#id)).stdout)
-        .includes(`un at the target: ${start}`)
-    ).catch(() => assertStringIncludes(shown, start));
-    return /un at the target: (.*)/.exec(shown)![1]!;
+    return start + await this.shown(`un at the target: ${start}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

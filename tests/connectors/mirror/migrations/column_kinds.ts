@@ -214,6 +214,12 @@ export const columnKinds: Kinds = {
       "update $t set net = 1e12 $some",
     ],
   },
+  "drop column under a generated column": {
+    column: ["height", "integer not null", "n"],
+    setup:
+      "alter table $t add area int not null generated always as (height * 2) stored",
+    steps: ["alter table $t drop height cascade"],
+  },
   "generated column becomes plain": {
     setup:
       "alter table $t add width int generated always as (length(name)) stored",
@@ -330,12 +336,14 @@ export const columnKinds: Kinds = {
       "update $t set stars = 10 $some",
     ],
   },
+  // The check would refuse the updates of other kinds, so it has its own table.
   "check that old rows break": {
-    column: ["balance", "int", "n - 5"],
-    setup:
-      "alter table $t add constraint $n_balance check (balance > 0) not valid",
+    setup: `create table $n_accounts (id int primary key, balance int);
+      insert into $n_accounts select n, n - 5 from generate_series(1, 20) n;
+      alter table $n_accounts add constraint $n_balance check (balance > 0) not valid`,
     steps: [
-      "lock $t; update $t set balance = 1 where balance <= 0; alter table $t validate constraint $n_balance",
+      `lock $n_accounts; update $n_accounts set balance = 1 where balance <= 0;
+        alter table $n_accounts validate constraint $n_balance`,
     ],
   },
   "drop unique constraint": {

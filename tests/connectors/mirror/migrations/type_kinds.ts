@@ -70,6 +70,16 @@ export const typeKinds: Kinds = {
       "alter table $t alter pin type integer using length(pin)",
     ],
   },
+  "key stops ignoring case": {
+    setup:
+      `create collation $n_ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+      create table $n_names (name text collate $n_ci primary key, size int);
+      insert into $n_names values ('a', 1), ('b', 2), ('c', 3)`,
+    steps: [
+      `alter table $n_names alter name type text collate "C";
+        insert into $n_names select upper(name), 0 from $n_names`,
+    ],
+  },
   "drop column of a required domain": {
     types: "create domain $n_label as text not null",
     column: ["label", "$n_label", "'a'"],

@@ -109,6 +109,7 @@ function detailsOf(
         ...typeof column?.fill === "string" &&
           { fill: recordText(column.type, column.fill) },
         ...column?.isRequired && { isRequired: true },
+        ...column?.isLoose && { isLoose: true },
         ...number in generated && { generated: generated[number]! },
       };
     }),

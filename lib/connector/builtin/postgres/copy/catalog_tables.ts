@@ -57,6 +57,7 @@ export interface CatalogColumn extends Omit<MarkedColumn, "labels"> {
   /** As `Exclusions` needs it. */
   readonly kind: string;
   readonly isRequired: boolean;
+  readonly isLoose: boolean;
   /** The server's text of the value that rows have if they are older than the column. */
   readonly fill: string | null;
 }
@@ -75,6 +76,7 @@ type Attribute = [
   typeName: string,
   number: number,
   isRequired: boolean,
+  isLoose: boolean,
 ];
 
 /** The ids of the types of booleans, times and numbers. */
@@ -169,7 +171,8 @@ export async function catalogTables(
     ) m,
     lateral (
       select coalesce(json_agg(json_build_array(
-          attname, atttypid::bigint, atttypmod, format_type(atttypid, atttypmod), attnum, attnotnull
+          attname, atttypid::bigint, atttypmod, format_type(atttypid, atttypmod), attnum, attnotnull,
+          attcollation in (select oid from pg_collation where not collisdeterministic)
         ) order by attnum), '[]') as attributes,
         sum(xmin::text::bigint)::float8 as altered,
         coalesce(json_agg(attname) filter (where attidentity <> '' or atthasdef and exists(
@@ -206,7 +209,7 @@ export async function catalogTables(
 }
 
 function columnOf(
-  [name, type, modifier, typeName, number, isRequired]: Attribute,
+  [name, type, modifier, typeName, number, isRequired, isLoose]: Attribute,
   fills: Row["fills"],
 ): CatalogColumn {
   const fill = Object.hasOwn(fills, name) ? fills[name] : undefined;
@@ -218,6 +221,7 @@ function columnOf(
     typeName,
     number,
     isRequired,
+    isLoose,
     kind,
     fill: fill ?? null,
     hasKnownFill: fill !== null,

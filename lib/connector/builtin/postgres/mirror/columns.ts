@@ -1,10 +1,10 @@
 /** Changes the columns of a target's table in place, without a copy. */
 import { columnHolds } from "../../../../table/column_changes.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { type Alteration, missingRight } from "./alteration.ts";
-import { retypeSql, withoutDependents } from "./dependents.ts";
+import type { Alteration } from "./alteration.ts";
+import { type NewTypes, retypeSql, withoutDependents } from "./dependents.ts";
 import { including } from "./table_state.ts";
-import { columnOf } from "./target_table.ts";
+import { columnOf, type TargetTable } from "./target_table.ts";
 import { dropUnusedTypes } from "./target_types.ts";
 import { typeSql } from "./type_plan.ts";
 
@@ -21,15 +21,44 @@ export async function widenColumn(
       typeSql(type)
     }`
     : retypeSql(table, types);
-  let refusal = await alteration.attempt(text);
-  // The failure of this statement makes it the advice.
-  if (refusal?.code === missingRight) await alteration.run(text);
-  refusal &&= await alteration.attempt(() =>
-    withoutDependents(alteration, table, { types }, () => alteration.run(text))
-  );
-  if (refusal) return false;
+  if (await attemptRetype(alteration, table, types, text)) return false;
   await dropUnusedTypes(alteration);
   return true;
+}
+
+/** Lets a column tell all texts apart. */
+export async function resetCollation(
+  alteration: Alteration,
+  name: string,
+): Promise<void> {
+  const table = await alteration.table(), { type } = columnOf(table, name)!;
+  const refusal = await attemptRetype(
+    alteration,
+    table,
+    new Map([[name, type]]),
+    `alter table ${table.sqlName} alter ${
+      identifier(name)
+    } type ${type} collate "default"`,
+  );
+  if (refusal) throw refusal;
+}
+
+/** Drops the dependents only if the server asks for that. */
+async function attemptRetype(
+  alteration: Alteration,
+  table: TargetTable,
+  types: NewTypes,
+  text: string,
+): Promise<Error | undefined> {
+  return await alteration.attempt(text) &&
+    await alteration.attempt(() =>
+      withoutDependents(
+        alteration,
+        table,
+        { types },
+        () => alteration.run(text),
+      )
+    );
 }
 
 export function allowNullSql(table: string, column: string): string {

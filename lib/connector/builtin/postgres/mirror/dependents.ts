@@ -2,12 +2,12 @@
  * Changes the types of columns, or drops a primary key, although other objects depend on them. It drops these
  * objects, and creates them again from the server's own definitions. An object that no longer fits is set aside.
  */
-import { identifier } from "../../../sql/clauses.ts";
-import type { Alteration } from "./alteration.ts";
-import { readCatalog, type TargetTable } from "./target_table.ts";
-import { typeSql } from "./type_plan.ts";
 import { isInteger } from "../../../../table/data_type.ts";
 import { typeNamed } from "../../../../table/postgres_types.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { type Alteration, missingRight } from "./alteration.ts";
+import { readCatalog, type TargetTable } from "./target_table.ts";
+import { typeSql } from "./type_plan.ts";
 
 interface Dependent {
   readonly kind: string;
@@ -68,6 +68,21 @@ export async function withoutDependents(
       definition: weaker ?? definition,
     });
   }
+}
+
+/** Throws the server's refusal if the user may not drop the dependents of these columns. Changes nothing. */
+export async function requireRightToDrop(
+  alteration: Alteration,
+  table: TargetTable,
+  types: NewTypes,
+): Promise<void> {
+  const dependents = await readDependents(alteration, table, types, undefined);
+  const removals = dependents.map(({ removal }) => removal).reverse();
+  // The last statement fails, which undoes the others.
+  const refusal = await alteration.attempt(
+    [...removals, "select 1 / 0"].join("; "),
+  );
+  if (refusal?.code === missingRight) throw refusal;
 }
 
 /** In the order of their creation. */

@@ -13,7 +13,12 @@ import { addSparePartition } from "./partitions.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import type { RulesPlan } from "./table_plan.ts";
 import { including } from "./table_state.ts";
-import { keyIndexOf, readCatalog, type TargetTable } from "./target_table.ts";
+import {
+  columnOf,
+  keyIndexOf,
+  readCatalog,
+  type TargetTable,
+} from "./target_table.ts";
 
 /** A constraint or a unique index of the table, or of one of its partitions. */
 interface Rule {
@@ -102,8 +107,11 @@ export async function relax(
     return state.hasPartitions && addSparePartition(alteration, refusing);
   }
   if (column !== undefined) {
-    if (!state.required.includes(column) || key.includes(column)) return false;
     const table = await alteration.table();
+    // A source before version 18 tells nothing of its generated columns.
+    const isOfSource = state.required.includes(column) ||
+      columnOf(table, column)?.isGenerated;
+    if (!isOfSource || key.includes(column)) return false;
     const primary = table.uniqueKeys.find(({ isPrimary }) => isPrimary);
     if (primary?.parts.some((part) => part.column === column)) {
       await dropKey(alteration, table, primary.name);

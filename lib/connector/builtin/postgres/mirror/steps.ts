@@ -8,6 +8,7 @@ import { columnHolds } from "../../../../table/column_changes.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Alteration } from "./alteration.ts";
 import { releaseColumn, widenColumn } from "./columns.ts";
+import { requireRightToDrop } from "./dependents.ts";
 import { dropPartition, type Namer } from "./partitions.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { relax, writeRelaxed } from "./rules.ts";
@@ -156,6 +157,8 @@ async function retype(
     !state.rebuild && (keepsValues || widened.length > 0) &&
     await widenColumn(alteration, name, type)
   ) return isOldKey(alteration, name) ? "copy" : "done";
+  // The swap would fail only after the whole copy, and stop all tables.
+  await requireRightToDrop(alteration, table, new Map([[name, type]]));
   alteration.state = { ...state, retyped: including(state.retyped, name) };
   return awaitRebuild(alteration);
 }

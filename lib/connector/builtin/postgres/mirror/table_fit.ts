@@ -5,7 +5,7 @@ import {
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import type { Alteration } from "./alteration.ts";
-import { widenColumn } from "./columns.ts";
+import { resetCollation, widenColumn } from "./columns.ts";
 import { fitPartitions, hasPartitions } from "./partitions.ts";
 import type { Place } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
@@ -54,7 +54,7 @@ async function fits(
   isOld: boolean,
 ): Promise<boolean> {
   if (!table || !claim || claim.lost_changes) return false;
-  const { added, widened, freed, misfits } = planColumns(
+  const { added, widened, freed, misfits, loose } = planColumns(
     source,
     notice,
     next ?? table,
@@ -67,7 +67,7 @@ async function fits(
     isOld,
   );
   const { partitioning } = notice;
-  return [added, widened, freed, misfits, dropped, renamed, optional]
+  return [added, widened, freed, misfits, loose, dropped, renamed, optional]
     .every(({ length }) => length === 0) &&
     keyIndexOf(next ?? table, source.key) !== undefined &&
     JSON.stringify(after) === JSON.stringify(state) &&
@@ -112,7 +112,12 @@ async function alter(
     planRules(source, notice, table, alteration.state, isOld),
     keyIndex?.name,
   );
-  const { added, widened, freed, misfits } = planColumns(source, notice, table);
+  const { added, widened, freed, misfits, loose } = planColumns(
+    source,
+    notice,
+    table,
+  );
+  for (const name of loose) await resetCollation(alteration, name);
   for (const column of added) {
     const text = columnSql(column, notice.serials ?? []);
     await alteration.run(`alter table ${sqlName} add ${text}`);
@@ -134,5 +139,6 @@ async function alter(
     canWrite &&= await widenColumn(alteration, name, type);
   }
   if (!canWrite && !isOld) return Boolean(await awaitRebuild(alteration));
-  return added.length > 0 && !isOld && !announcesCopy(notice);
+  return loose.length > 0 ||
+    added.length > 0 && !isOld && !announcesCopy(notice);
 }

@@ -23,6 +23,8 @@ export interface ColumnsPlan {
   readonly freed: readonly string[];
   /** The columns whose type cannot hold the source's values. */
   readonly misfits: readonly string[];
+  /** The columns of the key whose collation would merge rows that the source tells apart. */
+  readonly loose: readonly string[];
 }
 
 export function planColumns(
@@ -46,7 +48,11 @@ export function planColumns(
       : [];
   });
   const misfits = all("misfit").map(([name]) => name);
-  return { added: all("add"), widened: all("widen"), freed, misfits };
+  const loose = source.columns.map(([name]) => name).filter((name, at) =>
+    details && !details[at]!.isLoose && source.key.includes(name) &&
+    columns.some((each) => each.name === name && each.isLoose)
+  );
+  return { added: all("add"), widened: all("widen"), freed, misfits, loose };
 }
 
 export interface RulesPlan {

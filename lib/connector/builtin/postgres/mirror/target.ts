@@ -322,10 +322,13 @@ export class PostgresTarget implements MirrorTarget {
     if (statements?.length) {
       return `Mend that, or run at the target: ${statements.join("; ")}`;
     }
-    return code === missingRight && table && !table.isOwned
-      ? `Run at the target: alter table ${table.sqlName} owner to ${await this
-        .#user()}`
-      : "The mirror goes on when the target is mended";
+    if (code !== missingRight) {
+      return "The mirror goes on when the target is mended";
+    }
+    const user = await this.#user();
+    return table && !table.isOwned
+      ? `Run at the target: alter table ${table.sqlName} owner to ${user}`
+      : `Make ${user} its owner at the target, or drop it there`;
   }
 
   async #user(): Promise<string> {

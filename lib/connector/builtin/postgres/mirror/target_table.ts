@@ -26,6 +26,8 @@ export interface TargetColumn {
   readonly plainType: string;
   readonly isDomain: boolean;
   readonly isRequired: boolean;
+  /** True if its collation takes different texts as equal. */
+  readonly isLoose: boolean;
   readonly isGenerated: boolean;
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
@@ -105,6 +107,7 @@ export async function readTarget(
           select json_build_object(
             'name', attname, 'type', format_type(atttypid, atttypmod),
             'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
+            'isLoose', attcollation in (select oid from pg_collation where not collisdeterministic),
             'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
             'isAlwaysIdentity', attidentity = 'a')
           from pg_attribute, lateral (

@@ -31,6 +31,7 @@ Deno.test("planColumns() tells what can be altered from what must be built again
     widened: [["id", "bigint"]],
     freed: ['alter "b" drop expression'],
     misfits: ["a"],
+    loose: [],
   });
 });
 
