@@ -6,7 +6,7 @@ Deno.test("WatchedRecords lets no records wait in a circle", () => {
   const watch = (slot: number, ...waiting: number[]) =>
     watched.add(slot, {
       duplicates: { slots: new Set(waiting) },
-      deadLettered: () => {},
+      missed: () => {},
       ended: () => {},
     });
   watch(1, 2);
