@@ -42,7 +42,9 @@ const options = group(
 
 export type JsonDbOptions = ValueOf<typeof options>;
 
-const load = driverAt<JsonDbOptions>(new URL("./store.ts", import.meta.url));
+const load: Spec<JsonDbOptions>["load"] = driverAt(
+  new URL("./store.ts", import.meta.url),
+);
 
 const sink: Spec<JsonDbOptions> = {
   options: since(level, options),
