@@ -15,7 +15,7 @@ import {
   tableText,
 } from "../data/table_change.ts";
 import { ChangeCursor } from "./cursor.ts";
-import { idOf, nameOf } from "./migrations/descriptions.ts";
+import { idOf, nameKey } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
 import { keptRows } from "./migrations/steps.ts";
 import { requireOwnable } from "./owners.ts";
@@ -125,7 +125,7 @@ export class MirrorEngine {
       this.#origin = table.origin;
       this.#hasLoaded = true;
     }
-    this.#tables.set(nameOf(table), table);
+    this.#tables.set(nameKey(table), table);
     const wait = waits.get(id);
     if (
       wait?.origin === table.origin &&
@@ -200,7 +200,7 @@ export class MirrorEngine {
   async #fail(changes: ChangeCursor, error: unknown): Promise<never> {
     if (!(error instanceof TableWait)) throw error;
     const { stage, waits } = this.session;
-    const table = this.#tables.get(nameOf(error.table)) ??
+    const table = this.#tables.get(nameKey(error.table)) ??
       (changes.notice && changes.table);
     const { position } = changes.moveTo(
       Math.min(changes.index, changes.batch.count - 1),

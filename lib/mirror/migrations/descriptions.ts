@@ -51,16 +51,16 @@ export class Descriptions {
 
   /** The table whose copy has this name. */
   async holderOf(table: TableName, origin: string): Promise<Entry | undefined> {
-    const id = await this.#load<string>(entryName(nameOf(table), "name"));
+    const id = await this.#load<string>(entryName(nameKey(table), "name"));
     const entry = id === undefined ? undefined : await this.get(id, origin);
     return entry && !entry.isReplaced &&
-        nameOf(entry.description) === nameOf(table)
+        nameKey(entry.description) === nameKey(table)
       ? entry
       : undefined;
   }
 
   hold(table: SourceTable): Promise<void> {
-    return this.#save(entryName(nameOf(table), "name"), idOf(table));
+    return this.#save(entryName(nameKey(table), "name"), idOf(table));
   }
 
   async #load<T>(name: string): Promise<T | undefined> {
@@ -79,10 +79,10 @@ export class Descriptions {
 
 /** Stays as long as the table is the same. */
 export function idOf(table: TableName & Pick<SourceTable, "id">): string {
-  return table.id ?? nameOf(table);
+  return table.id ?? nameKey(table);
 }
 
-export function nameOf({ schema, name }: TableName): string {
+export function nameKey({ schema, name }: TableName): string {
   return `${schema}\0${name}`;
 }
 

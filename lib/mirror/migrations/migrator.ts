@@ -12,7 +12,7 @@ import type { ChangeCursor } from "../cursor.ts";
 import type { MirrorSession } from "../session.ts";
 import { tableLabel } from "../stops.ts";
 import type { MirrorTarget } from "../target.ts";
-import { Descriptions, type Entry, idOf, nameOf } from "./descriptions.ts";
+import { Descriptions, type Entry, idOf, nameKey } from "./descriptions.ts";
 import {
   type MigrationStep,
   planMigration,
@@ -50,7 +50,7 @@ export class Migrator {
     const own = stored?.isReplaced
       ? undefined
       : await descriptions.get(id, origin);
-    const hasName = own && nameOf(own.description) === nameOf(table);
+    const hasName = own && nameKey(own.description) === nameKey(table);
     const holder = hasName
       ? undefined
       : await descriptions.holderOf(table, origin);

@@ -259,7 +259,12 @@ function leftoversOf(
     })),
   ].filter(({ id }) => !ids.has(id)).map(({ id, name: old, isEmpty }) => {
     const name = taken.has(old) ? asideName(old, tag) : old;
-    if (!isEmpty && excluded.some((each) => each.id === id)) {
+    // A dropped column can have the same kind of values as the excluded column with its name.
+    const isExcluded = excluded.some((each) =>
+      each.id === id || each.name === old ||
+      old.startsWith(asideName(each.name, ""))
+    );
+    if (!isEmpty && isExcluded) {
       steps.push({ kind: "empty column", name });
       return { id, name, isEmpty: true };
     }

@@ -274,6 +274,26 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
     },
   );
 
+  await t.step(
+    "goes on after a restart if named tables were renamed or dropped",
+    async () => {
+      await using copy = await trial(
+        "create table a (id int primary key); create table b (id int primary key)",
+        { tables: ["a", "b"] },
+      );
+      await copy.settle();
+      await copy.stop();
+      await sql.unsafe(
+        "alter table a rename to c; drop table b; insert into c values (1)",
+      );
+      await copy.equals("c");
+      assertStringIncludes(
+        (await rejection(copy.check(), Code.FailedPrecondition)).message,
+        'correct "tables"',
+      );
+    },
+  );
+
   await t.step("stops at a gap, and then copies all again", async () => {
     await using copy = await trial(`create table a (id int primary key);
       insert into a values (1), (2)`);

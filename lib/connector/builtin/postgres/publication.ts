@@ -53,6 +53,8 @@ export interface PublicationPlan {
   readonly leftOut?: ReadonlyMap<string, string>;
   /** Why tables of `tables` cannot be published. */
   readonly refusals: readonly string[];
+  /** True if each refusal is about a table that a running mirror has lost by a rename or a drop. */
+  readonly mayGoOn?: boolean;
   /** Why the application cannot update tables that are published already. */
   readonly hazards: readonly string[];
   readonly warnings: readonly string[];
@@ -130,6 +132,9 @@ export async function planPublication(
     : wanted;
   return {
     ...findings,
+    mayGoOn: options.existing_rows && hasSlot &&
+      findings.refusals.length ===
+        [...named.values()].filter((table) => !table).length,
     statements: statementsFor(name, publication, tables, sendsGenerated),
     canWait: publication !== undefined && published.isSubsetOf(tables) &&
       named.values().every((table) => !table || published.has(table.name)),
@@ -170,7 +175,11 @@ function chooseTables(
     return undefined;
   };
   for (const [name, table] of named) {
-    const reason = table ? choose(table) : "it does not exist";
+    const reason = table
+      ? choose(table)
+      : `it does not exist${
+        copies ? '. If it was renamed or dropped, correct "tables"' : ""
+      }`;
     if (!table || reason) {
       refusals.push(`Cannot read changes of table ${quote(name)}: ${reason}`);
       continue;

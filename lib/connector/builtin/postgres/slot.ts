@@ -84,7 +84,9 @@ export async function inspect(
   }
   await refuseOtherOwner(sql, name, stage.pipelineId);
   const plan = await planPublication(sql, options, name, slot !== undefined);
-  if (plan.refusals.length > 0) throw misfit(plan.refusals[0]!);
+  if (plan.refusals.length > 0 && !plan.mayGoOn) {
+    throw misfit(plan.refusals[0]!);
+  }
   const getsFailover = offersFailover && (!slot || slot.hasFailover);
   return { slot, plan, encoding, offersFailover, getsFailover };
 }

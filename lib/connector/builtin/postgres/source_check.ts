@@ -32,7 +32,7 @@ export async function checkSource(
   const name = slotOf(options, stage);
   const inspection = await inspect(sql, options, stage);
   const { slot, plan, encoding } = inspection;
-  if (plan.hazards.length > 0) throw misfit(plan.hazards[0]!);
+  for (const fault of [...plan.refusals, ...plan.hazards]) throw misfit(fault);
   const server = (await sql<Server[]>`
     select has_database_privilege(current_database(), 'create') as "mayCreate",
       exists(

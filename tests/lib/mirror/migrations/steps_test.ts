@@ -157,3 +157,20 @@ Deno.test("planStart() empties an excluded column at the first copy that is anno
     name: "secret",
   }], undefined]);
 });
+
+Deno.test("planMigration() also empties the dropped column whose name an excluded one has taken", () => {
+  const { after } = planMigration(
+    descriptionOf(...announced("1:id 2:pin")),
+    ...announced("1:id 3:pin"),
+    "x",
+  );
+  const { steps } = planMigration(
+    after,
+    ...announced("1:id", { excluded: [{ id: "3", name: "pin" }] }),
+    "y",
+  );
+  assertEquals(
+    steps,
+    ["pin_old_x", "pin"].map((name) => ({ kind: "empty column", name })),
+  );
+});

@@ -79,11 +79,10 @@ type Attribute = [
   isLoose: boolean,
 ];
 
-/** The ids of the types of booleans, times and numbers. */
+/** The ids of the types of booleans and times. */
 const kinds: readonly (readonly [string, readonly number[]])[] = [
   ["B", [16]],
   ["D", [1082, 1083, 1114, 1184]],
-  ["N", [20, 21, 23, 700, 701, 1700]],
 ];
 
 /** A publication of the user can have filters and whole schemas. Its view can wait for a lock. */

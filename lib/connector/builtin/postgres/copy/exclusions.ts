@@ -25,7 +25,7 @@ export interface Table extends TableName {
 interface Column {
   readonly name: string;
   readonly number: number;
-  /** `B` for a boolean, `D` for a time, `N` for a number, and `S` for all else. */
+  /** `B` for a boolean, `D` for a time, and `S` for all else. */
   readonly kind: string;
 }
 
@@ -241,7 +241,9 @@ function mayHold(
   { column }: Held,
   isLost: boolean,
 ): boolean {
-  return (kind === "S" || kind === column.kind) &&
+  // A flag or the time of an event only tells about such a value.
+  const isNote = kind === "B" || kind === "D" && /(_at|At|_on)$/.test(name);
+  return (!isNote || kind === column.kind) &&
     (isLost || isAlike(name, column.name));
 }
 

@@ -56,7 +56,7 @@ export function sumOf(values: readonly unknown[]): number {
     crc32c(new TextEncoder().encode(JSON.stringify(values)));
 }
 
-/** `before` is undefined for a new table, and `now` for a dropped one. Undefined if no reading fits. */
+/** `before` is undefined for a new table, and `now` for a dropped one. Undefined if no reading is the best. */
 export function identify(
   given: readonly NamedColumn[],
   before: Layout | undefined,
@@ -66,8 +66,9 @@ export function identify(
   const old = before?.[2] === sum ? numbersOf(before) : undefined;
   if (!now) return old && certain(old);
   const present = now.streamed.map(({ number }) => number);
-  if (columnSum(now.streamed) === sum && (!old || `${old}` === `${present}`)) {
-    return certain(present);
+  if (columnSum(now.streamed) === sum) {
+    // A column that was dropped and added again looks the same at both times.
+    return !old || `${old}` === `${present}` ? certain(present) : undefined;
   }
   const slots = slotsOf(before ?? [0, [], 0], now);
   const any = readings(given, slots, costOf);

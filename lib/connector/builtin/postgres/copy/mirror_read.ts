@@ -208,13 +208,17 @@ export class MirrorRead {
 
   async *#describe(changes: ChangeRecords): AsyncGenerator<ReadEvent> {
     const { observer } = this, relation = observer.undescribed!;
-    if (observer.isNew(relation)) {
+    const catalog = this.#catalog, known = catalog.tables.get(relation.id);
+    if (
+      observer.isNew(relation) ||
+      known && !await this.#answer(catalog.isCurrent(known))
+    ) {
       // The transaction that made a type must be visible before the catalog has the type.
       while (await this.#answer(this.#copier.visibility.hidden())) {
         await pause(postgresStatusMs / 10, this.#signal);
         yield { kind: "idle" };
       }
-      await this.#answer(this.#catalog.learn(relation.columns));
+      await this.#answer(catalog.learn(relation.columns));
     }
     changes.replace(observer.describe(relation));
   }

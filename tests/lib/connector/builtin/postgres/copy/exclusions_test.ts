@@ -53,6 +53,7 @@ Deno.test("review() holds a column through renames, and what then takes its name
 Deno.test("review() lets a table wait whose new column may replace an excluded one", () => {
   const beside = tableOf("id name password newPassword");
   assertEquals(sent([[first], [beside]]), ["waits"]);
+  assertEquals(sent([[first], [tableOf("id name - pin:int")]]), ["waits"]);
   assertEquals(sent([[first], [beside], [tableOf("id name - password")]]), [
     "id name",
   ]);
@@ -65,8 +66,8 @@ Deno.test("review() lets a table wait whose new column may replace an excluded o
     "waits",
   ]);
   assertEquals(
-    sent([[first], [tableOf("id name password bio password_age:int")]]),
-    ["id name bio password_age"],
+    sent([[first], [tableOf("id name password bio password_set_at:time")]]),
+    ["id name bio password_set_at"],
   );
   assertEquals(
     sent([[first], [tableOf("id name -")], [tableOf("id name - bio")]]),

@@ -24,7 +24,7 @@ Deno.test("identify() finds the numbers of columns whose names are of neither ti
 });
 
 Deno.test("identify() is unsure if a dropped column can be taken for a new one", () => {
-  assertEquals(read("id a", "id a", "id - a"), "1,2?");
+  assertEquals(read("id a", "id a", "id - a"), "none");
   assertEquals(read("id a", "id a", "id - b"), "1,2?");
   assertEquals(read("id a", "id a", "id - b:int"), "1,2");
   assertEquals(read("id a", "id b", "id - b"), "1,3");

@@ -13,7 +13,9 @@ export function tableOf(names: string, name = "users", id = 7) {
     const [name, type] = word.replace("!", "").split(":");
     return name === "-" ? [] : {
       ...{ name: name!, number: n + 1, modifier: -1, hasKnownFill: true },
-      ...type ? { type: 23, kind: "N" } : { type: 25, kind: "S" },
+      ...type
+        ? { type: 23, kind: type === "time" ? "D" : "S" }
+        : { type: 25, kind: "S" },
       labels: [] as [number, string][],
       inIdentity: n === 0,
     };
