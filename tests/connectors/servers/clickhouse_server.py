@@ -24,9 +24,9 @@ def run(settings, body):
     params = {name[6:]: settings.pop(name) for name in list(settings) if name.startswith("param_")}
     changed = []
     try:
-        for name, value in settings.items():
-            session.query(f"SET {name} = '{value}'")
-            changed.append(name)
+        if settings:
+            session.query("SET " + ", ".join(f"{name} = '{value}'" for name, value in settings.items()))
+            changed = list(settings)
         return session.query(f"{query}\n{body}", "TSV", params=params).bytes()
     finally:
         # A setting holds for one request.
