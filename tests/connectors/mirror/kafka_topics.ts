@@ -89,27 +89,24 @@ export const topicSituations: Situations = {
     );
   },
 
-  "stops at a topic that has missed the copy of a new origin": async (
-    server,
-  ) => {
+  "knows that the copy of an empty table leaves no message": async (server) => {
     const trial = new Trial(server, "origin"), { changes } = trial;
+    const stage = { ...trial.stage, memory: new Memory() };
     await trial.write([
       ...changes.start(),
-      changes.copied({ id: 1 }),
-      changes.end(),
+      changes.put({ id: 1 }),
+      changes.remove(1),
     ]);
     changes.table = { ...changes.table, origin: "second" };
-    await assertRejects(
-      () => trial.write([changes.announce({ hasCopy: true })]),
-      Error,
-      "has not got the rows",
-    );
-    await trial.write([
-      ...changes.start(),
-      changes.copied({ id: 2 }),
-      changes.end(),
-    ]);
-    await trial.write([changes.announce({ hasCopy: true })]);
+    for (
+      const records of [
+        [...changes.start(), changes.end()],
+        [changes.announce({ hasCopy: true }), changes.put({ id: 2 })],
+      ]
+    ) {
+      await using sink = await openSink(driver, trial.options, stage);
+      await sink.write(records);
+    }
     assertEquals(await trial.rows(), [[2, null, null]]);
   },
 

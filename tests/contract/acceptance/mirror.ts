@@ -117,9 +117,9 @@ export class Mirror {
     assert(await this.trial.gaps(), "the status has a gap");
   }
 
-  /** Takes the way out, if the target stops at this change. */
-  async passStop(change: "field" | "key", table: string): Promise<void> {
-    const stop = this.copies.stopsAt?.[change];
+  /** Takes the way out, if the target stops at a field of a function. */
+  async passStop(table: string): Promise<void> {
+    const stop = this.copies.stopsAt?.field;
     await stop?.mend(this.table(table), await this.stopped(stop.reason));
   }
 

@@ -114,7 +114,6 @@ export const mirrorSituations = {
     await source.run(
       "insert into items values (1, 2); delete from items where id = 2",
     );
-    await mirror.passStop("key", "items");
     await mirror.equal("items");
   },
 
@@ -122,7 +121,7 @@ export const mirrorSituations = {
   async "fields of a function"(mirror): Promise<void> {
     await mirror.create("items");
     await mirror.apply({ code: "if (after?.id % 2) after.tag = 'odd'" });
-    await mirror.passStop("field", "items");
+    await mirror.passStop("items");
     await mirror.source.run(`delete from items where id > 3;
       update items set id = 7 where id = 2; insert into items (id) values (8)`);
     await mirror.has(mirror.table("items"), ["id", "tag"], [

@@ -48,8 +48,8 @@ export interface Copies extends Place {
   ) => (() => unknown) | Promise<() => unknown>;
   /** Removes row 1, sets the decimal `total` of row 2, and adds the row 99. */
   readonly damage?: (table: TableName, total: string) => unknown;
-  /** For a target that stops at a field of a function, or at a key with another column. */
-  readonly stopsAt?: { readonly [change in "field" | "key"]?: Stop };
+  /** For a target that stops at a field of a function. */
+  readonly stopsAt?: { readonly field: Stop };
 }
 
 /** A stop that the manual describes, and its way out. */

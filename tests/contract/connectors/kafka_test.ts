@@ -108,8 +108,6 @@ accept({
     from: mirrorSources,
     exempt: {
       "verify": "the mirror cannot read a row by its key",
-      "missed copy of a new origin":
-        "the copy of an empty table leaves no message, so a topic cannot show it",
       "dropped column": "a message is the whole row, as the source has it",
     },
     open: (_, server) => ({
