@@ -1,7 +1,7 @@
 /** The options that all mirrors share, and the template that names the target of each table. */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
-import type { TableName } from "../connector/contract.ts";
+import type { StageContext, TableName } from "../connector/contract.ts";
 import { filledIn } from "../connector/names/template.ts";
 import {
   type Field,
@@ -9,6 +9,7 @@ import {
   optional,
   type ValuesOf,
 } from "../connector/option.ts";
+import { hasRouterBelow } from "../connector/sink/router_level.ts";
 import { mirrorBatchBytes, mirrorBatchRecords } from "./limits.ts";
 
 export const mirrorFields: Record<"mirror" | "replace_rows", Field<boolean>> = {
@@ -33,6 +34,14 @@ export function keepTextField(what: string): Field<boolean> {
     `Lets a mirror create columns of text for ${what}.`,
     { default: false, since: 4 },
   );
+}
+
+/** A router of an earlier version would turn the new types into text, with a rewrite of the table. */
+export async function keepsText(
+  { keep_text }: { readonly keep_text: boolean },
+  stage: StageContext,
+): Promise<boolean> {
+  return keep_text || await hasRouterBelow(4, stage);
 }
 
 export const mirrorBatch: MessageInit<BatchPolicy> = {

@@ -3,6 +3,8 @@ import type { SourceColumn } from "../../data/table_change.ts";
 import type { Claim } from "./store.ts";
 
 export interface StoreEditor {
+  /** True if names of columns that differ only in case are the same. */
+  readonly ignoresCase?: boolean;
   /** Replaces the claim of a target that exists. */
   setClaim(target: string, claim: Claim): Promise<void>;
   /** Undefined if the target is missing. */

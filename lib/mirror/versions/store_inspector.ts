@@ -1,4 +1,4 @@
-/** Reads a `MirrorStore` for `verify`, and compares its texts with those that the mirror would write. */
+/** Reads a `MirrorStore` for `verify`, and compares its texts with the texts that the mirror would write. */
 import type {
   Difference,
   KeyPage,

@@ -97,9 +97,15 @@ export class StoreMigration {
     if (isTaken && other?.mirror !== session.name) return "copy";
     await marks.forgetNow(step.from, step.to);
     if (isTaken) {
+      // The source may still have that table, whose own rename then follows.
       const aside = store.targetOf(step.aside);
+      const source = [step.aside.schema, step.aside.name] as const;
+      await editor.setClaim(to, { ...other!, source });
       await editor.move(to, aside);
-      this.#parent.reportAside({ [store.noun]: to, now: aside });
+      session.stage.log.warn(
+        "Copy of a table was set aside, because another table takes its name",
+        { [store.noun]: to, now: aside },
+      );
     }
     const source = [step.to.schema, step.to.name] as const;
     await editor.setClaim(from, { ...claim!, source, step: this.#stepId });
@@ -130,6 +136,7 @@ export class StoreMigration {
     if (!columns.includes(from)) return "done";
     await this.#forgetMark();
     if (columns.includes(to)) await this.#setAside(to);
+    await this.#setTwinAside(to, columns.filter((name) => name !== from));
     await this.#editor.renameColumn(this.#target, from, to);
     // The other column may have had later values.
     return columns.includes(to) ? "copy" : "done";
@@ -140,7 +147,9 @@ export class StoreMigration {
     value: string | null,
   ): Promise<Outcome> {
     const editor = this.#editor, target = this.#target, [name] = column;
-    const exists = (await editor.columnsOf(target))!.includes(name);
+    const columns = (await editor.columnsOf(target))!;
+    const exists = columns.includes(name);
+    await this.#setTwinAside(name, columns);
     if (!exists && value === null) return "done";
     const isInWay = exists && this.#claim.step !== this.#stepId &&
       await editor.hasValues(target, name);
@@ -214,6 +223,16 @@ export class StoreMigration {
       });
     }
     return "done";
+  }
+
+  /** Frees the name from a dropped column that has it in another case. */
+  async #setTwinAside(name: string, columns: readonly string[]): Promise<void> {
+    if (!this.#editor.ignoresCase) return;
+    const twin = columns.find((each) =>
+      each !== name && each.toLowerCase() === name.toLowerCase() &&
+      !this.#changes.table.columns.some(([live]) => live === each)
+    );
+    if (twin !== undefined) await this.#setAside(twin);
   }
 
   async #setAside(column: string): Promise<void> {

@@ -249,6 +249,7 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
       const url = `http://127.0.0.1:${serverless.addr.port}`;
       using store = new ElasticsearchStore(
         optionsOf(elasticsearchSink, { url, mirror: true }),
+        stageOf().log,
       );
       const position = "1".padStart(24, "0");
       await store.check();

@@ -29,6 +29,11 @@ export class Changes {
     this.table = { origin, schema: "public", name, key: ["id"], columns };
   }
 
+  /** The next record follows those of another table. */
+  skipTo(other: Changes): void {
+    this.#lsn = other.#lsn;
+  }
+
   announce(more: object = {}): Partial<Record> {
     return this.#notice({ kind: "table", types: [], ...more });
   }

@@ -44,13 +44,16 @@ export async function migrationSteps<T>(
     assertEquals(table.requests, 0);
   });
 
-  await t.step("renames a table, and sets the other one aside", async () => {
-    const table = await copied("fresh", await copied("live"));
+  await t.step("lets two tables trade their names", async () => {
+    const other = await copied("live"), table = await copied("fresh", other);
     await table.migrate({ name: "live" }, { id: 3 });
     assertEquals(await rows("live", ["id", "email"]), ["1,fresh1", "2,", "3,"]);
     assertEquals(await rows(asideOf(table), ["email"]), ["", "live1"]);
     await assertRejects(() => rows("fresh", ["id"]));
-    assertEquals(table.requests, 0);
+    other.changes.skipTo(table.changes);
+    await other.migrate({ name: "fresh" }, { id: 4 });
+    assertEquals(await rows("fresh", ["id", "email"]), ["1,live1", "2,", "4,"]);
+    assertEquals(table.requests + other.requests, 0);
   });
 
   await t.step("gives a column its new type after the copy", async () => {

@@ -7,6 +7,7 @@ import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/defini
 import { elasticsearchSink } from "../../../lib/connector/builtin/elasticsearch/definition.ts";
 import { driver as elasticsearchMirror } from "../../../lib/connector/builtin/elasticsearch/mirror/store.ts";
 import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import { levelName } from "../../../lib/connector/sink/router_level.ts";
 import {
   openSink,
   optionsOf,
@@ -17,6 +18,8 @@ import { openSearchMissing } from "../servers/opensearch.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { pythonMissing } from "../servers/python_server.ts";
 import { Changes, unchanged } from "./changes.ts";
+import { Memory } from "./memory.ts";
+import { MigratingTable } from "./migrating_table.ts";
 import { migrationSteps } from "./store_migrations.ts";
 import { pipelineSteps, stop, trialOf } from "./store_steps.ts";
 import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
@@ -105,6 +108,33 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     await later.write([c.announce({ hasCopy: true }), c.put({ id: "2.00" })]);
     assertEquals(await rows("texts", ["id"]), ["1.50", "2.00"]);
   });
+
+  await t.step(
+    "sets a dropped column aside for its name in another case",
+    async () => {
+      const table = new MigratingTable("cased", trial.openFor);
+      await table.copy([{ id: 1, email: "old" }]);
+      await table.migrate({
+        columns: { 1: ["id", "integer"], 3: ["eMail", "text"] },
+      });
+      const [[id, old, , added]] = file.values(
+        "select * from public_cased",
+      ) as [unknown[]];
+      assertEquals([id, old, added], [1n, "old", null]);
+    },
+  );
+
+  await t.step(
+    "keeps text while the cluster has an earlier router",
+    async () => {
+      const c = new Changes("mixed", "mixed"), memory = new Memory();
+      c.table = { ...c.table, columns: [["id", "numeric(5,2)"]] };
+      await memory.save(levelName, "3");
+      await using sink = await trial.openFor({ ...stageOf(), memory });
+      await sink.write([...c.start(), c.put({ id: "1.50" })]);
+      assertEquals(await rows("mixed", ["id"]), ["1.50"]);
+    },
+  );
 
   await migrationSteps(t, sqliteSink, target);
   await pipelineSteps(t, target);

@@ -5,6 +5,7 @@
 import { Code, type ConveyorError, hasCode } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
+import { keepsText } from "../../../../mirror/options.ts";
 import { mirrorStop, TableWait } from "../../../../mirror/stops.ts";
 import type {
   Claim,
@@ -15,7 +16,12 @@ import type {
   StoreTable,
 } from "../../../../mirror/versions/store.ts";
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
-import type { SinkDriver, SourceTables, TableName } from "../../../contract.ts";
+import type {
+  SinkDriver,
+  SourceTables,
+  StageContext,
+  TableName,
+} from "../../../contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import { checkDatabase } from "./database_check.ts";
 import { ClickHouseEditor } from "./editor.ts";
@@ -37,7 +43,7 @@ import {
 import { MirrorServer } from "./server.ts";
 
 export const driver: SinkDriver<ClickHouseOptions> = storeDriver(
-  (options, { log }) => new ClickHouseStore(options, log),
+  (options, stage) => new ClickHouseStore(options, stage),
   async (store) => (await import("./inspector.ts")).listingOf(store),
 );
 
@@ -59,17 +65,18 @@ export class ClickHouseStore implements MirrorStore {
   readonly storedText = storedText;
   readonly server: MirrorServer;
   readonly editor: ClickHouseEditor = new ClickHouseEditor(this);
-  readonly keepsText: boolean;
+  readonly keepsText: () => Promise<boolean>;
   readonly #options: ClickHouseOptions;
   readonly #log: Log;
   /** The columns of each table, as they were read last. */
   readonly #tables = new Map<string, Columns>();
   readonly #engines = new Map<string, string>();
 
-  constructor(options: ClickHouseOptions, log: Log) {
+  constructor(options: ClickHouseOptions, stage: StageContext) {
+    const { log } = stage;
     this.#options = options;
     this.#log = log;
-    this.keepsText = options.keep_text;
+    this.keepsText = () => keepsText(options, stage);
     this.serverName = new URL(options.url).origin;
     this.server = new MirrorServer(options, log);
   }
@@ -111,11 +118,12 @@ export class ClickHouseStore implements MirrorStore {
     claim: Claim,
   ): Promise<string[]> {
     const table = this.sqlNameOf(target);
+    const asText = await this.keepsText();
     let found = await this.describe(target);
     if (found.size === 0) {
       await this.#migrate(
         source,
-        createStatement(table, source, this.keepsText),
+        createStatement(table, source, asText),
       );
       found = await this.describe(target);
     }
@@ -125,7 +133,7 @@ export class ClickHouseStore implements MirrorStore {
       const wanted = typeOf(
         column,
         source.key.includes(name),
-        this.keepsText && type === undefined,
+        asText && type === undefined,
       );
       if (type === undefined) {
         return `ADD COLUMN IF NOT EXISTS ${
@@ -347,7 +355,7 @@ export class ClickHouseStore implements MirrorStore {
       source,
       `${table} has another ` +
         `key, engine or version than a copy needs. Rename or drop it, and the mirror runs: ${
-          createStatement(table, source, this.keepsText)
+          createStatement(table, source, await this.keepsText())
         }`,
     );
   }

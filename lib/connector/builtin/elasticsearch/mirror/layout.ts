@@ -7,7 +7,6 @@ import { targetName } from "../../../../mirror/options.ts";
 import { booleanText, type Key } from "../../../../mirror/versions/store.ts";
 import {
   type ByType,
-  type DataType,
   entryFor,
   isFloat,
   isInteger,
@@ -109,7 +108,7 @@ export function mappingOf(
   column: SourceColumn,
   found: FieldMapping | undefined,
 ): FieldMapping | undefined {
-  const type = fieldType(columnType(column));
+  const type = entryFor(types, columnType(column)) ?? "text";
   const own: FieldMapping = type === "text" || type === "boolean"
     ? { type }
     : { type, ignore_malformed: true };
@@ -124,14 +123,7 @@ export function mappingOf(
     : { ...found, fields: { ...found.fields, [type]: own } };
 }
 
-/** A double would round the long ids that a decimal without a fraction often has. */
-function fieldType(type: DataType): string {
-  return type.kind === "decimal" && type.scale <= 0 && type.digits <= 18
-    ? "long"
-    : entryFor(types, type) ?? "text";
-}
-
-/** True if the field has no mapping, or one that `mappingOf` makes. */
+/** True if the field has no mapping, or a mapping from `mappingOf`. */
 export function isOwnMapping(found: FieldMapping | undefined): boolean {
   if (!found) return true;
   const { type = "", fields = {}, ...rest } = found;

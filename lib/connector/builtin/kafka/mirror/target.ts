@@ -191,8 +191,8 @@ class TopicCopy implements TableCopy {
   }
 
   async loss({ table }: ChangeCursor): Promise<string | undefined> {
-    if (!this.isStale) return undefined;
     const { history } = this.#target.session, topic = this.#topic;
+    if (!this.isStale && history.markOf(table) !== undefined) return undefined;
     // Another router may have written since the last producer.
     await history.load(table.origin);
     const mark = history.markOf(table), origin = checksumOf(table.origin);

@@ -14,11 +14,12 @@ const convertFunction = "conveyor_convert";
 const movingTable = "_conveyor_moving";
 
 export class SqliteEditor implements StoreEditor {
+  readonly ignoresCase = true;
   readonly #database: Database;
   readonly #log: Log;
-  readonly #keepsText: boolean;
+  readonly #keepsText: () => Promise<boolean>;
 
-  constructor(database: Database, log: Log, keepsText: boolean) {
+  constructor(database: Database, log: Log, keepsText: () => Promise<boolean>) {
     this.#keepsText = keepsText;
     this.#database = database;
     this.#log = log;
@@ -53,7 +54,7 @@ export class SqliteEditor implements StoreEditor {
     text: string,
   ): Promise<void> {
     const table = identifier(target), name = identifier(column[0]);
-    const type = typeOf(column, false, this.#keepsText);
+    const type = typeOf(column, false, await this.#keepsText());
     if (this.#column(target, column[0])) this.convert(target, column, type);
     else await this.#run(`alter table ${table} add column ${name} ${type}`);
     const value = valueOf(
@@ -72,9 +73,11 @@ export class SqliteEditor implements StoreEditor {
     );
   }
 
-  retype(target: string, column: SourceColumn): Promise<void> {
-    return Promise.try(() =>
-      void this.convert(target, column, typeOf(column, false, this.#keepsText))
+  async retype(target: string, column: SourceColumn): Promise<void> {
+    this.convert(
+      target,
+      column,
+      typeOf(column, false, await this.#keepsText()),
     );
   }
 

@@ -23,7 +23,7 @@ const booleans = new Map([["t", "1"], ["true", "1"], ["f", "0"], [
 export function typeOf(
   column: SourceColumn,
   isKey: boolean,
-  keepsText: boolean,
+  keepsText = false,
 ): Affinity {
   const type = columnType(column);
   if (keepsText && /decimal/i.test(type.kind)) return "text";

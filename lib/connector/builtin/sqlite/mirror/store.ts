@@ -7,7 +7,7 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
-import { targetName } from "../../../../mirror/options.ts";
+import { keepsText, targetName } from "../../../../mirror/options.ts";
 import { TableWait } from "../../../../mirror/stops.ts";
 import type {
   Claim,
@@ -55,7 +55,7 @@ export class SqliteStore implements MirrorStore {
   readonly database: Database;
   readonly editor: SqliteEditor;
   readonly #template: string;
-  readonly #keepsText: boolean;
+  readonly #keepsText: () => Promise<boolean>;
 
   readonly deletes: DeleteLog = {
     position: (mirror, origin) =>
@@ -70,13 +70,14 @@ export class SqliteStore implements MirrorStore {
       this.#run("replace into _conveyor_deletes values (?, ?, ?)", ...row),
   };
 
-  constructor({ path, table, keep_text }: SinkOptions, stage: StageContext) {
+  constructor(options: SinkOptions, stage: StageContext) {
+    const { path, table } = options;
+    this.#keepsText = () => keepsText(options, stage);
     // Tables are copied one after the other, so a foreign key would refuse rows.
     this.database = new Database(path, stage, "create", "foreign_keys = off");
     this.serverName = labelOf(path);
     this.#template = table || "{{schema}}_{{table}}";
-    this.editor = new SqliteEditor(this.database, stage.log, keep_text);
-    this.#keepsText = keep_text;
+    this.editor = new SqliteEditor(this.database, stage.log, this.#keepsText);
   }
 
   targetOf(table: TableName): string {
@@ -128,8 +129,9 @@ export class SqliteStore implements MirrorStore {
     claim: Claim,
   ): Promise<string[]> {
     const { database } = this, { columns, key } = source;
+    const asText = await this.#keepsText();
     const types = columns.map((column) =>
-      typeOf(column, key.includes(column[0]), this.#keepsText)
+      typeOf(column, key.includes(column[0]), asText)
     );
     const definitions = columns.map(([name], n) =>
       `${identifier(name)} ${types[n]}`
@@ -162,7 +164,7 @@ export class SqliteStore implements MirrorStore {
         undefined,
         "text",
         "blob",
-        typeOf(column, key.includes(column[0]), false),
+        typeOf(column, key.includes(column[0])),
       ]
         .includes(found.get(column[0]));
       if (holdsAll || this.editor.convert(target, column, types[n]!)) return;
