@@ -148,7 +148,7 @@ function sameValue(
   // Unlike a cast, `concat` keeps the spaces of a `character`, and adds no mask to an `inet`.
   const stored = `concat(${value}) collate "C"`;
   const from = innermost(typeNamed(base)), to = innermost(typeNamed(plainType));
-  const brackets = base.endsWith("[]") ? "[]" : "";
+  const brackets = typeNamed(base).kind === "list" ? "[]" : "";
   const isExact = isNumeric(from) && !isFloat(from);
   // A record can spell a time or a number in another way than the server does.
   const spelled = `concat(${text}::${
