@@ -83,7 +83,7 @@ export class Catalog {
   #exclusions: string | undefined;
   #reviewed = "";
   /** Types that changes have, and the tables may no longer have. */
-  readonly #ofStream: TypeUse[] = [];
+  readonly #ofStream = new Map<string, TypeUse>();
   #published: readonly Published[] | undefined;
   #labelSum = "";
 
@@ -115,7 +115,10 @@ export class Catalog {
     const found = this.#sendable(
       await this.#exclude(await catalogTables(sql, options, this.#published)),
     );
-    const used = [...found.flatMap((it) => it.columns), ...this.#ofStream];
+    const used = [
+      ...found.flatMap((it) => it.columns),
+      ...this.#ofStream.values(),
+    ];
     const types = await CatalogTypes.read(sql, used);
     const rules = await tableRules(sql, found, this.tables);
     this.types = types;
@@ -138,7 +141,10 @@ export class Catalog {
 
   /** Refreshes the catalog, with the types of these columns too. */
   async learn(columns: readonly TypeUse[]): Promise<void> {
-    this.#ofStream.push(...columns.filter((it) => !this.types.has(it)));
+    // A type that is known now can leave its table before this refresh.
+    for (const { type, modifier } of columns) {
+      this.#ofStream.set(`${type}/${modifier}`, { type, modifier });
+    }
     await this.refresh();
   }
 
