@@ -22,5 +22,5 @@ ENV CONVEYOR_DATA_DIR=/data
 HEALTHCHECK --start-period=60s --start-interval=1s \
   CMD ["deno", "eval", "Deno.exit((await fetch('http://127.0.0.1:9464/readyz')).ok ? 0 : 1)"]
 
-# The entry point of the base image runs Deno with these arguments. Only functions need --allow-run.
+# The entry point of the base image runs Deno with these arguments. Only functions and cutover need --allow-run.
 CMD ["run", "--allow-env", "--allow-net", "--allow-read", "--allow-run=deno", "--allow-sys", "--allow-write=/data", "server.ts"]

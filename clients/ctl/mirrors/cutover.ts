@@ -111,7 +111,8 @@ function summaryOf(id: string, result: CutoverResult): string {
   }
   const counts = [
     ["Changes of the schema", changes],
-    ["Verified", `${rows} rows in ${tables} tables`],
+    ["Tables verified", tables],
+    ["Rows verified", rows],
     ["Copied at the switch", printable(copies.join(", ")) || "nothing"],
     ["Sequences set", sequences],
     ["Materialized views refreshed", views],

@@ -65,7 +65,7 @@ export class SchemaRounds {
         if (!mustBeEqual) return comparison;
         for (const each of due) yield reported(each, errors.get(each.object));
         throw this.#refusal(
-          `the schema of the target still has ${due.length} differences. Mend their causes, and run this command again`,
+          `the schema of the target still differs. Mend the causes above, and run this command again`,
         );
       }
       const before = this.changes;

@@ -1,4 +1,4 @@
--- Migrations of every_object.sql, of which the mirror brings only the columns and rows.
+-- Migrations of every_object.sql. The mirror brings only their columns and rows.
 alter table customers add role varchar(10) not null default 'guest' check (role in ('guest', 'admin'));
 create unique index customers_role on customers (role, id);
 alter table customers alter state set default 'old', alter mood drop default, alter age set not null;

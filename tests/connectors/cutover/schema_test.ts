@@ -91,9 +91,10 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
         ...await target`select id, nextval('jobs_id_seq') from jobs`,
       ], [{ id: 21, nextval: "22" }]);
       await source`update animals set name = 'late'`;
+      await source`select lo_put(4711, 0, 'L')`;
       assertStringIncludes(
         (await moving.cutover(78)).stderr,
-        "the target lacks these changes: table public.animals",
+        "the target lacks these changes: table public.animals, table public.dogs, large objects",
       );
       assertEquals((await router.ctl("delete", "shop")).stderr, "");
     },

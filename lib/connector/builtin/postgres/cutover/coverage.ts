@@ -7,8 +7,6 @@ import { matcherOf } from "../table_patterns.ts";
 import type { SourceRelation } from "./source_side.ts";
 
 export interface Coverage {
-  /** True if the pipeline changes or excludes values. No data may then pass it by. */
-  readonly hidesData: boolean;
   /** The tables that the pipeline names and the mirror cannot follow. The switch copies them, or else withholds them. */
   readonly copies: readonly SourceRelation[];
   readonly withheld: readonly SourceRelation[];
@@ -26,8 +24,7 @@ export function coverageOf(
 ): Coverage {
   const isNamed = matcherOf(options.tables),
     isExcluded = matcherOf(options.exclude);
-  // Only the mirror knows an excluded column after a rename.
-  const hidesData = hasFunctions || Boolean(options.exclude_columns?.length);
+  const isHiding = hidesData(options, hasFunctions);
   const sent = new Map(mirrored.map(({ schema, name, columns }) => [
     JSON.stringify([schema, name]),
     columns.map(([column]) => column),
@@ -44,7 +41,7 @@ export function coverageOf(
     if (!columns) {
       const isDue = isPublished ||
         isNamed(schema, name) && !isExcluded(schema, name);
-      const isCopied = isDue && !hidesData && !hasFilter &&
+      const isCopied = isDue && !isHiding && !hasFilter &&
         !table.hasColumnList;
       (isCopied ? copies : unnamed).push(table);
       if (isDue && !isCopied) withheld.push(table);
@@ -60,5 +57,13 @@ export function coverageOf(
       omissions.push({ object: `column ${sqlName}.${column}`, reason });
     }
   }
-  return { hidesData, copies, withheld, unnamed, omissions };
+  return { copies, withheld, unnamed, omissions };
+}
+
+/** If the pipeline changes or excludes values, no data may pass it by. Only the mirror knows an excluded column after a rename. */
+export function hidesData(
+  options: Pick<SourceOptions, "exclude_columns">,
+  hasFunctions: boolean,
+): boolean {
+  return hasFunctions || Boolean(options.exclude_columns?.length);
 }

@@ -43,7 +43,7 @@ export class Dumps {
     return this.#sumOf(await this.#dump(this.#source));
   }
 
-  /** `fresh` has the texts from which objects were created since the last comparison. */
+  /** `fresh` has the definitions of the objects that were created since the last comparison. */
   async compare(
     copies: readonly SourceRelation[],
     fresh: ReadonlyMap<string, string>,

@@ -20,7 +20,7 @@ import type { SinkOptions, SourceOptions } from "../definition.ts";
 import { defaultTemplate } from "../mirror/sql_names.ts";
 import { hasSlot } from "../slot.ts";
 import { copyLargeObjects, copyTable } from "./copies.ts";
-import { type Coverage, coverageOf } from "./coverage.ts";
+import { type Coverage, coverageOf, hidesData } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
 import { oldRows } from "./old_rows.ts";
 import { keptName } from "./schema/plan.ts";
@@ -45,12 +45,13 @@ class PostgresMove implements Move {
   readonly #source: SourceSide;
   readonly #target: TargetSide;
   readonly #dumps: Dumps;
+  readonly #hidesData: boolean;
   /** The sum of the source's schema at the last survey. */
   #surveyed = "";
   /** The results of the last comparison. */
   #pair!: SchemaPair;
   #copies: readonly SourceRelation[] = [];
-  /** The texts from which objects were created since then. */
+  /** The definitions of the objects that were created since then. */
   #fresh = new Map<string, string>();
 
   constructor(
@@ -65,6 +66,7 @@ class PostgresMove implements Move {
     }
     this.#from = source;
     this.#settings = settings;
+    this.#hidesData = hidesData(source.options, settings.hasFunctions);
     this.#source = new SourceSide(source.options);
     this.#target = new TargetSide(options, stage);
     this.#dumps = new Dumps(this.#source, this.#target, settings.hasOwners);
@@ -159,7 +161,10 @@ class PostgresMove implements Move {
   async snapshot(): Promise<Snapshot> {
     const schema = await this.#dumps.sourceSum();
     const rest = await this.#source.answer(this.#source.snapshot());
-    return { ...rest, "the schema": schema };
+    const large = this.#hidesData
+      ? ""
+      : await this.#source.answer(this.#source.largeObjectSum());
+    return { ...rest, [largeObjects]: large, "the schema": schema };
   }
 
   copy(name: string): Promise<readonly string[]> {
@@ -270,7 +275,7 @@ class PostgresMove implements Move {
     }
     if (await source.hasRows({ from: "pg_largeobject_metadata" })) {
       const reason = "They could have what the pipeline hides";
-      if (coverage.hidesData) omissions.push({ object: largeObjects, reason });
+      if (this.#hidesData) omissions.push({ object: largeObjects, reason });
       else copies.push(largeObjects);
     }
     return { copies, omissions };

@@ -1,6 +1,7 @@
 // Pure
 /** Finds what a cutover cannot mend by itself, before it changes the target. */
 import type { Obstacle } from "../../../move.ts";
+import { quotedName } from "./schema/sql_text.ts";
 import { databaseOwner, type SchemaObject } from "./schema/types.ts";
 import type { ClaimedTable } from "./target_side.ts";
 
@@ -29,9 +30,9 @@ export function obstaclesOf(
   const canAssign = roles.values().every(Boolean);
   for (const role of new Set(wanted.flatMap(({ roles = [] }) => roles))) {
     const statements = [
-      ...roles.has(role) ? [] : [`CREATE ROLE ${quoted(role)};`],
+      ...roles.has(role) ? [] : [`CREATE ROLE ${quotedName(role)};`],
       ...owners.has(role) && !(roles.get(role) ?? canAssign)
-        ? [`GRANT ${quoted(role)} TO ${quoted(user)};`]
+        ? [`GRANT ${quotedName(role)} TO ${quotedName(user)};`]
         : [],
     ];
     if (statements.length === 0) continue;
@@ -61,7 +62,7 @@ export function obstaclesOf(
       reason:
         "Foreign keys and triggers must not act on the mirror's writes. Run this as a superuser",
       statement: `GRANT SET ON PARAMETER session_replication_role TO ${
-        quoted(user)
+        quotedName(user)
       };`,
     });
   }
@@ -72,8 +73,4 @@ export function obstaclesOf(
     obstacles.push({ object: key, reason });
   }
   return obstacles;
-}
-
-function quoted(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
 }

@@ -30,7 +30,7 @@ export interface PairParts {
   readonly mirrored: readonly string[];
   readonly ties: readonly Tie[];
   readonly created: readonly Created[];
-  /** The texts from which objects were created since the last comparison, by their keys. */
+  /** The definitions of the objects that were created since the last comparison, by their keys. */
   readonly fresh: ReadonlyMap<string, string>;
   readonly taken: ReadonlySet<string>;
 }
@@ -59,7 +59,7 @@ export function schemaPair(parts: PairParts): SchemaPair {
     withUsefulOwners(schemaObjects(source.entries, reading), roles?.target),
     parts.copied,
   );
-  // The target keeps the grants to its own roles, and those that the mirror needs.
+  // The target keeps the grants to its own roles, and to the mirror's user.
   const granted = new Set(wanted.flatMap(({ roles = [] }) => roles));
   const countsRole = (role: string) =>
     granted.has(role) || roles!.source.has(role) && role !== target.user;

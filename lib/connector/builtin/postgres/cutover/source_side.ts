@@ -2,7 +2,7 @@
 import type { Activity, Snapshot } from "../../../move.ts";
 import { connect, serverFault, type Sql } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import { cutoverLockTimeoutMs } from "../limits.ts";
+import { cutoverLockTimeoutMs, cutoverPieceBytes } from "../limits.ts";
 
 /** A table that is no partition. */
 export interface SourceRelation {
@@ -124,6 +124,9 @@ export class SourceSide {
         (n_tup_ins + n_tup_upd + n_tup_del)::text as count
       from pg_stat_user_tables where schemaname !~ '^(pg_|conveyor$)'
       union all
+      select 'large objects', (n_tup_ins + n_tup_upd + n_tup_del)::text
+      from pg_stat_sys_tables where relname = 'pg_largeobject'
+      union all
       select format('sequence %I.%I', schemaname, sequencename), coalesce(last_value::text, '')
       from pg_sequences where schemaname !~ '^(pg_|conveyor$)'`;
     // A reader of a mirror writes markers, and autovacuum has no user.
@@ -149,18 +152,30 @@ export class SourceSide {
 
   /** Each write gives a row another `xmin`, or changes the count. */
   async snapshot(): Promise<Snapshot> {
-    const largeObjects = { sqlName: "", from: "pg_largeobject_metadata" };
     const entries: [string, string][] = [];
-    for (const { sqlName, from } of [...await this.tables(), largeObjects]) {
+    for (const { sqlName, from } of await this.tables()) {
       const [row] = await this.sql.unsafe(
         `select count(*) || '/' || coalesce(sum(hashtext(xmin::text)), 0) as sum from ${from}`,
       );
-      entries.push([sqlName ? `table ${sqlName}` : "large objects", row!.sum]);
+      entries.push([`table ${sqlName}`, row!.sum]);
     }
     for (const { name, value, isCalled } of await sequenceValues(this.sql)) {
       entries.push([`sequence ${name}`, `${value}/${isCalled}`]);
     }
     return Object.fromEntries(entries);
+  }
+
+  /** Only a superuser can see the versions of their rows, so this reads their content. */
+  async largeObjectSum(): Promise<string> {
+    const size = cutoverPieceBytes;
+    const [row] = await this.sql.unsafe(`
+      with recursive pieces (id, start, size, sum) as (
+        select oid, 0::bigint, ${size}, 0 from pg_largeobject_metadata
+        union all
+        select id, start + size, length(piece), hashtext(id || '/' || start || md5(piece))
+        from pieces, lateral (select lo_get(id, start, size) as piece offset 0) next where size = ${size}
+      ) select coalesce(sum(sum), 0)::text as sum from pieces`);
+    return row!.sum;
   }
 }
 

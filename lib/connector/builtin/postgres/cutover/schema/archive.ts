@@ -23,7 +23,7 @@ export interface ArchiveEntry {
 const minorVersions = [14, 15, 16];
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** The entries, in an order in which they can be created. */
+/** The entries, each after the entries that it needs. */
 export function readArchive(bytes: Uint8Array): ArchiveEntry[] {
   const [major, minor = 0, , intBytes = 0, offsetBytes = 0] = bytes.subarray(5);
   const isKnown = decoder.decode(bytes.subarray(0, 5)) === "PGDMP" &&

@@ -130,7 +130,7 @@ export function primaryKeyOf({ kind, create }: SchemaObject): string[] {
   return split(groupsOf(create, / PRIMARY KEY \((_*)\)/d)[0] ?? "", /,/g);
 }
 
-/** True for an index by which the mirror can find the rows of its table. */
+/** True for an index that lets the mirror find the rows of its table. */
 export function isRowKey(object: SchemaObject): boolean {
   return primaryKeyOf(object).length > 0 ||
     /^(INDEX|CONSTRAINT)$/.test(object.kind) &&

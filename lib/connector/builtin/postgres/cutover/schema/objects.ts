@@ -4,7 +4,13 @@ import type { ArchiveEntry } from "./archive.ts";
 import { grantsOf } from "./grants.ts";
 import { linked } from "./links.ts";
 import { domainParts, tableParts } from "./parts.ts";
-import { groupsOf, namePattern, restorable, statementsOf } from "./sql_text.ts";
+import {
+  groupsOf,
+  namePattern,
+  quotedName,
+  restorable,
+  statementsOf,
+} from "./sql_text.ts";
 import type { SchemaObject } from "./types.ts";
 
 export interface Reading {
@@ -32,7 +38,7 @@ const attachedKinds =
 /** They describe the entry that they need first. */
 const noteKinds = /^(COMMENT|ACL|SECURITY LABEL|SEQUENCE OWNED BY)$/;
 
-/** The objects, in an order in which they can be created. */
+/** The objects, each after the objects that it needs. */
 export function schemaObjects(
   entries: readonly ArchiveEntry[],
   reading: Reading,
@@ -185,7 +191,7 @@ function ownerOf(
   // The sequence of an identity column has the owner of its table.
   const isIdentity = kind === "SEQUENCE" && host !== undefined;
   if (!ownedKinds.test(kind) || !owner || isIdentity) return [];
-  const role = `"${owner.replaceAll('"', '""')}"`;
+  const role = quotedName(owner);
   return [{
     key: `owner of ${key}`,
     kind: "OWNER",
@@ -203,7 +209,7 @@ function ownerOf(
 function withAccessMethod(table: SchemaObject, method: string): SchemaObject {
   if (method === "" || method === "heap") return table;
   const set = "SET LOCAL default_table_access_method";
-  const name = `"${method.replaceAll('"', '""')}"`;
+  const name = quotedName(method);
   return {
     ...table,
     create: `${set} = ${name};\n${table.create};\n${set} = DEFAULT`,

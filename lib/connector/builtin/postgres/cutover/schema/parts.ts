@@ -7,6 +7,7 @@ import {
   groupsOf,
   pathPattern,
   plainName,
+  quotedName,
   restorable,
   split,
   statementsOf,
@@ -167,7 +168,7 @@ function notNullOf(table: Host, column: string, name?: string): SchemaObject {
   const usual = `${table.label.slice(table.schema.length + 1)}_${
     plainName(column)
   }_not_null`;
-  return { ...part, name: name ?? `"${usual.replaceAll('"', '""')}"` };
+  return { ...part, name: name ?? quotedName(usual) };
 }
 
 function optionsOf(table: Host, options: string): SchemaObject {

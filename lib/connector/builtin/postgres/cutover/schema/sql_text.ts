@@ -50,6 +50,10 @@ export function groupsOf(
   return spans.map((span) => span && text.slice(...span));
 }
 
+export function quotedName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
 /** The name that a name in SQL stands for. */
 export function plainName(name: string): string {
   return name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name;
