@@ -7,6 +7,7 @@ import {
 } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
+import { announcesCopy } from "../../../lib/data/table_change.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -291,6 +292,20 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
         (await rejection(copy.check(), Code.FailedPrecondition)).message,
         'correct "tables"',
       );
+    },
+  );
+
+  // A target that lacks the table would take that change for a further gap.
+  await t.step(
+    "announces a copy before the next change of its table",
+    async () => {
+      await using copy = await trial("create table a (id int primary key)");
+      await copy.settle();
+      const { length } = copy.seen;
+      await driver.recopy!(copy.options, copy.stage, { tables: [] });
+      await sql`insert into a values (1)`;
+      await copy.equals("a");
+      assert(announcesCopy(copy.seen[length]!.notice));
     },
   );
 
