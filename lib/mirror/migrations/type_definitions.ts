@@ -2,7 +2,11 @@
 /** Compares the types of columns by their definitions. A migration can give an old name to a new type. */
 import type { SourceColumn, SourceType } from "../../data/table_change.ts";
 import { columnHolds } from "../../table/column_changes.ts";
-import { isNameOf, withoutSize } from "../../table/postgres_types.ts";
+import {
+  isNameOf,
+  typeNamed,
+  withoutSize,
+} from "../../table/postgres_types.ts";
 
 /** With "wider", each old value is a value of the new type, and has the same text. A new label changes no type. */
 export function compareTypes(
@@ -30,7 +34,7 @@ interface Definition {
 function definitionOf(sql: string, types: readonly SourceType[]): Definition {
   const labels: (readonly string[])[] = [];
   const textOf = (sql: string): string => {
-    if (sql.endsWith("[]")) return `${textOf(sql.slice(0, -2))}[]`;
+    if (typeNamed(sql).kind === "list") return `${textOf(sql.slice(0, -2))}[]`;
     const type = types.find((each) => isNameOf(sql, each));
     switch (type?.kind) {
       case "enum":
@@ -52,10 +56,11 @@ function definitionOf(sql: string, types: readonly SourceType[]): Definition {
 /** More digits behind the point change the text of a number. */
 function keepsText(from: string, to: string): boolean {
   const scaleOf = (sql: string) => /,(-?\d+)\)/.exec(sql)?.[1];
-  const isPlain = /^(smallint|integer|bigint|text|character varying)$/;
+  const isPlain = (sql: string) =>
+    ["short", "int", "long", "string"].includes(typeNamed(sql).kind);
   const [old, now] = [withoutSize(from), withoutSize(to)];
   return columnHolds(to, from) && (
-    isPlain.test(old) && isPlain.test(now) ||
+    isPlain(old) && isPlain(now) ||
     old === now && (to === now || scaleOf(from) === scaleOf(to))
   );
 }
