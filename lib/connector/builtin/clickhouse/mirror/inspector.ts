@@ -2,8 +2,9 @@
 import type { RowSet } from "../../../../data/table_change.ts";
 import { inspectionKeys } from "../../../../mirror/limits.ts";
 import type { StoreListing } from "../../../../mirror/versions/store_inspector.ts";
+import type { Columns } from "./columns.ts";
 import { holderOf, identifier, literal } from "./layout.ts";
-import type { ClickHouseStore, Columns } from "./store.ts";
+import type { ClickHouseStore } from "./store.ts";
 
 export function listingOf(store: ClickHouseStore): StoreListing {
   const { server } = store;

@@ -23,6 +23,7 @@ import type {
   TableName,
 } from "../../../contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
+import { type Columns, readColumns } from "./columns.ts";
 import { checkDatabase } from "./database_check.ts";
 import { ClickHouseEditor } from "./editor.ts";
 import {
@@ -46,18 +47,6 @@ export const driver: SinkDriver<ClickHouseOptions> = storeDriver(
   (options, stage) => new ClickHouseStore(options, stage),
   async (store) => (await import("./inspector.ts")).listingOf(store),
 );
-
-interface Column {
-  readonly type: string;
-  readonly comment: string;
-  readonly isKey: boolean;
-  /** True if the server computes the value. */
-  readonly hasDefault: boolean;
-  /** True if no INSERT can give it another one. */
-  readonly isComputed: boolean;
-}
-
-export type Columns = ReadonlyMap<string, Column>;
 
 export class ClickHouseStore implements MirrorStore {
   readonly serverName: string;
@@ -380,24 +369,11 @@ export class ClickHouseStore implements MirrorStore {
 
   /** Empty if the table is missing. */
   async describe(target: string): Promise<Columns> {
-    const rows = await this.server.rows<
-      [string, string, string, string, string]
-    >(
-      "SELECT name, type, comment, toString(is_in_sorting_key), default_kind " +
-        `FROM system.columns WHERE database = ${
-          literal(this.#options.database)
-        } AND table = ${literal(target)} ORDER BY position`,
+    const columns = await readColumns(
+      this.server,
+      this.#options.database,
+      target,
     );
-    const columns = new Map(rows!.map(([name, type, comment, key, kind]) => [
-      name,
-      {
-        type,
-        comment,
-        isKey: key === "1",
-        hasDefault: kind !== "",
-        isComputed: kind !== "" && kind !== "DEFAULT",
-      },
-    ]));
     this.#tables.set(target, columns);
     return columns;
   }
