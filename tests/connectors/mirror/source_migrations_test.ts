@@ -57,21 +57,23 @@ testOrSkip(
         await source.unsafe(
           `create table users (id int primary key, email text, password text);
       create table staff (like users including all);
-      insert into users values (1, 'a', 'secret'); insert into staff table users`,
+      insert into users values (1, 'a', 'secret'); insert into staff table users;
+        create table audit (id int primary key)`,
         );
-        await trial.apply({ source: { exclude_columns } });
+        await trial.apply({ source: { exclude_columns, exclude: ["audit"] } });
         await shows(trial, "select * from users, staff", "1 a 1 a");
         await stopped("secrets", () =>
           source.unsafe(
             `alter table users rename password to pw; insert into users values (2, 'b', 'secret');
         alter table users rename pw to digest; alter table users rename to people;
+        alter table audit rename to actions; insert into actions values (1);
         alter table staff add password_new text; update staff set password_new = password;
         create table people_new (like people including all); insert into people_new table people`,
           ));
         await shows(trial, "table people order by 1", "1 a", "2 b");
         await untilSound(router, async () => {
           const status = await said(router, "status", "secrets");
-          return /people_new +left out.*"digest"[^]*staff +left out.*"password_new"/
+          return /actions +left out.*"audit"[^]*people_new +left out.*"digest"[^]*staff +left out.*"password_new"/
               .test(status)
             ? undefined
             : status;

@@ -37,8 +37,14 @@ import {
   exclusionsName,
   review,
 } from "./exclusions.ts";
+import {
+  type ExcludedTables,
+  excludedTables,
+  excludedTablesName,
+  renamedDoubt,
+} from "./excluded_tables.ts";
 import { sumOf } from "./layouts.ts";
-import type { MarkedColumn } from "./table_marks.ts";
+import { type MarkedColumn, nameSum } from "./table_marks.ts";
 
 export interface KnownTable extends CatalogTable {
   readonly columns: readonly (CatalogColumn & MarkedColumn)[];
@@ -72,8 +78,7 @@ export class Catalog {
   database = "";
   dueMs = 0;
   isExcluded: Excluder = () => false;
-  /** The tables that wait because they may have the values of an excluded column. */
-  doubts: ReadonlyMap<number, string> = new Map();
+  #doubts: ReadonlyMap<number, string> = new Map();
   /** What was copied before this read. */
   copied: CopyState["tables"] = {};
   readonly options: SourceOptions;
@@ -82,6 +87,9 @@ export class Catalog {
   readonly #stage: CatalogStage;
   #exclusions: string | undefined;
   #reviewed = "";
+  #excludedTables: ExcludedTables | undefined;
+  /** A checksum of each name that this read has had in `tables`. */
+  readonly #sentNames = new Set<number>();
   /** Types that changes have, and the tables may no longer have. */
   readonly #ofStream = new Map<string, TypeUse>();
   #published: readonly Published[] | undefined;
@@ -112,6 +120,7 @@ export class Catalog {
       if (error.code === lockTimeout && this.#published) return this.#published;
       throw error;
     });
+    await this.#holdTables();
     const found = this.#sendable(
       await this.#exclude(await catalogTables(sql, options, this.#published)),
     );
@@ -213,8 +222,42 @@ export class Catalog {
     const text = JSON.stringify(exclusions);
     if (text !== stored) await stage.save?.(exclusionsName, text);
     if (stage.save) this.#exclusions = text;
-    this.doubts = doubts;
+    this.#doubts = doubts;
     this.isExcluded = excluderOf(exclusions, options);
+  }
+
+  /** Runs after the publication is read, so it knows each table there. */
+  async #holdTables(): Promise<void> {
+    const { options } = this, stage = this.#stage, sent = this.#sentNames;
+    if (!options.exclude) return;
+    const before: ExcludedTables = stage.save && this.#excludedTables ||
+      JSON.parse(await stage.load(excludedTablesName) ?? "{}");
+    const all = await this.#sql<{ id: number; schema: string; name: string }[]>`
+      select c.oid::bigint::float8 as id, nspname as schema, relname as name
+      from pg_class c join pg_namespace n on n.oid = relnamespace
+      where relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+        and nspname not in ('pg_catalog', 'information_schema')`;
+    for (const table of this.tables.values()) sent.add(nameSum(table));
+    for (const seen of Object.values(this.copied)) {
+      if (seen[6]) sent.add(seen[6][1]);
+    }
+    const now = excludedTables(
+      before,
+      all,
+      options,
+      (it) => sent.has(nameSum(it)),
+    );
+    const text = JSON.stringify(now);
+    if (text !== JSON.stringify(before)) {
+      await stage.save?.(excludedTablesName, text);
+    }
+    this.#excludedTables = now;
+  }
+
+  /** Why the table waits, if it may have excluded values. */
+  doubtOf(id: number): string | undefined {
+    const pattern = this.#excludedTables?.[id];
+    return pattern ? renamedDoubt(pattern) : this.#doubts.get(id);
   }
 
   /** Returns the tables that have a key and no doubt, and notes the others. */
@@ -222,7 +265,7 @@ export class Catalog {
     const before = this.leftOut, leftOut = this.leftOut = new Map();
     return tables.filter((table) => {
       const name = `${table.schema}.${table.name}`;
-      const reason = this.doubts.get(table.id) ?? keyObstacle(table);
+      const reason = this.doubtOf(table.id) ?? keyObstacle(table);
       if (!reason) return true;
       if (!before.has(name)) {
         this.#stage.log.error(`Table ${name} is left out: ${reason}`);

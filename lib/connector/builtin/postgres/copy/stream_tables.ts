@@ -169,7 +169,7 @@ export class StreamTables implements ChangeObserver {
     this.undescribed = undefined;
     this.#tables.delete(id);
     const now = catalog.tables.get(id);
-    if (catalog.doubts.has(id) || !now && catalog.isPartition(id)) {
+    if (catalog.doubtOf(id) || !now && catalog.isPartition(id)) {
       return relation;
     }
     const reading = readingOf(relation, now, copier.state, catalog);
