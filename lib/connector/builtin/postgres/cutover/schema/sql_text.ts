@@ -65,9 +65,9 @@ export function plainName(name: string): string {
  */
 export function restorable(text: string): string {
   const bare = unquoted(text), additions: [at: number, text: string][] = [];
-  const lists = /\(ARRAY\[(?:_+::character varying(?:, )?)+\](?=\)::text\[\])/g;
-  for (const { index, 0: list } of bare.matchAll(lists)) {
-    additions.push([index + list.length, "::character varying[]"]);
+  const lists = /\(ARRAY\[(?:_+::([a-z ]+)(?:, )?)+\](?=\)::text\[\])/g;
+  for (const { index, 0: list, 1: type } of bare.matchAll(lists)) {
+    additions.push([index + list.length, `::${type}[]`]);
   }
   for (const { index, 0: field } of bare.matchAll(/(?<=EXTRACT\()[A-Z]\w*/g)) {
     additions.push([index, "'"], [index + field.length, "'"]);
