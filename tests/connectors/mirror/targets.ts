@@ -61,15 +61,16 @@ export async function tablesOf(
     group by relname`;
 }
 
-/** Each row is a JSON array with the server's text of each column, or null. */
+/** Each row is a JSON array with the server's text of each column, or null. A table that inherits has its own copy. */
 export async function rowsOf(
   sql: postgres.Sql,
   { name, columns }: Table,
 ): Promise<readonly string[]> {
   const texts = columns.map((column) => `${identifier(column)}::text`);
   const rows = await sql.unsafe(
-    `select ${texts} from ${identifier(name)}`,
-    [],
+    `select ${texts} from ${identifier(name)}
+      where tableoid = $1::text::regclass or pg_partition_root(tableoid) is not null`,
+    [identifier(name)],
     { prepare: false },
   )
     .values();
