@@ -84,7 +84,7 @@ export interface ColumnDetail {
   readonly generated?: string;
 }
 
-/** A check, a key, a foreign key, an exclusion constraint or a unique index. */
+/** A rule that can refuse a row: a constraint, an index, or a generated column that the server cannot send. */
 export interface SourceConstraint {
   /** Stays if it is renamed. */
   readonly id: string;

@@ -1,4 +1,4 @@
-/** Migrations of types that several columns share, or that are made of other types. */
+/** Migrations of shared and composed types, and of what else decides which values a column takes. */
 import type { Kinds } from "./scene.ts";
 
 export const typeKinds: Kinds = {
@@ -69,6 +69,25 @@ export const typeKinds: Kinds = {
       "alter table $t alter pin type text; update $t set pin = 'none' $some",
       "alter table $t alter pin type integer using length(pin)",
     ],
+  },
+  "drop index for long texts": {
+    column: ["summary", "varchar(255)", "n"],
+    setup: "create index $n_summary on $t (summary)",
+    steps: [
+      `drop index $n_summary; alter table $t alter summary type text;
+        update $t set summary = (select string_agg(md5(n::text), '') from generate_series(1, 400) n) $some`,
+    ],
+  },
+  "drop index of an expression": {
+    column: ["meta", "jsonb", `'{"n": 1}'`],
+    setup: "create index $n_meta on $t (((meta->>'n')::int))",
+    steps: [`drop index $n_meta; update $t set meta = '{"n": "x"}' $some`],
+  },
+  "drop generated column": {
+    column: ["divisor", "int", "n"],
+    setup:
+      "alter table $t add ratio int not null generated always as (100 / divisor) stored",
+    steps: ["alter table $t drop ratio; update $t set divisor = 0 $some"],
   },
   "key stops ignoring case": {
     setup:

@@ -36,8 +36,12 @@ export async function tableRules(
         union all
         select c.oid::text, relname, substring(pg_get_indexdef(c.oid) from ' (USING .*)$')
         from pg_index join pg_class c on c.oid = indexrelid
-        where indrelid = any(family) and indisunique and not relispartition and not exists(
+        where indrelid = any(family) and not relispartition and not exists(
           select from pg_constraint where conrelid = indrelid and conindid = c.oid and contype <> 'f')
+        union all
+        select 'column ' || attnum, attname, 'GENERATED' from pg_attribute
+        where attrelid = t.id and attgenerated = 's' and not attisdropped
+          and current_setting('server_version_num')::int < 180000
       ) r where definition is not null) as constraints,
       (select coalesce(json_object_agg(attnum, pg_get_expr(adbin, adrelid)), '{}')
         from pg_attribute join pg_attrdef on adrelid = attrelid and adnum = attnum

@@ -123,7 +123,10 @@ export async function catalogTables(
         select coalesce(sum(hashtext(oid || '/' || xmin::text)), 0) from pg_constraint where conrelid = any(f.ids)
       ) + (
         select coalesce(sum(hashtext(i.oid || i.relname)), 0) from pg_index join pg_class i on i.oid = indexrelid
-        where indrelid = any(f.ids) and indisunique
+        where indrelid = any(f.ids)
+      ) + (
+        select coalesce(sum(hashtext(attnum || attname)), 0) from pg_attribute
+        where attrelid = c.oid and attgenerated <> '' and not attisdropped
       ))::float8 as ruled,
       coalesce(k.key, '[]') as key, coalesce(k.schemas, '[]') as "keySchemas",
       has_any_column_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage')

@@ -16,7 +16,7 @@ interface Dependent {
   readonly definition: string;
   /** A weaker form, for a foreign key whose rows have not all arrived. */
   readonly weaker: string | null;
-  /** Stands in for a restrictive policy, whose loss would show more rows. */
+  /** Replaces a restrictive policy, whose loss would show more rows. */
   readonly guard: string | null;
 }
 

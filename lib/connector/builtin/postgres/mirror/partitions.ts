@@ -209,7 +209,7 @@ export async function addSparePartition(
   return count > 0;
 }
 
-/** Removes the target's partition for one that has left the source. False if the target has no such partition. */
+/** Removes the target's copy of a partition that has left the source. False if the target has no such partition. */
 export async function dropPartition(
   alteration: Alteration,
   { bound }: SourcePartition,

@@ -99,9 +99,14 @@ export async function finishRebuild(
   const name = await alteration.freeName(alteration.name);
   const saved = sqlNameOf({ schema: "conveyor", name });
   const swap = { table, next, key, types, own, kept: rowsSql(keptRows), saved };
-  const refusal = await alteration.attempt(() => refill(alteration, swap));
+  let isAltered = false;
+  const refusal = await alteration.attempt(() =>
+    refill(alteration, swap, () => isAltered = true)
+  );
   alteration.advice = undefined;
-  if (refusal?.code === missingRight || refusal?.code.startsWith("23")) {
+  // Another table is no way out of a missing right, or of a refused row.
+  const ofRow = isAltered ? /^(22|23|54)/ : /^23/;
+  if (refusal && (refusal.code === missingRight || ofRow.test(refusal.code))) {
     throw refusal;
   }
   if (refusal) await replace(alteration, refusal.message);
@@ -110,7 +115,11 @@ export async function finishRebuild(
   alteration.state = { ...alteration.state, rebuild: null, retyped: [] };
 }
 
-async function refill(alteration: Alteration, swap: Swap): Promise<void> {
+async function refill(
+  alteration: Alteration,
+  swap: Swap,
+  onAltered: () => void,
+): Promise<void> {
   const { table, key, types, own, kept, saved } = swap;
   const hasOwn = own.map((name) => `num_nonnulls(t.${identifier(name)}) > 0`);
   const savedCount = await alteration.write(
@@ -133,6 +142,7 @@ async function refill(alteration: Alteration, swap: Swap): Promise<void> {
     async () => {
       if (old) await dropOldKey(alteration, swap, old);
       if (types.size > 0) await alteration.run(retypeSql(table, types));
+      onAltered();
       await insertRows(alteration, swap, savedCount > 0 ? match : undefined);
       if (!index) {
         const name = old ? `constraint ${identifier(old.name)} ` : "";

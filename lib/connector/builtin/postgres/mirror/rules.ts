@@ -20,15 +20,16 @@ import {
   type TargetTable,
 } from "./target_table.ts";
 
-/** A constraint or a unique index of the table, or of one of its partitions. */
+/** A constraint, an index or a generated column of the table, or of one of its partitions. */
 interface Rule {
   readonly name: string;
-  /** The names of its parts in partitions, by which the server names it in errors. */
+  /** The names of its parts in partitions. The server's errors have these names. */
   readonly aliases: readonly string[];
   readonly isPrimary: boolean;
   readonly isUnproven: boolean;
   readonly removal: string;
-  readonly definition: string;
+  /** Null for a generated column. */
+  readonly definition: string | null;
   /** Lacks the new name. */
   readonly renaming: string;
 }
@@ -79,8 +80,31 @@ export async function writeRelaxed(
   for (;;) {
     const refusal = await alteration.attempt(() => alteration.write(text));
     if (!refusal) return;
-    if (!await relax(alteration, refusal, key)) throw refusal;
+    if (await relax(alteration, refusal, key)) continue;
+    const isOfValue = /^(22|54)/.test(refusal.code);
+    if (isOfValue && await writeWithoutOne(alteration, text, key)) return;
+    throw refusal;
   }
+}
+
+/** The error of an expression does not name its rule, so this tries the statement without each rule of the source. */
+async function writeWithoutOne(
+  alteration: Alteration,
+  text: string,
+  key: readonly string[],
+): Promise<boolean> {
+  const { sql, sqlName, state } = alteration;
+  const keyIndex = keyIndexOf(await alteration.table(), key)?.name;
+  for (const { name, removal, definition } of await readRules(sql, sqlName)) {
+    if (name === keyIndex) continue;
+    if (!state.constraints.some((each) => each.name === name)) continue;
+    if (await alteration.attempt(`${removal}; ${text}`)) continue;
+    const reason = "a row of the source breaks it";
+    await alteration.setAside({ kind: "constraint", name, reason, definition });
+    alteration.advice = undefined;
+    return true;
+  }
+  return false;
 }
 
 /** Takes away the rule that has refused a row. False if that is no rule of the source. */
@@ -232,8 +256,13 @@ function readRules(sql: Queries, sqlName: string): Promise<readonly Rule[]> {
         select relname, oid, false, false, format('drop index %s cascade', oid::regclass),
           replace(pg_get_indexdef(oid), ' ON ONLY ', ' ON '), format('alter index %s rename to ', oid::regclass)
         from family join pg_index on indrelid = member join pg_class on oid = indexrelid
-        where indisunique and not relispartition
+        where not relispartition
           and not exists(select from pg_constraint where conindid = indexrelid and contype <> 'f')
+        union all
+        select attname, null, false, false,
+          format('alter table %s alter %I drop expression, alter %2$I drop not null', attrelid::regclass, attname),
+          null, format('alter table %s rename %I to ', attrelid::regclass, attname)
+        from pg_attribute where attrelid = to_regclass(${sqlName}) and attgenerated = 's' and not attisdropped
       )
       select *, to_json(array(
         select relname from pg_partition_tree(nullif(index, 0)) join pg_class on oid = relid

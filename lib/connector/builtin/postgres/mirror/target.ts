@@ -204,10 +204,13 @@ export class PostgresTarget implements MirrorTarget {
   ): Promise<boolean> {
     const { table: source, isCopied } = changes;
     const place = await this.placeOf(source);
-    // The notice of a changed type can follow its first row. A copy that fails again has another cause.
+    // A copy that fails again has another cause.
     const isRepeat = isCopied && place.next !== undefined;
-    if (/^(enum|record)_in$/.test(refusal.routine) && !isRepeat) {
-      await this.skipUntilCopy(changes, "lacks the type of a value");
+    if (!isRepeat && mayPrecedeNotice(refusal, place.next ?? place.table)) {
+      await this.skipUntilCopy(
+        changes,
+        `refuses a row (SQLSTATE ${refusal.code})`,
+      );
       return true;
     }
     if (!refusal.code.startsWith("23")) return false;
@@ -350,6 +353,15 @@ function wouldRead(
 ): boolean {
   return tables.some((each) => each.schema === schema && each.name === name) ||
     matcherOf(patterns)(schema, name) && !matcherOf(excluded)(schema, name);
+}
+
+/** The first row can come before the notice of a changed type, or of a dropped index or generated column. */
+function mayPrecedeNotice(
+  { code, routine }: postgres.PostgresError,
+  table: TargetTable | undefined,
+): boolean {
+  return /^(enum|record)_in$/.test(routine) || code === "54000" ||
+    code.startsWith("22") && Boolean(table?.hasExpressions);
 }
 
 /** An older router would write the table itself, and not the next one. */

@@ -15,6 +15,8 @@ export interface TargetTable {
   readonly isReferenced: boolean;
   /** True if a write fires a trigger or a rule, such as the check of a foreign key. */
   readonly hasTriggers: boolean;
+  /** True if an index or a generated column computes with the values of a row. */
+  readonly hasExpressions: boolean;
   readonly columns: readonly TargetColumn[];
   readonly uniqueKeys: readonly UniqueKey[];
 }
@@ -103,6 +105,8 @@ export async function readTarget(
         relhasrules or exists(
           select from pg_trigger, family where tgrelid = member and tgenabled = 'O'
         ) as "hasTriggers",
+        exists(select from pg_index, family where indrelid = member and num_nonnulls(indexprs, indpred) > 0) or
+          exists(select from pg_attribute where attrelid = c.oid and attgenerated <> '') as "hasExpressions",
         to_json(array(
           select json_build_object(
             'name', attname, 'type', format_type(atttypid, atttypmod),

@@ -29,7 +29,7 @@ Deno.test("planColumns() tells what can be altered from what must be built again
   assertEquals(planColumns(source, { details }, { columns }), {
     added: [["c", "date"]],
     widened: [["id", "bigint"]],
-    freed: ['alter "b" drop expression'],
+    freed: ['alter "b" drop expression if exists'],
     misfits: ["a"],
     loose: [],
   });
