@@ -15,6 +15,7 @@ export const slowFiles: readonly string[] = [
   "connectors/hosting/large_records",
   "connectors/pipelines/dedupe",
   "connectors/query/sqlite",
+  "connectors/releases/released_cluster",
   "connectors/replace/once",
   "contract/connectors/file",
   "integration/certificates",
