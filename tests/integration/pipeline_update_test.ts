@@ -181,6 +181,9 @@ Deno.test("a router frees the versions of a pipeline that updates have replaced"
     await admin.updatePipeline("line", line(`store-${round}`));
   }
   await admin.updatePipeline("line", line("store"));
-  trimHeap();
-  assertEquals(replaced.flatMap((each, at) => each.deref() ? [at] : []), []);
+  // A version ends some time after its update has been answered.
+  await until(() => {
+    trimHeap();
+    return replaced.every((each) => !each.deref());
+  });
 });
