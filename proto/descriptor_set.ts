@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "01f9251cf42ae8994b039abd31082f14bc9baa6303e74cc9dbbf85ff71ba219b";
+  "cc775121a8d5ce285bd6113510f46ddb35013c09ce5132f044f40d488ed07b97";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

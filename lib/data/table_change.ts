@@ -63,7 +63,7 @@ export interface TableNotice {
   readonly details?: readonly ColumnDetail[];
   /** The columns that the source has, and does not send. */
   readonly excluded?: readonly { readonly id: string; readonly name: string }[];
-  /** Also those that only a partition has. They can be newer than the changes that follow. */
+  /** Also the rules that only a partition has. They can be newer than the changes that follow. */
   readonly constraints?: readonly SourceConstraint[];
   readonly partitioning?: Partitioning;
 }

@@ -812,7 +812,7 @@ export interface VerifiedTable {
 export interface CutoverRequest {
   /** Id of the pipeline. */
   pipelineId: string;
-  /** Id of the mirror; empty: the only one that can be cut over. */
+  /** Id of the mirror; empty: the only mirror that can be cut over. */
   stageId: string;
   /** Only lists the differences. */
   check: boolean;
@@ -831,7 +831,7 @@ export interface CutoverResponse {
   /** What an operator should know, for people. */
   warning: string;
   /**
-   * With "check", one of all differences. Otherwise one that stays, before the
+   * With "check", any difference. Otherwise a difference that stays, before the
    * call fails.
    */
   difference?: CutoverDifference | undefined;

@@ -149,7 +149,7 @@ testOrSkip(
     );
 
     await t.step(
-      "keeps old partitions on request, and copies one that comes back",
+      "keeps old partitions on request, and copies a partition that comes back",
       async () => {
         await using trial = await Trial.start(server, router, "archive");
         const { source } = trial, before = copies("events");

@@ -78,7 +78,7 @@ export const postgresListedPartitionsMax = 1_500;
 export const postgresDetailedTablesMax = 5_000;
 /** Dropped columns that one entry of `exclude_columns` remembers. The entry forgets the oldest. */
 export const postgresGoneExclusionsMax = 100;
-/** Columns by which a new table is compared with the table of an excluded column. Later columns do not count. */
+/** Columns that are compared between a new table and the table of an excluded column. Later columns do not count. */
 export const postgresSiblingNamesMax = 32;
 /** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
 export const postgresChunkBytes = 2 * 1024 * 1024;

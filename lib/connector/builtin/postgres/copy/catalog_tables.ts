@@ -248,7 +248,7 @@ export function without(
   return { ...table, columns, shape };
 }
 
-/** The patterns that match a column of any table, also of one that is not published. */
+/** The patterns that match a column of any table, also of a table that is not published. */
 export async function matchingPatterns(
   sql: Sql,
   patterns: readonly string[],
