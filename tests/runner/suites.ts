@@ -8,8 +8,10 @@ export type Suite = "quick" | "long" | "connectors";
 
 /** The files without a server that are too slow for the quick suite. Each run prints its slowest files. */
 export const slowFiles: readonly string[] = [
+  "connectors/file/many_files",
   "connectors/formats/cell_types",
   "connectors/formats/lake_rules",
+  "connectors/formats/unreadable_input",
   "connectors/hosting/faults",
   "connectors/hosting/hosting",
   "connectors/hosting/large_records",
