@@ -57,24 +57,19 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
     },
   );
 
-  await t.step("shows a statement that replaces the primary key", async () => {
+  await t.step("follows one new primary key after another", async () => {
     await using trial = await start("rekeyed");
     await trial.source.unsafe(items);
     await trial.apply();
     for (
-      const [migration, column] of [
-        [
-          `alter table items add part int default 1, drop constraint items_pkey, add primary key (id, part);
+      const migration of [
+        `alter table items add part int default 1, drop constraint items_pkey, add primary key (id, part);
         insert into items values (1, 'again', 2)`,
-          "part",
-        ],
-        ["alter table items drop id, add primary key (name)", "name"],
+        "alter table items drop id, add primary key (name)",
       ]
     ) {
       await trial.equal();
-      await trial.source.unsafe(migration!);
-      const reason = await trial.stopped("copy", `"${column}" is null`);
-      await trial.target.unsafe(reason.split("Run there: ")[1]!);
+      await trial.source.unsafe(migration);
     }
     await trial.source`insert into items values ('new', 1)`;
     await trial.equal();
@@ -95,6 +90,11 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
       await source.unsafe(
         `alter table a rename to b; delete from b where id = 2;
       alter table b rename to a`,
+      );
+      await trial.equal();
+      await source.unsafe(
+        `alter table a rename name to title; update a set title = 'new';
+      alter table a rename title to name`,
       );
       await trial.equal();
       await router.ctl("disable", "renamed");

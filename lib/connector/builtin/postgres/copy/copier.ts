@@ -76,7 +76,7 @@ export class Copier {
   #waitsFor: string | undefined;
   #markedMs = 0;
   readonly visibility: Visibility;
-  /** The tables whose notice a mirror has asked for. The next marker clears them. */
+  /** The tables whose notice is due, although the catalog has not changed. The next marker clears them. */
   readonly toAnnounce = new Set<number>();
   readonly #parts: CopierParts;
   #step: Step | undefined;

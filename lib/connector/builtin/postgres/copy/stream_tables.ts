@@ -172,6 +172,8 @@ export class StreamTables implements ChangeObserver {
     if (catalog.doubtOf(id) || !now && catalog.isPartition(id)) {
       return relation;
     }
+    // If this form came and went between two looks at the catalog, nothing else would announce the present one.
+    if (now && !isCurrent(relation, now)) copier.toAnnounce.add(id);
     const reading = readingOf(relation, now, copier.state, catalog);
     if (!reading) return relation;
     if (reading.needsCopy) copier.state = copyAgain(copier.state, id);
