@@ -77,8 +77,9 @@ Deno.test("every method of every service answers through a follower and through 
     assertEquals(paths.filter((path) => !called.has(path)), []);
     assertEquals(unanswered, [
       ...Object.values(raft.methods).map(({ path }) => path),
-      // It answers only for a mirror, which needs the servers of the connector tests.
+      // These answer only for a mirror, which needs the servers of the connector tests.
       "/conveyor.router.SourceAdmin/Verify",
+      "/conveyor.router.SourceAdmin/Cutover",
     ]);
   });
 });
