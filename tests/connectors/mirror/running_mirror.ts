@@ -6,6 +6,9 @@ import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 import { difference, type Target } from "./targets.ts";
 
+/** A comparison reads all rows, and would take the processors from the mirror. */
+const comparisonPollMs = 500;
+
 export class RunningMirror {
   /** The stops whose advice was taken. */
   readonly stops: string[] = [];
@@ -72,7 +75,7 @@ export class RunningMirror {
     await until(async () => {
       await this.#obey();
       return !(differs = await difference(source.sql, target, prefix));
-    }).catch((error) => {
+    }, comparisonPollMs).catch((error) => {
       throw new Error(`${error.message}\n${differs}`, { cause: error });
     });
   }
