@@ -16,3 +16,5 @@ export const poolRedialMs = 1_000;
 export const connectionIdleMs = 10_000;
 /** Time for which a query's pass or an HTTP request counts against the bound of its server. Then the next one starts beside it. */
 export const dialTurnMs = 2_000;
+/** Bytes of one read from the socket of a source. More come with the next read. */
+export const socketReadBytes = 128 * 1024;

@@ -8,7 +8,7 @@ import {
   withDatabase,
 } from "../../../lib/connector/builtin/postgres/database.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { ReplicationSocket } from "../../../lib/connector/builtin/postgres/replication_socket.ts";
+import { PacedSocket } from "../../../lib/connector/connection/paced_socket.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
@@ -59,7 +59,7 @@ testOrSkip(postgresMissing, "postgres URLs", async (t) => {
   );
   await using standby = await server.startStandby();
 
-  const ours = async (url: string, transport?: ReplicationSocket) => {
+  const ours = async (url: string, transport?: PacedSocket) => {
     const options = optionsOf(postgresSink, { url, table: "t" });
     const client = connect(options, {}, transport && { transport });
     try {
@@ -76,7 +76,7 @@ testOrSkip(postgresMissing, "postgres URLs", async (t) => {
       const session = await server.psql(url, sessionSql) ?? "refused";
       assertMatch(session, expected, url);
       assertEquals(await ours(url), session, url);
-      assertEquals(await ours(url, new ReplicationSocket()), session, url);
+      assertEquals(await ours(url, new PacedSocket()), session, url);
     }
   };
   const at = (query: string, login = "postgres:elephant", host = "127.0.0.1") =>
@@ -210,7 +210,7 @@ testOrSkip(postgresMissing, "postgres URLs", async (t) => {
     );
     await sql`create role "a b" login password 'c d'`;
     await sql`create database "e f"`;
-    for (const transport of [undefined, new ReplicationSocket()]) {
+    for (const transport of [undefined, new PacedSocket()]) {
       assertMatch(
         await ours(at("user=a+b&password=c+d&dbname=e+f"), transport),
         /^a b e f /,

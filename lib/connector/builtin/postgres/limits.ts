@@ -63,8 +63,6 @@ export const postgresKeptLookMs = 50;
 export const postgresWarningsMax = 20;
 /** Changes or rows that are received and not yet read. With more, the source stops reading its socket. */
 export const postgresReadAheadBytes = 384 * 1024;
-/** Bytes of one read from a replication connection. More come with the next read. */
-export const postgresReadBytes = 128 * 1024;
 /** Records and payload bytes that a source yields at a time. More go into its next event. */
 export const postgresEventRecords = 2_500;
 export const postgresEventBytes = 1024 * 1024;

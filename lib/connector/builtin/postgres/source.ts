@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
+import { PacedSocket } from "../../connection/paced_socket.ts";
 import type { Connections } from "../../connection/pool.ts";
 import { answerOf } from "../../connection/session_writer.ts";
 import type {
@@ -62,7 +63,6 @@ import {
 } from "./position.ts";
 import { PublicationKeeper } from "./publication_keeper.ts";
 import { postgresDialect } from "./query/session.ts";
-import { ReplicationSocket } from "./replication_socket.ts";
 import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource, mirroredTables } from "./source_check.ts";
 import {
@@ -144,7 +144,7 @@ class SlotReader implements Reader {
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
-    const socket = new ReplicationSocket();
+    const socket = new PacedSocket();
     const { existing_rows } = this.#options;
     const settings = { ...replication, ...existing_rows && mirrorText };
     const sql = connect(this.#options, settings, {
@@ -178,7 +178,7 @@ class SlotReader implements Reader {
 
   async *#changes(
     sql: Sql,
-    socket: ReplicationSocket,
+    socket: PacedSocket,
     read: ReadStart,
   ): AsyncGenerator<ReadEvent> {
     const { cursor, signal, keepGap, until } = read;

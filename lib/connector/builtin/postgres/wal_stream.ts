@@ -7,13 +7,14 @@ import postgres from "postgres";
 import { systemClock } from "../../../base/clock.ts";
 import { nextTurn } from "../../../base/pause.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import { socketReadBytes } from "../../connection/limits.ts";
+import type { PacedSocket } from "../../connection/paced_socket.ts";
 import {
   postgresBusyChanges,
   postgresBusyWindowMs,
   postgresFloodChanges,
   postgresGatherMs,
   postgresReadAheadBytes,
-  postgresReadBytes,
   postgresReadPauseMs,
   postgresSilenceMs,
   postgresSmallReadBytes,
@@ -21,7 +22,6 @@ import {
   postgresThreadSleepMs,
 } from "./limits.ts";
 import { epochMicros } from "./pgoutput.ts";
-import type { ReplicationSocket } from "./replication_socket.ts";
 
 /** Gets the message that starts at `at`. Returns false if it has no room for another message. */
 export type WalVisitor = (view: DataView, at: number) => boolean;
@@ -38,7 +38,7 @@ const frame = {
 };
 
 export class WalStream {
-  readonly #socket: ReplicationSocket;
+  readonly #socket: PacedSocket;
   readonly #onNotice: (notice: postgres.PostgresError) => void;
   readonly #statusTimer = setInterval(() => this.#tick(), postgresStatusMs);
   readonly #forData = new Wait();
@@ -57,7 +57,7 @@ export class WalStream {
 
   /** `command` starts the replication. The stream ends when the socket is closed. */
   constructor(
-    socket: ReplicationSocket,
+    socket: PacedSocket,
     command: string,
     startLsn: bigint,
     onNotice: (notice: postgres.PostgresError) => void,
@@ -155,7 +155,7 @@ export class WalStream {
     // One allocation for a large change, with room for the start of the next.
     const size = left >= headBytes ? received.view.getUint32(this.#at + 1) : 0;
     if (size > postgresReadAheadBytes && size > left) {
-      received.reserve(size - left + postgresReadBytes);
+      received.reserve(size - left + socketReadBytes);
     }
     if (!this.#isGathering || this.#isFull) this.#forData.end();
   }

@@ -3,10 +3,10 @@
  * answer that grows too large is cut, and the connection is closed, so the size of rows need not be known.
  */
 import { ByteWriter } from "../../../../data/byte_writer.ts";
+import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresChunkBytesMax } from "../limits.ts";
-import { ReplicationSocket } from "../replication_socket.ts";
 import { requestOf } from "../request.ts";
 import { errorOf } from "../wal_stream.ts";
 import type { Rows } from "./chunk.ts";
@@ -23,7 +23,7 @@ const frame = { row: 68, error: 69, ready: 90 };
 
 export class RowConnection {
   isClosed = false;
-  readonly #socket = new ReplicationSocket();
+  readonly #socket = new PacedSocket();
   readonly #sql: Sql;
   #isOpen = false;
   #received = new ByteWriter();

@@ -5,10 +5,10 @@
 import { Buffer } from "node:buffer";
 import { abortable } from "../../../../base/abortable.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
+import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresReadAheadBytes } from "../limits.ts";
-import { ReplicationSocket } from "../replication_socket.ts";
 import { requestOf } from "../request.ts";
 import { errorOf } from "../wal_stream.ts";
 
@@ -32,7 +32,7 @@ export class ResultStream {
   steps = 0;
   /** True while a call waits for the server. */
   isWaiting = false;
-  readonly #socket = new ReplicationSocket();
+  readonly #socket = new PacedSocket();
   readonly #sql: Sql;
   readonly #ending = new AbortController();
   readonly #received = new ByteWriter();

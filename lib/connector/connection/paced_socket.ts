@@ -3,9 +3,14 @@
  * Reads are paced below TLS: a paused socket of Deno's node:tls keeps reading into memory.
  */
 import { Duplex } from "node:stream";
-import { postgresReadBytes } from "./limits.ts";
-import type { Transport } from "./login/greeting.ts";
-import type { LoginPlan, Server } from "./login/login_plan.ts";
+import { socketReadBytes } from "./limits.ts";
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+  /** Set for a Unix socket. */
+  readonly path: string | undefined;
+}
 
 export interface Receiver {
   /** The bytes are valid only during the call. */
@@ -15,7 +20,7 @@ export interface Receiver {
   end(error?: Error): void;
 }
 
-export class ReplicationSocket implements Transport {
+export class PacedSocket {
   #dialing: AbortController | undefined;
   #plain: Duplex | undefined;
   #secure: Duplex | undefined;
@@ -23,8 +28,8 @@ export class ReplicationSocket implements Transport {
 
   /** Replaces the connection. */
   async open(
-    { host, port, path }: Server,
-    { keepAliveMs }: LoginPlan,
+    { host, port, path }: Address,
+    { keepAliveMs }: { readonly keepAliveMs: number },
     signal: AbortSignal,
   ): Promise<Duplex> {
     this.close();
@@ -75,7 +80,7 @@ export class ReplicationSocket implements Transport {
   }
 
   async #read(tcp: Deno.Conn, plain: Duplex): Promise<void> {
-    const buffer = new Uint8Array(postgresReadBytes);
+    const buffer = new Uint8Array(socketReadBytes);
     for (let size; (size = await tcp.read(buffer)) !== null;) {
       if (this.#secure || !this.#receiver) plain.push(buffer.slice(0, size));
       else this.#receiver.data(buffer.subarray(0, size));

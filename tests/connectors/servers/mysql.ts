@@ -1,0 +1,233 @@
+/**
+ * A MySQL or MariaDB server for one test. `.ci/servers/mysql` and `mariadb` install them. With
+ * CONVEYOR_TEST_MYSQL, MySQL comes from that folder of the servers.
+ */
+import { cpSync, existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { withConnection } from "../../../lib/connector/builtin/mysql/connection.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { signalled } from "../../fixtures/process/signalled.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { serversFolder, tlsFolder } from "./server_program.ts";
+
+export const flavors = ["mysql", "mariadb"] as const;
+export type Flavor = typeof flavors[number];
+
+const home = `${serversFolder}/${
+  Deno.env.get("CONVEYOR_TEST_MYSQL") ?? "mysql"
+}`;
+const sharedFlags = [
+  ...["--no-defaults", "--skip-name-resolve", "--innodb-doublewrite=0"],
+  ...["--innodb-buffer-pool-size=32M", "--innodb-use-native-aio=0"],
+  ...Deno.uid() === 0 ? ["--user=root"] : [],
+];
+
+const kinds = {
+  mysql: {
+    missing: "MySQL is not installed; run .ci/servers/mysql",
+    server: `${home}/bin/mysqld`,
+    client: `${home}/bin/mysql`,
+    template: `${home}/template`,
+    install: [`${home}/bin/mysqld`, "--initialize-insecure", "--skip-log-bin"],
+    sizes: ["--innodb-redo-log-capacity=16M", "--performance-schema=OFF"],
+    flags: [
+      ...["--mysqlx=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON"],
+      "--innodb-flush-method=nosync",
+    ],
+  },
+  mariadb: {
+    missing: "MariaDB is not installed; run .ci/servers/mariadb",
+    server: "/usr/sbin/mariadbd",
+    client: "/usr/bin/mariadb",
+    template: `${serversFolder}/mariadb/template`,
+    install: ["/usr/bin/mariadb-install-db", "--skip-test-db"],
+    sizes: ["--innodb-log-file-size=16M"],
+    flags: [
+      ...["--binlog-format=ROW", "--log-slave-updates", "--debug-no-sync"],
+      ...["--max-allowed-packet=64M", "--character-set-server=utf8mb4"],
+    ],
+  },
+};
+
+/** The reason why the server cannot run, or undefined. */
+export function mysqlMissing(flavor: Flavor): string | undefined {
+  return existsSync(kinds[flavor].server) ? undefined : kinds[flavor].missing;
+}
+
+/** None of this is in the binlog, so a new server has no transactions. */
+const firstStatements = `set sql_log_bin = 0;
+create user if not exists admin identified by 'dolphin';
+grant all on *.* to admin with grant option;
+create database if not exists shop;
+`;
+
+/**
+ * Has the user "admin" and the database "shop", and writes a binlog with GTIDs. It offers TLS for
+ * "localhost" with `tests/fixtures/net/tls/ca.pem`.
+ */
+export class MySqlServer implements AsyncDisposable {
+  readonly port: number = freePort();
+  readonly url: string = `mysql://admin:dolphin@127.0.0.1:${this.port}/shop`;
+  readonly folder: string = Deno.makeTempDirSync({ prefix: "conveyor-mysql-" });
+  readonly socket: string = `${this.folder}/socket`;
+  #process: Deno.ChildProcess | undefined;
+
+  private constructor(readonly flavor: Flavor) {}
+
+  /** `flags` are those of the server, such as `--binlog-row-metadata=MINIMAL`. */
+  static async start(
+    flavor: Flavor,
+    ...flags: readonly string[]
+  ): Promise<MySqlServer> {
+    await using unlessStarted = new AsyncDisposableStack();
+    const server = unlessStarted.use(new MySqlServer(flavor));
+    const { folder } = server;
+    cpSync(await templateOf(flavor), `${folder}/data`, { recursive: true });
+    await Deno.writeTextFile(`${folder}/first.sql`, firstStatements);
+    await server.restart(...flags);
+    unlessStarted.move();
+    return server;
+  }
+
+  /** Starts a server that replicates this one from its first transaction. */
+  async startReplica(...flags: readonly string[]): Promise<MySqlServer> {
+    await using unlessStarted = new AsyncDisposableStack();
+    const replica = unlessStarted.use(
+      await MySqlServer.start(this.flavor, ...flags),
+    );
+    await replica.follow(this);
+    unlessStarted.move();
+    return replica;
+  }
+
+  async follow({ port }: MySqlServer): Promise<void> {
+    const login = `source_host = '127.0.0.1', source_port = ${port},
+      source_user = 'admin', source_password = 'dolphin', source_connect_retry = 1`;
+    await this.query(
+      "stop replica",
+      this.flavor === "mysql"
+        ? `change replication source to ${login}, source_auto_position = 1, get_source_public_key = 1`
+        : `change master to ${
+          login.replaceAll("source_", "master_")
+        }, master_use_gtid = current_pos`,
+      "start replica",
+    );
+  }
+
+  /** Waits until this replica has all that `primary` has now. */
+  async catchUp(primary: MySqlServer): Promise<void> {
+    const [executed, wait] = this.flavor === "mysql"
+      ? ["gtid_executed", "wait_for_executed_gtid_set"]
+      : ["gtid_binlog_pos", "master_gtid_wait"];
+    const gtids = await primary.value(`select @@global.${executed}`);
+    await until(async () =>
+      await this.value(`select ${wait}('${gtids}', 1)`) === "0"
+    );
+  }
+
+  /** Makes this replica a primary. */
+  async promote(): Promise<void> {
+    await this.query("stop replica", "reset replica all");
+  }
+
+  /** Runs the statements in one new session, with the server's `sql_mode`. Returns the rows of the last. */
+  query<Row = Record<string, unknown>>(
+    ...statements: readonly string[]
+  ): Promise<Row[]> {
+    const url = `${this.url}?socket=${this.socket}`;
+    return withConnection({ url }, async (connection) => {
+      let rows: Row[] = [];
+      for (const each of statements) rows = await connection.query(each);
+      return rows;
+    }, { sql_mode: "default" });
+  }
+
+  /** The first value of a query, as text. */
+  async value(query: string): Promise<string> {
+    return `${Object.values((await this.query(query))[0] ?? {})[0]}`;
+  }
+
+  async count(table: string): Promise<number> {
+    return Number(await this.value(`select count(*) from ${table}`));
+  }
+
+  /** The output of the server's own client for a script, with tabs and without names of columns. */
+  async client(script: string): Promise<string> {
+    const path = `${this.folder}/${crypto.randomUUID()}.sql`;
+    await Deno.writeTextFile(path, script);
+    return await run("sh", [
+      ...["-c", `exec "$@" <${path}`, "sh", kinds[this.flavor].client],
+      ...["--no-defaults", `--socket=${this.socket}`, "-uadmin", "-pdolphin"],
+      ...["--default-character-set=utf8mb4", "-BN", "shop"],
+    ]);
+  }
+
+  async kill(): Promise<void> {
+    if (this.#process) signalled(this.#process, "SIGKILL");
+    await this.#process?.status;
+    this.#process = undefined;
+  }
+
+  /** Kills the server with SIGKILL if it runs, and starts it with the same data and port. */
+  async restart(...flags: readonly string[]): Promise<void> {
+    await this.kill();
+    const { folder, port } = this, kind = kinds[this.flavor];
+    const started = this.#process = new Deno.Command(kind.server, {
+      args: [
+        ...[...sharedFlags, ...kind.sizes, ...kind.flags],
+        ...[`--datadir=${folder}/data`, `--init-file=${folder}/first.sql`],
+        ...[`--tmpdir=${folder}`, `--log-error=${folder}/error.log`],
+        ...["--bind-address=127.0.0.1", `--port=${port}`],
+        ...[`--socket=${this.socket}`, `--server-id=${port}`],
+        ...["--log-bin=binlog", "--relay-log=relay", "--sync-binlog=0"],
+        "--binlog-row-metadata=FULL",
+        `--ssl-ca=${tlsFolder}/ca.pem`,
+        `--ssl-cert=${tlsFolder}/server.pem`,
+        ...[`--ssl-key=${tlsFolder}/server.key`, ...flags],
+      ],
+      stdin: "null",
+      stdout: "null",
+      stderr: "null",
+    }).spawn();
+    let hasEnded = false;
+    started.status.then(() => hasEnded = true);
+    await until(() => {
+      if (hasEnded) {
+        throw new Error(Deno.readTextFileSync(`${folder}/error.log`));
+      }
+      return this.query("select 1").then(() => true, () => false);
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
+    await Deno.remove(this.folder, { recursive: true });
+  }
+}
+
+/** A new data directory takes MySQL ten seconds, so the first test makes one for all. */
+async function templateOf(flavor: Flavor): Promise<string> {
+  const { template, install: [program, ...flags], sizes } = kinds[flavor];
+  await Deno.mkdir(dirname(template), { recursive: true });
+  using lock = await Deno.open(`${template}.lock`, {
+    create: true,
+    write: true,
+  });
+  await lock.lock(true);
+  if (existsSync(template)) return template;
+  const data = await Deno.makeTempDir({ dir: dirname(template) });
+  await run(program!, [
+    ...[...sharedFlags, ...sizes, ...flags, `--datadir=${data}`],
+  ]);
+  // Each server makes its own UUID.
+  if (flavor === "mysql") await Deno.remove(`${data}/auto.cnf`);
+  await Deno.rename(data, template);
+  return template;
+}
+
+async function run(program: string, args: string[]): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(program, { args })
+    .output();
+  if (!success) throw new Error(new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout);
+}
