@@ -27,6 +27,35 @@ export const mirrorKeptPartitionsMax = 500;
 /** The first pause and the longest one before a mirror tries a table again that waits. */
 export const mirrorRetryFirstMs = 1_000;
 export const mirrorRetryMsMax = 30_000;
+/** Dropped columns that one entry of `exclude_columns` remembers. The entry forgets the oldest. */
+export const goneExclusionsMax = 100;
+/** Columns that are compared between a new table and the table of an excluded column. Later columns do not count. */
+export const siblingNamesMax = 32;
+/** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
+export const chunkBytes = 2 * 1024 * 1024;
+export const chunkBytesMax = 6 * 1024 * 1024;
+/** Rows of a table's first chunk, and of any chunk. More go into the next. */
+export const chunkFirstRows = 1_000;
+export const chunkRowsMax = 50_000;
+/** Pause after a chunk has failed. Changes flow meanwhile. */
+export const chunkRetryMs = 500;
+/** Time for a chunk or a look at the catalog. Then the source reconnects. */
+export const copyStepTimeoutMs = 120_000;
+/** Pause between two reports of a mirror's source for the status. */
+export const copyReportMs = 2_000;
+/** Keys that a cursor names to be read again. With more, their table is copied again. */
+export const againKeysMax = 1_000;
+/** Records and payload bytes of a chunk that a source yields at a time. More go into its next event. */
+export const chunkEventRecords = 2_500;
+export const chunkEventBytes = 1024 * 1024;
+/** After this time at one event or step, the status says what a copy waits for. */
+export const copyLateMs = 1_000;
+/** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
+export const inspectionPageRows = 5_000;
+/** Names of each kind of object that `verify` lists as not mirrored. It counts the others. */
+export const inspectionNamesMax = 20;
+/** Time that `verify` waits for the lock of a table. Then it fails. */
+export const inspectionLockMs = 60_000;
 /** Keys of a target that `verify` looks up at the source at once. */
 export const inspectionKeys = 1_000;
 /** Rows that differ and have no verdict yet. With this many, `verify` judges them before it reads on. */

@@ -9,6 +9,11 @@ import type { Facts, Uses } from "../../facts.ts";
 import { tls } from "../../login/tls_option.ts";
 import { nameOption } from "../../names/name_option.ts";
 import {
+  hasParts,
+  hasWildcard,
+  matcherOf,
+} from "../../names/table_patterns.ts";
+import {
   checked,
   choice,
   flag,
@@ -40,7 +45,6 @@ import {
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
 import { UrlFault } from "./login/url.ts";
-import { hasParts, hasWildcard, matcherOf } from "./table_patterns.ts";
 
 /** Routers before level 4 take only one host in its usual place, and send these parameters to the server. */
 const urlOfLevel4 =

@@ -74,28 +74,10 @@ export const postgresFillCharsMax = 1_000;
 export const postgresListedPartitionsMax = 1_500;
 /** Tables and partitions whose columns fit into a cursor. With more, each migration costs a copy of its table. */
 export const postgresDetailedTablesMax = 5_000;
-/** Dropped columns that one entry of `exclude_columns` remembers. The entry forgets the oldest. */
-export const postgresGoneExclusionsMax = 100;
-/** Columns that are compared between a new table and the table of an excluded column. Later columns do not count. */
-export const postgresSiblingNamesMax = 32;
-/** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
-export const postgresChunkBytes = 2 * 1024 * 1024;
-export const postgresChunkBytesMax = 6 * 1024 * 1024;
-/** Rows of a table's first chunk, and of any chunk. More go into the next. */
-export const postgresChunkFirstRows = 1_000;
-export const postgresChunkRowsMax = 50_000;
 /** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
 export const postgresChunkLockTimeoutMs = 100;
-/** Pause after a chunk has failed. Changes flow meanwhile. */
-export const postgresChunkRetryMs = 500;
 /** Pause between two looks at the transactions that a copy waits for. */
 export const postgresWriterPollMs = 20;
-/** Time for a chunk or a look at the catalog. Then the source reconnects. */
-export const postgresCopyStepTimeoutMs = 120_000;
-/** Pause between two reports of a mirror's source for the status. */
-export const postgresReportMs = 2_000;
-/** Keys that a cursor names to be read again. With more, their table is copied again. */
-export const postgresAgainKeysMax = 1_000;
 /** With this many changes in about this time, a source is busy. Below it, no change waits. */
 export const postgresBusyChanges = 250;
 export const postgresBusyWindowMs = 100;
@@ -113,12 +95,6 @@ export const postgresQueryLookMs = 2_000;
 export const postgresQueryHeldMsMax = 300_000;
 /** Silence of a query. Then the source reconnects, unless the server confirms that the query runs. */
 export const postgresQuerySilenceMs = 30_000;
-/** Rows of a source that `verify` compares at once. A page also has the size of a chunk at most. */
-export const inspectionPageRows = 5_000;
-/** Names of each kind of object that `verify` lists as not mirrored. It counts the others. */
-export const inspectionNamesMax = 20;
-/** Time that `verify` waits for the lock of a table. Then it fails. */
-export const inspectionLockMs = 60_000;
 /** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
 export const draftLockIdleMs = 60_000;
 export const draftLockBeatMs = 2_000;

@@ -3,6 +3,7 @@
  * whose updates PostgreSQL would then refuse.
  */
 import { quote } from "../../../base/errors.ts";
+import { hasWildcard, matcherOf } from "../../names/table_patterns.ts";
 import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql } from "./database.ts";
 import type { SourceOptions } from "./definition.ts";
@@ -15,7 +16,6 @@ import {
   tableWarnings,
   writeHazard,
 } from "./source_tables.ts";
-import { hasWildcard, matcherOf } from "./table_patterns.ts";
 
 /**
  * Marks the publications that a source has created. It changes and drops no others. Routers of

@@ -6,12 +6,12 @@ import type {
   StageName,
   TableName,
 } from "../../contract.ts";
+import { hasWildcard } from "../../names/table_patterns.ts";
 import { checkCopy } from "./copy/copy_check.ts";
 import { databaseIdOf, misfit, type Sql, withDatabase } from "./database.ts";
 import { slotOf, type SourceOptions } from "./definition.ts";
 import { postgresCheckSearchMs } from "./limits.ts";
 import { inspect, type Inspection } from "./slot.ts";
-import { hasWildcard } from "./table_patterns.ts";
 
 interface Server {
   readonly mayCreate: boolean;

@@ -1,9 +1,10 @@
 /** Adds the notice of a table before the first record that needs it. */
 import type { SourceType, TableNotice } from "../../../../data/table_change.ts";
+import { hasCopy } from "../../../../mirror/copy/progress.ts";
+import type { CopyRecords, Place } from "../../../../mirror/copy/records.ts";
 import { postgresListedPartitionsMax } from "../limits.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
-import type { CopyRecords, Place } from "./copy_records.ts";
-import { type CopyState, hasCopy, rulesOf } from "./copy_state.ts";
+import { type CopyState, rulesOf } from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
 import { partitioningOf, recordText } from "./partitioning.ts";
 import type { MigrationRules } from "./table_marks.ts";

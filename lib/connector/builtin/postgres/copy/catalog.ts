@@ -3,6 +3,19 @@
  * table's next change, and never of a new enum label. So the catalog is read again every few seconds.
  */
 import { systemClock } from "../../../../base/clock.ts";
+import {
+  type ExcludedTables,
+  excludedTables,
+  excludedTablesName,
+  renamedDoubt,
+} from "../../../../mirror/copy/excluded_tables.ts";
+import {
+  type Excluder,
+  excluderOf,
+  type Exclusions,
+  exclusionsName,
+  review,
+} from "../../../../mirror/copy/exclusions.ts";
 import type { StageContext } from "../../../contract.ts";
 import {
   databaseIdOf,
@@ -30,19 +43,6 @@ import {
 } from "./catalog_tables.ts";
 import { CatalogTypes, type TypeUse } from "./catalog_types.ts";
 import type { CopyState } from "./copy_state.ts";
-import {
-  type Excluder,
-  excluderOf,
-  type Exclusions,
-  exclusionsName,
-  review,
-} from "./exclusions.ts";
-import {
-  type ExcludedTables,
-  excludedTables,
-  excludedTablesName,
-  renamedDoubt,
-} from "./excluded_tables.ts";
 import { sumOf } from "./layouts.ts";
 import { type MarkedColumn, nameSum } from "./table_marks.ts";
 

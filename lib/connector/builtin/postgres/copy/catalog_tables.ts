@@ -1,11 +1,14 @@
 /** Describes the published tables as the stream sends them. It locks no table of the source's own publication. */
 import { quote } from "../../../../base/errors.ts";
+import {
+  type Excluder,
+  excluderOf,
+} from "../../../../mirror/copy/exclusions.ts";
+import { matcherOf } from "../../../names/table_patterns.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { postgresFillCharsMax } from "../limits.ts";
 import { needsKey } from "../source_tables.ts";
-import { matcherOf } from "../table_patterns.ts";
-import { type Excluder, excluderOf } from "./exclusions.ts";
 import { sumOf } from "./layouts.ts";
 import type { TreeNode } from "./partitioning.ts";
 import type {

@@ -2,18 +2,18 @@
  * Reads the next rows of a table, or single rows by their keys. Only the server orders and compares
  * keys. Each query is a transaction of its own, and its size follows the size of the rows before it.
  */
+import {
+  type Key,
+  nextChunkRows,
+  type Running,
+} from "../../../../mirror/copy/progress.ts";
+import { chunkFirstRows, chunkRowsMax } from "../../../../mirror/limits.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Settings } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import {
-  postgresChunkBytes,
-  postgresChunkFirstRows,
-  postgresChunkLockTimeoutMs,
-  postgresChunkRowsMax,
-} from "../limits.ts";
+import { postgresChunkLockTimeoutMs } from "../limits.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
 import type { Rows } from "./chunk.ts";
-import type { Key, Running } from "./copy_state.ts";
 import { type Answer, RowConnection } from "./row_connection.ts";
 
 const planning = {
@@ -38,7 +38,7 @@ export class ChunkReader {
   constructor(
     options: ServerOptions,
     settings: Settings,
-    rowsMax: number = postgresChunkRowsMax,
+    rowsMax: number = chunkRowsMax,
   ) {
     this.#rowsMax = rowsMax;
     this.#options = options;
@@ -51,7 +51,7 @@ export class ChunkReader {
   ): Promise<Rows & { readonly isLast: boolean }> {
     const limit = this.#next.table === table.id
       ? this.#next.rows
-      : postgresChunkFirstRows;
+      : chunkFirstRows;
     const key = listOf(table.key);
     const answer = await this.#query(
       table,
@@ -61,9 +61,8 @@ export class ChunkReader {
       after ?? [],
     );
     const count = answer.starts.length;
-    const fitting = Math.ceil(count * postgresChunkBytes / answer.bytes);
-    const rows = Math.min(fitting, 8 * limit, this.#rowsMax);
-    this.#next = { table: table.id, rows: Math.max(rows, 1) };
+    const rows = nextChunkRows(limit, count, answer.bytes, this.#rowsMax);
+    this.#next = { table: table.id, rows };
     return { ...answer, isLast: !answer.isCut && count < limit };
   }
 

@@ -6,28 +6,24 @@
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import type { Log } from "../../../../base/log.ts";
-import { lockTimeout, type Sql } from "../database.ts";
 import {
-  postgresChunkRetryMs,
-  postgresStatusMs,
-  postgresWriterPollMs,
-} from "../limits.ts";
+  type ChunkRead,
+  copyAgain,
+  copyAll,
+  isWanted,
+  mayLackRows,
+  readAgain,
+  type Running,
+} from "../../../../mirror/copy/progress.ts";
+import type { Wait } from "../../../../mirror/copy/reporter.ts";
+import { chunkRetryMs, copyLateMs } from "../../../../mirror/limits.ts";
+import { lockTimeout, type Sql } from "../database.ts";
+import { postgresWriterPollMs } from "../limits.ts";
 import { notSent, type Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { Chunk, isSameKey, keyOf } from "./chunk.ts";
 import type { ChunkReader } from "./chunk_reader.ts";
-import type { Wait } from "./copy_report.ts";
-import {
-  copyAgain,
-  type CopyState,
-  follow,
-  type Key,
-  mayLackRows,
-  readAgain,
-  type RowKey,
-  type Running,
-  withDetails,
-} from "./copy_state.ts";
+import { type CopyState, follow, withDetails } from "./copy_state.ts";
 import { type DescribedTable, describeKnown } from "./described_table.ts";
 import { type Message, writeMessage } from "./messages.ts";
 import { Visibility } from "./visibility.ts";
@@ -46,16 +42,10 @@ export interface Arrival extends Step {
   readonly before: CopyState;
 }
 
-export type Read =
-  & { readonly table: DescribedTable; readonly chunk: Chunk }
-  & (
-    | {
-      readonly of: Running;
-      readonly last?: Key | undefined;
-      readonly isLast: boolean;
-    }
-    | { readonly asked: readonly RowKey[] }
-  );
+export type Read = ChunkRead & {
+  readonly table: DescribedTable;
+  readonly chunk: Chunk;
+};
 
 /** Says when `advance` must be called again. With `holds`, no change may pass until then. */
 export interface Pause {
@@ -96,8 +86,7 @@ export class Copier {
   }
 
   get waitsFor(): Wait | undefined {
-    const isLate =
-      systemClock.monotonicMs() - this.#markedMs > postgresStatusMs;
+    const isLate = systemClock.monotonicMs() - this.#markedMs > copyLateMs;
     if (this.#step && isLate) return { waitsFor: "earlier changes to be read" };
     const waitsFor = this.#waitsFor;
     return waitsFor ? { waitsFor, isBlocked: true } : undefined;
@@ -159,13 +148,9 @@ export class Copier {
       if (this.state !== before) this.visibility.awaitWriters();
     }
     const step = { ...arrived, settled, before };
-    const { read } = step, { running, again } = this.state;
-    // `recopy` may have restarted the copy since this chunk was read.
-    const isWanted = read &&
-      ("of" in read
-        ? read.of === running
-        : read.asked.some((key) => again.includes(key)));
-    return isWanted ? step : { ...step, read: undefined };
+    return step.read && isWanted(this.state, step.read)
+      ? step
+      : { ...step, read: undefined };
   }
 
   /** All routers read the details of notices. */
@@ -176,8 +161,7 @@ export class Copier {
 
   /** Copies all tables again. */
   restart(): void {
-    this.state = Object.keys(this.state.tables).map(Number)
-      .reduce(copyAgain, this.state);
+    this.state = copyAll(this.state);
   }
 
   message(message: Message): void {
@@ -253,14 +237,14 @@ export class Copier {
     } catch (error) {
       if (!(error instanceof postgres.PostgresError)) throw error;
       const name = `${table.schema}.${table.name}`;
-      this.#retryMs = systemClock.monotonicMs() + postgresChunkRetryMs;
+      this.#retryMs = systemClock.monotonicMs() + chunkRetryMs;
       this.#waitsFor = error.code === lockTimeout
         ? `a lock on ${name}`
         : `the server to let it read ${name}: ${error.message}`;
       // The first failure may come from a migration that the catalog does not show yet.
       if (error.code !== lockTimeout && this.#failure === this.#waitsFor) {
         log.error(`The copy waits for ${this.#waitsFor}`);
-        this.#retryMs += 10 * postgresChunkRetryMs;
+        this.#retryMs += 10 * chunkRetryMs;
       }
       this.#failure = this.#waitsFor;
     }

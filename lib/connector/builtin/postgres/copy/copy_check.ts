@@ -1,12 +1,11 @@
 /** Finds what `apply` must say about a source with `existing_rows`. */
 import { quote } from "../../../../base/errors.ts";
+import { checkExclusions } from "../../../../mirror/copy/operator.ts";
 import type { StageMemory } from "../../../contract.ts";
 import { misfit, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import type { PublicationPlan } from "../publication.ts";
-import { matcherOf } from "../table_patterns.ts";
 import { catalogTables, keyObstacle } from "./catalog_tables.ts";
-import { type Exclusions, exclusionsName } from "./exclusions.ts";
 import { partitioningOf } from "./partitioning.ts";
 
 /** Returns warnings, or throws FailedPrecondition. */
@@ -46,39 +45,11 @@ export async function checkCopy(
   // A table that is left out is published when it gets a key.
   const matching = [...published, ...await named([...leftOut?.keys() ?? []])];
   const whole = { ...options, exclude_columns: undefined };
-  const unused = new Set(options.exclude_columns);
-  for (const table of await catalogTables(sql, whole, matching)) {
-    for (const pattern of unused) {
-      const matches = matcherOf([pattern]);
-      if (
-        table.columns.some((it) => matches(table.schema, table.name, it.name))
-      ) {
-        unused.delete(pattern);
-      }
-    }
-  }
-  const warnings: string[] = [];
-  const stored = unused.size > 0 && await memory?.load(exclusionsName);
-  const exclusions: Exclusions = JSON.parse(stored || "{}");
-  for (const pattern of unused) {
-    const { name, column, isGone } = exclusions[pattern]?.held.at(-1) ?? {};
-    if (column) {
-      warnings.push(
-        `"exclude_columns" has ${quote(pattern)}, whose column ${
-          isGone
-            ? "was dropped"
-            : `is now ${quote(`${name}.${column.name}`)}. It stays excluded`
-        }`,
-      );
-      continue;
-    }
-    // A misspelt name would let a secret column through.
-    throw misfit(
-      `"exclude_columns" has ${
-        quote(pattern)
-      }, which matches no column of the tables. Correct or remove it`,
-    );
-  }
+  const warnings = await checkExclusions(
+    await catalogTables(sql, whole, matching),
+    options,
+    memory,
+  );
   for (const table of await catalogTables(sql, options, published)) {
     const name = `${table.schema}.${table.name}`;
     if (!table.isReadable) {

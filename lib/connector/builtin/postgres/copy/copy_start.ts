@@ -1,17 +1,15 @@
 /** Decides whether a read goes on with the copy of its cursor, or must copy all tables again. */
-import { recopyWayOut } from "../../../../mirror/options.ts";
+import {
+  afterGap,
+  firstState,
+  streamCursorOf,
+} from "../../../../mirror/copy/progress.ts";
 import type { ReadGap, StageName } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
 import type { ServerIdentity } from "../cursor_gap.ts";
 import type { Sql } from "../database.ts";
 import { lsnOf } from "../position.ts";
-import {
-  afterGap,
-  type CopyState,
-  firstState,
-  stateOf,
-  streamCursorOf,
-} from "./copy_state.ts";
+import { type CopyState, stateOf } from "./copy_state.ts";
 
 export interface CopyStart {
   readonly cursor: string | undefined;
@@ -54,15 +52,6 @@ export async function forkGap(
     id: `fork at ${fork} of timeline ${server.timeline}`,
     what:
       `Server has lost changes in a failover: the source had read beyond LSN ${fork}, where the new primary took over`,
-  };
-}
-
-/** A mirror that read on would look healthy and be wrong. Passing the gap copies all tables again. */
-export function mirrorGap(gap: ReadGap, { pipelineId }: StageName): ReadGap {
-  return {
-    ...gap,
-    onGap: "stop",
-    wayOut: recopyWayOut(pipelineId),
   };
 }
 

@@ -1,9 +1,13 @@
 // Pure: no I/O, no clock, no randomness.
-/**
- * What a source has copied, and what it must still copy. The state is a part of each cursor, so a copy
- * goes on from its last chunk on any router. Each function returns the same object if nothing changes.
- */
-import { postgresAgainKeysMax, postgresDetailedTablesMax } from "../limits.ts";
+/** Decides which tables and partitions a change of the catalog queues. Each function returns the same state if nothing changes. */
+import {
+  copyAgain,
+  type CopyProgress,
+  hasCopy,
+  keeping,
+  progressOf,
+} from "../../../../mirror/copy/progress.ts";
+import { postgresDetailedTablesMax } from "../limits.ts";
 import {
   hasOnlyGrown,
   type MigrationRules,
@@ -14,43 +18,9 @@ import {
   type TableMarks,
 } from "./table_marks.ts";
 
-export interface CopyState {
-  /** Names the history in which positions are comparable. */
-  readonly origin: string;
-  /** Is added to each LSN, so that positions also rise after a restore of the server. */
-  readonly offset: number;
+export interface CopyState extends CopyProgress<Seen> {
   /** Says since when all routers read the details of notices: since the copy began, or since an update. */
   readonly details?: "always" | "later" | undefined;
-  /** Names the pipeline whose mirrors know the details in `tables`. A cursor outlives its pipeline. */
-  readonly pipeline?: string | undefined;
-  /** The tables that are copied, or that are in `queue` or `running`, by id. */
-  readonly tables: { readonly [id: number]: Seen };
-  readonly queue: readonly Job[];
-  readonly running?: Running | undefined;
-  /** Single rows that must be read again. */
-  readonly again: readonly RowKey[];
-}
-
-/** A copy of a table, or only of one new partition. */
-export interface Job {
-  readonly table: number;
-  readonly partition?: number;
-}
-
-export interface Running extends Job {
-  /** The position at which the copy began. */
-  readonly since: string;
-  /** The last key that was copied. */
-  readonly after?: Key | undefined;
-  readonly rows: number;
-}
-
-/** The server's text of each value, with one character for each byte. */
-export type Key = readonly string[];
-
-export interface RowKey {
-  readonly table: number;
-  readonly key: Key;
 }
 
 export interface MigrationOptions {
@@ -72,17 +42,6 @@ export function rulesOf(
     keepsPartitions: !sendsDetails ||
       (old_partitions ? old_partitions === "keep" : !isNew),
   };
-}
-
-export function firstState(origin: string): CopyState {
-  return { origin, offset: 0, tables: {}, queue: [], again: [] };
-}
-
-/** Forgets all tables, so that each is copied again. Positions go on `lostBytes` and a margin later. */
-export function afterGap(state: CopyState, lostBytes: number): CopyState {
-  // A sink can be ahead of the cursor, but not by this much WAL.
-  const offset = state.offset + Math.max(0, lostBytes) + 2 ** 38;
-  return { ...state, ...firstState(state.origin), offset, running: undefined };
 }
 
 /** From now on notices have details. The mirrors of a new pipeline cannot tell what has changed before their first. */
@@ -146,33 +105,6 @@ export function isCopyDue(
       !hasOnlyGrown(seen, marks);
 }
 
-/** Copies a table from its first row. An unknown table is copied when `follow` finds it. */
-export function copyAgain(state: CopyState, table: number): CopyState {
-  if (!hasCopy(state, table)) return state;
-  const rest = keeping(state, (job) => job.table !== table);
-  return { ...rest, queue: [...rest.queue, { table }] };
-}
-
-/** Reads single rows again. With too many, the whole table is copied. */
-export function readAgain(
-  state: CopyState,
-  table: number,
-  keys: readonly Key[],
-): CopyState {
-  if (!hasCopy(state, table)) return state;
-  if (state.again.length + keys.length > postgresAgainKeysMax) {
-    return copyAgain(state, table);
-  }
-  const added = keys.map((key) => ({ table, key }));
-  return { ...state, again: [...state.again, ...added] };
-}
-
-/** True if a copy of the table has begun, and no other is queued. */
-export function hasCopy({ tables, queue }: CopyState, table: number): boolean {
-  return table in tables &&
-    !queue.some((job) => job.table === table && !job.partition);
-}
-
 /** True if the state has followed the last change of the table's name, key, columns and partitions. */
 export function hasFollowed(
   { tables }: CopyState,
@@ -184,48 +116,6 @@ export function hasFollowed(
     partitions.every((it) => it.id in seen[5]);
 }
 
-/** True if a target may lack a row of the table that no queued copy will bring. */
-export function mayLackRows(state: CopyState, table: number): boolean {
-  return state.running?.table === table ||
-    state.again.some((each) => each.table === table);
-}
-
-/** Starts the next copy of the queue at the position `since`. */
-export function begin(state: CopyState, since: string): CopyState {
-  const [job, ...queue] = state.queue;
-  if (state.running || !job) return state;
-  return { ...state, queue, running: { ...job, since, rows: 0 } };
-}
-
-const texts = new WeakMap<CopyState, string>();
-
-/** JSON has no line break, so the first one ends the state. */
-export function cursorWith(state: CopyState, streamCursor: string): string {
-  if (!texts.has(state)) texts.set(state, JSON.stringify(state));
-  return `${texts.get(state)}\n${streamCursor}`;
-}
-
-/** The part of a cursor that names the position in the stream. */
-export function streamCursorOf(cursor: string): string {
-  return hasState(cursor) ? cursor.slice(cursor.indexOf("\n") + 1) : cursor;
-}
-
-export function stateOf(cursor = ""): CopyState | undefined {
-  return hasState(cursor)
-    ? JSON.parse(cursor.slice(0, cursor.indexOf("\n")))
-    : undefined;
-}
-
-function hasState(cursor: string): boolean {
-  return cursor.startsWith('{"origin":');
-}
-
-function keeping(state: CopyState, stays: (job: Job) => boolean): CopyState {
-  const { queue, running, again } = state;
-  return {
-    ...state,
-    queue: queue.filter(stays),
-    running: running && stays(running) ? running : undefined,
-    again: again.filter(stays),
-  };
+export function stateOf(cursor?: string): CopyState | undefined {
+  return progressOf<CopyState>(cursor);
 }

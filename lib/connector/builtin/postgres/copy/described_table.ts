@@ -2,9 +2,11 @@
 import { sharedFields } from "../../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, tableText } from "../../../../data/table_change.ts";
+import type { CopiedRows } from "../../../../mirror/copy/records.ts";
 import { type Column, columnOf, constant, type Tuple } from "../pgoutput.ts";
+import { writeRow } from "../row_json.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
-import type { Layout } from "./chunk.ts";
+import type { Chunk, Layout } from "./chunk.ts";
 import { type CopyState, rulesOf } from "./copy_state.ts";
 import { EnumValues } from "./enum_values.ts";
 
@@ -33,7 +35,7 @@ export interface DescribedTable extends Layout, Pick<TableShape, "numbers"> {
   readonly enums: EnumValues;
 }
 
-const jsonType = 114, jsonbType = 3802;
+const jsonType = 114, jsonbType = 3802, closingBrace = 125;
 const jsonNullsLabel = constant(',"json_nulls":[');
 
 export function describeTable(
@@ -70,6 +72,25 @@ export function describeTable(
     written,
     writtenKey: written.filter(({ name }) => key.includes(name)),
     json: written.filter(({ type }) => type === jsonbType),
+  };
+}
+
+export function copiedRows(table: DescribedTable, chunk: Chunk): CopiedRows {
+  const { written, writtenKey } = table, { row, count } = chunk;
+  let view: DataView | undefined;
+  return {
+    count,
+    moveTo: (i) =>
+      !(view = chunk.read(i))
+        ? "dropped"
+        : chunk.isAbsent
+        ? "absent"
+        : "present",
+    writeKey: (out) => writeRow(out, view!, writtenKey, row),
+    writeAfter(payload) {
+      writeRow(payload, view!, written, row);
+      writeJsonNulls(payload.byte(closingBrace), view!, table, row);
+    },
   };
 }
 

@@ -1,10 +1,15 @@
 /** Reads the source's rows for `verify`, as a copy would send them. Each query is a short transaction. */
-import { Buffer } from "node:buffer";
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
-import { positionText } from "../../../../data/table_change.ts";
+import { firstState } from "../../../../mirror/copy/progress.ts";
+import { inspectedBatch } from "../../../../mirror/copy/records.ts";
+import {
+  chunkRetryMs,
+  inspectionLockMs,
+  inspectionPageRows,
+} from "../../../../mirror/limits.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import { withoutSize } from "../../../../table/postgres_types.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
@@ -29,19 +34,17 @@ import {
   withDatabase,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import {
-  inspectionLockMs,
-  inspectionPageRows,
-  postgresChunkRetryMs,
-} from "../limits.ts";
 import type { PublicationPlan } from "../publication.ts";
 import { inspect } from "../slot.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { bytesOf, Chunk, type Rows } from "./chunk.ts";
 import { ChunkReader } from "./chunk_reader.ts";
-import { CopyRecords } from "./copy_records.ts";
-import { firstState, stateOf } from "./copy_state.ts";
-import { type DescribedTable, describeKnown } from "./described_table.ts";
+import { type CopyState, stateOf } from "./copy_state.ts";
+import {
+  copiedRows,
+  type DescribedTable,
+  describeKnown,
+} from "./described_table.ts";
 import { backlogAt, writeMark } from "./marks.ts";
 import { notMirrored } from "./not_mirrored.ts";
 
@@ -58,7 +61,7 @@ export class PostgresSourceInspector implements SourceInspector {
   readonly #catalog: Catalog;
   readonly #reader: ChunkReader;
   readonly #closing = new AbortController();
-  #state = firstState("");
+  #state: CopyState = firstState("");
   /** The last mark at which each matching table was published. */
   #publishedMark = "";
 
@@ -200,7 +203,7 @@ export class PostgresSourceInspector implements SourceInspector {
         if (systemClock.monotonicMs() >= endMs) throw error;
         await this.#catalog.refresh();
         if (error.code === lockTimeout) {
-          await pause(postgresChunkRetryMs, signal);
+          await pause(chunkRetryMs, signal);
         } else if (this.#known(name).shape === known.shape) throw error;
         return await attempt();
       }
@@ -224,18 +227,10 @@ export class PostgresSourceInspector implements SourceInspector {
   }
 
   #records(table: DescribedTable, rows: Rows): SourceRows {
-    const chunk = new Chunk(rows, table),
-      records = new CopyRecords(this.#stage);
-    const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
-    const eventTime = { seconds, nanos: 0 };
-    const place = { position: positionText(0n, 0), lsn: "0/0", eventTime };
-    const { pipelineId, stageId } = this.#stage;
-    const sourceId = `${pipelineId}/${stageId}`;
-    const first = { sourceId, partition: 0, sequenceNumber: 1n };
-    const parts = [...records.rows(table, chunk, place), records.take()];
-    const batch = Buffer.concat(
-      parts.flatMap((it) => it?.serialize(first) ?? []),
-    );
+    const chunk = new Chunk(rows, table);
+    const batch = inspectedBatch(this.#stage, table, copiedRows(table, chunk), {
+      "postgres.lsn": "0/0",
+    });
     return { batch, versions: versionsOf(chunk) };
   }
 

@@ -1,4 +1,5 @@
 /** Tells `verify` when the pipeline has settled all that the source had at one moment. */
+import { copyBacklog } from "../../../../mirror/copy/progress.ts";
 import type { Backlog } from "../../../inspection.ts";
 import { type Sql, textParameter } from "../database.ts";
 import { lsnOf } from "../position.ts";
@@ -35,14 +36,11 @@ export async function backlogAt(
   catalog.copied = state.tables;
   await catalog.refresh();
   const tables = [...catalog.tables.values()];
-  const { running, queue, again } = follow(state, tables, catalog.options);
-  const job = running ?? queue[0] ?? again[0];
-  if (job) {
-    const table = catalog.tables.get(job.table);
-    const rows = running ? `, which has ${running.rows} rows so far` : "";
-    const waitsFor = `the copy of ${table?.schema}.${table?.name}${rows}`;
-    return { waitsFor, progress: `${waitsFor} ${JSON.stringify(again[0])}` };
-  }
+  const copy = copyBacklog(
+    follow(state, tables, catalog.options),
+    (id) => catalog.tables.get(id),
+  );
+  if (copy) return copy;
   const altered = tables.find((table) => !hasFollowed(state, table));
   if (altered) {
     const waitsFor = `the migration of ${altered.schema}.${altered.name}`;

@@ -3,8 +3,8 @@
  * the reader of the slot on any router, in order with the changes.
  */
 import { Buffer } from "node:buffer";
+import type { Key } from "../../../../mirror/copy/progress.ts";
 import { type Sql, textParameter } from "../database.ts";
-import type { Key } from "./copy_state.ts";
 
 export type Message =
   /** Marks the place of a chunk. */

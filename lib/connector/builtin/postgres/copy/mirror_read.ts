@@ -6,6 +6,11 @@ import { abortable } from "../../../../base/abortable.ts";
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import { cursorWith } from "../../../../mirror/copy/progress.ts";
+import { CopyRecords, type Place } from "../../../../mirror/copy/records.ts";
+import { CopyReporter } from "../../../../mirror/copy/reporter.ts";
+import { CopySteps } from "../../../../mirror/copy/steps.ts";
+import { copyStepTimeoutMs } from "../../../../mirror/limits.ts";
 import { answerOf } from "../../../connection/session_writer.ts";
 import type {
   ReadEvent,
@@ -24,29 +29,16 @@ import {
   type Sql,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import { postgresCopyStepTimeoutMs, postgresStatusMs } from "../limits.ts";
+import { slotDistance } from "../lag.ts";
+import { postgresStatusMs } from "../limits.ts";
 import type { Position } from "../position.ts";
 import type { WalStream } from "../wal_stream.ts";
 import { Announcer } from "./announcer.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
-import { type Arrival, Copier, type Read, type Step } from "./copier.ts";
-import { CopyRecords, type Place } from "./copy_records.ts";
-import {
-  CopyReporter,
-  forPipeline,
-  type Unpublished,
-  type Wait,
-} from "./copy_report.ts";
-import {
-  begin,
-  type CopyState,
-  cursorWith,
-  type Job,
-  rulesOf,
-  stateOf,
-} from "./copy_state.ts";
-import type { DescribedTable } from "./described_table.ts";
+import { type Arrival, Copier, type Step } from "./copier.ts";
+import { type CopyState, rulesOf, stateOf } from "./copy_state.ts";
+import { copiedRows, type DescribedTable } from "./described_table.ts";
 import { StreamTables } from "./stream_tables.ts";
 import { hasLostPartition } from "./table_marks.ts";
 
@@ -57,7 +49,8 @@ export interface Stream {
   /** The gaps that were found beside the stream. */
   readonly gaps: ReadGap[];
   readonly start: ReadStart;
-  readonly unpublished: Unpublished;
+  /** Why matching tables are not published, by their names. */
+  readonly unpublished: () => ReadonlyMap<string, string> | undefined;
 }
 
 /** Names a random text in the memory of the stage, which ends with its pipeline. */
@@ -76,13 +69,12 @@ export class MirrorRead {
   readonly #records: CopyRecords;
   readonly #announcer: Announcer;
   #announcedTables: Step["tables"] | undefined;
-  readonly #announcedJobs = new WeakSet<Job>();
+  readonly #steps: CopySteps<KnownTable, DescribedTable>;
   /** The cursor of the last event. Records that are not in the WAL repeat it. */
   #cursor = "";
   #place!: Place;
   #sendsDetails = false;
-  /** Since when the host has had the last event. */
-  #heldSinceMs = Infinity;
+  #unpublished: Stream["unpublished"] | undefined;
 
   /** `settings` decide the text of values. */
   constructor(
@@ -108,32 +100,31 @@ export class MirrorRead {
     this.observer = new StreamTables(this.#copier, catalog);
     this.#records = new CopyRecords(stage);
     this.#announcer = new Announcer(catalog, this.#records);
-    const waitsFor = (): Wait | undefined =>
-      systemClock.monotonicMs() - this.#heldSinceMs > postgresStatusMs
-        ? forPipeline
-        : this.#copier.waitsFor;
-    this.reporter = new CopyReporter({ sql, slot, catalog, waitsFor });
+    this.#steps = new CopySteps(this.#copier, this.#records, log);
+    this.reporter = new CopyReporter({
+      distance: (cursor) => slotDistance(sql, slot, cursor),
+      tables: () => catalog.tables.values(),
+      leftOut: () => [...this.#unpublished?.() ?? [], ...catalog.leftOut],
+      waitsFor: () => this.#copier.waitsFor,
+    });
   }
 
   async *events(stream: Stream): AsyncGenerator<ReadEvent> {
     const close = (): Promise<unknown> =>
       Promise.all([disconnect(this.#sql), this.#reader.close()]);
     this.#signal.addEventListener("abort", close);
-    const { cursor = "" } = stream.start, ended = new AbortController();
+    const { cursor = "" } = stream.start;
     this.reporter.cursor = stateOf(cursor)?.offset === this.#copier.state.offset
       ? cursor
       : "";
-    const signal = AbortSignal.any([this.#signal, ended.signal]);
-    const { memory } = this.#stage;
-    if (memory) void this.reporter.run(memory, stream.unpublished, signal);
+    this.#unpublished = stream.unpublished;
     try {
-      for await (const event of this.#events(stream)) {
-        this.#heldSinceMs = systemClock.monotonicMs();
-        yield event;
-        this.#heldSinceMs = Infinity;
-      }
+      yield* this.reporter.during(
+        this.#events(stream),
+        this.#stage.memory,
+        this.#signal,
+      );
     } finally {
-      ended.abort();
       this.#signal.removeEventListener("abort", close);
       await close();
     }
@@ -196,7 +187,7 @@ export class MirrorRead {
     if (!records) return 0;
     const { tables, states, position } = this.observer.takeFacts();
     const { batch, cursorAfter: inStream } = records, { count } = batch;
-    this.#place = { ...changes.commit(), position };
+    this.#place = placeOf(changes, position);
     await this.#announce([...tables], states[0]!.state);
     yield* this.#taken();
     const cursorAfter = (i: number): string =>
@@ -230,85 +221,30 @@ export class MirrorRead {
     const copier = this.#copier;
     let later = 0;
     const nextPlace = (): Place =>
-      this.#place = {
-        ...stream.changes.commit(),
-        position: this.observer.position(++later),
-      };
+      this.#place = placeOf(stream.changes, this.observer.position(++later));
     nextPlace();
     if (before.tables !== copier.state.tables) {
       this.observer.describeAgain(settled).forEach(stream.changes.update);
-    }
-    const jobs = copier.state.queue.filter((job) =>
-      !job.partition && !this.#announcedJobs.has(job)
-    );
-    // A target that lacks rows must learn of each queued copy before the first one begins.
-    for (const job of jobs) {
-      this.#announcedJobs.add(job);
-      copier.toAnnounce.add(job.table);
-    }
-    if (
-      tables !== this.#announcedTables || copier.toAnnounce.size > 0 ||
-      before.tables !== copier.state.tables
-    ) {
-      this.#announcedTables = tables;
-      for (const id of copier.toAnnounce) this.#announcer.forget(id);
-      copier.toAnnounce.clear();
       this.#warnOfPartitions(settled, before);
-      // A table must leave its name before a new table takes it.
-      const isNew = ({ id }: KnownTable): number => id in before.tables ? 0 : 1;
-      const ordered = settled.toSorted((a, b) => isNew(a) - isNew(b));
-      await this.#announce(
-        ordered.map((it) => copier.describe(it)),
-        copier.state,
-        tables,
-      );
     }
-    if (read) {
-      await this.#announce([read.table]);
-      const batches = this.#records.rows(read.table, read.chunk, nextPlace());
-      for (const batch of batches) yield this.#event(batch);
-      this.#reader.release();
-      this.#noteRead(read, nextPlace());
-    }
-    await this.#beginNext(settled, nextPlace);
-    yield* this.#taken();
+    const batches = this.#steps.recordsOf({
+      settled,
+      before,
+      hasNewCatalog: tables !== this.#announcedTables,
+      read: read && { ...read, rows: copiedRows(read.table, read.chunk) },
+      nextPlace,
+      forget: (id) => this.#announcer.forget(id),
+      announce: (described, areSettled) =>
+        this.#announce(
+          described,
+          copier.state,
+          areSettled ? tables : undefined,
+        ),
+    });
+    this.#announcedTables = tables;
+    for await (const batch of batches) yield this.#event(batch);
+    if (read) this.#reader.release();
     yield this.#progress(stream);
-  }
-
-  #noteRead(read: Read, place: Place): void {
-    const copier = this.#copier, { state } = copier;
-    if ("asked" in read) {
-      const again = state.again.filter((key) => !read.asked.includes(key));
-      copier.state = { ...state, again };
-      return;
-    }
-    const { of, last: after, isLast, table, chunk } = read;
-    const rows = of.rows + chunk.count;
-    const running = isLast ? undefined : { ...of, after, rows };
-    copier.state = { ...state, running };
-    if (!isLast || of.partition) return;
-    this.#records.notice(table, { kind: "copied", since: of.since }, place);
-    this.#stage.log.info("Table copied", { table: table.name, rows });
-  }
-
-  /** The start comes before the first chunk is read, so that each change in the chunk's time follows it. */
-  async #beginNext(
-    settled: readonly KnownTable[],
-    nextPlace: () => Place,
-  ): Promise<void> {
-    const copier = this.#copier, { running, queue: [job] } = copier.state;
-    if (running || !job) return;
-    const known = settled.find(({ id }) => id === job.table);
-    if (!known) return;
-    const place = nextPlace();
-    if (!job.partition) {
-      const table = copier.describe(known);
-      // A target may have lost the table.
-      this.#announcer.forget(table.id);
-      await this.#announce([table], copier.state, new Map([[known.id, known]]));
-      this.#records.notice(table, { kind: "copy" }, place);
-    }
-    copier.state = begin(copier.state, place.position);
   }
 
   /** Adds a notice for each table whose last one is outdated. */
@@ -370,8 +306,13 @@ export class MirrorRead {
   #answer<T>(work: Promise<T>): Promise<T> {
     return answerOf(
       serverOf(this.#options),
-      postgresCopyStepTimeoutMs,
+      copyStepTimeoutMs,
       abortable(work, this.#signal),
     );
   }
+}
+
+function placeOf(changes: ChangeRecords, position: string): Place {
+  const { lsn, eventTime } = changes.commit();
+  return { position, metadata: { "postgres.lsn": lsn }, eventTime };
 }

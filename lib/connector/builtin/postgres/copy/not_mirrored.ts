@@ -1,6 +1,6 @@
 /** Names the data and objects of the source's database that no mirror gets, for `verify`. */
+import { inspectionNamesMax } from "../../../../mirror/limits.ts";
 import { type Sql, textParameter } from "../database.ts";
-import { inspectionNamesMax } from "../limits.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
 
 /** Returns a line for each kind of thing. `tables` are the mirrored ones. */

@@ -1,10 +1,9 @@
 /** Asks a running source for a new copy. The request is in the WAL, so it outlives any restart. */
-import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import { namedTables } from "../../../../mirror/copy/operator.ts";
+import { againKeysMax } from "../../../../mirror/limits.ts";
 import type { Recopy, StageName } from "../../../contract.ts";
 import { withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import { postgresAgainKeysMax } from "../limits.ts";
-import { matcherOf } from "../table_patterns.ts";
 import {
   type CatalogTable,
   catalogTables,
@@ -28,24 +27,8 @@ export function requestCopy(
     const all = await catalogTables(sql, options, published);
     const chosen = table
       ? all.filter((it) => isTable(it, table))
-      : patterns.length === 0
-      ? all
-      : patterns.flatMap((pattern) => {
-        const matches = matcherOf([pattern]);
-        // The status shows names without quotes.
-        const found = all.filter(({ schema, name }) =>
-          matches(schema, name) || pattern === `${schema}.${name}`
-        );
-        if (found.length > 0) return found;
-        throw new ConveyorError(
-          Code.NotFound,
-          `Cannot copy ${
-            quote(pattern)
-          } again: the source has no such table. ` +
-            `To list its tables, run: conveyor status ${stage.pipelineId}`,
-        );
-      });
-    if (!keys || keys.length > postgresAgainKeysMax) {
+      : namedTables(all, patterns, stage);
+    if (!keys || keys.length > againKeysMax) {
       await writeMessage(sql, { slot, tables: chosen.map(({ id }) => id) });
     } else {
       const bytes = keys.map(bytesOf);

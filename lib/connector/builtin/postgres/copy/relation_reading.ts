@@ -1,5 +1,9 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides how the changes of a table are read that have one description in the stream. */
+import type {
+  Excluder,
+  ExclusionOptions,
+} from "../../../../mirror/copy/exclusions.ts";
 import type { Column, Relation } from "../pgoutput.ts";
 import {
   type CopyState,
@@ -7,7 +11,6 @@ import {
   type MigrationOptions,
   rulesOf,
 } from "./copy_state.ts";
-import type { Excluder, ExclusionOptions } from "./exclusions.ts";
 import { identify, type NamedColumn } from "./layouts.ts";
 import { keyNumbers, nameSum, type TableMarks } from "./table_marks.ts";
 

@@ -3,10 +3,10 @@
  * answer that grows too large is cut, and the connection is closed, so the size of rows need not be known.
  */
 import { ByteWriter } from "../../../../data/byte_writer.ts";
+import { chunkBytesMax } from "../../../../mirror/limits.ts";
 import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresChunkBytesMax } from "../limits.ts";
 import { requestOf } from "../request.ts";
 import { errorOf } from "../wal_stream.ts";
 import type { Rows } from "./chunk.ts";
@@ -53,7 +53,7 @@ export class RowConnection {
   /** Ends the use of the last answer. The memory of a very large row is freed. */
   release(): void {
     const received = this.#received;
-    if (received.bytes.length > 2 * postgresChunkBytesMax) received.free();
+    if (received.bytes.length > 2 * chunkBytesMax) received.free();
   }
 
   close(): Promise<void> {
@@ -82,7 +82,7 @@ export class RowConnection {
     while (length - this.#at >= headBytes) {
       const start = this.#at, type = bytes[start];
       const end = start + 1 + view.getUint32(start + 1);
-      const isLarge = type === frame.row && end > postgresChunkBytesMax;
+      const isLarge = type === frame.row && end > chunkBytesMax;
       if (isLarge && this.#starts.length > 0) return this.#end(true);
       // One allocation for a large row, with room for the start of the next.
       if (end > length) return void received.reserve(end - length + 2 ** 18);

@@ -8,20 +8,21 @@ import {
 } from "../../../../data/batch_builder.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
+import { copyAgain } from "../../../../mirror/copy/progress.ts";
 import type { ChangeObserver } from "../change_records.ts";
 import type { Relation, Tuple } from "../pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Copier } from "./copier.ts";
-import { copyAgain, type CopyState, rulesOf } from "./copy_state.ts";
-import { columnSum } from "./layouts.ts";
-import { readingOf } from "./relation_reading.ts";
-import { nameSum } from "./table_marks.ts";
+import { type CopyState, rulesOf } from "./copy_state.ts";
 import {
   type DescribedTable,
   describeTable,
   writeJsonNulls,
 } from "./described_table.ts";
+import { columnSum } from "./layouts.ts";
 import { readMessage } from "./messages.ts";
+import { readingOf } from "./relation_reading.ts";
+import { nameSum } from "./table_marks.ts";
 
 /** What the changes of one batch need. */
 export interface BatchFacts {

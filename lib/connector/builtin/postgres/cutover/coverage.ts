@@ -2,8 +2,8 @@
 /** Decides how the rows of each table of the source reach the target, and which of them do not. */
 import type { SourceTable } from "../../../../data/table_change.ts";
 import type { Obstacle } from "../../../move.ts";
+import { matcherOf } from "../../../names/table_patterns.ts";
 import type { SourceOptions } from "../definition.ts";
-import { matcherOf } from "../table_patterns.ts";
 import type { SourceRelation } from "./source_side.ts";
 
 export interface Coverage {

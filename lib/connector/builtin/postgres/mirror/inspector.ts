@@ -8,7 +8,7 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
-import { inspectionKeys } from "../../../../mirror/limits.ts";
+import { inspectionKeys, inspectionLockMs } from "../../../../mirror/limits.ts";
 import { mirrorStop } from "../../../../mirror/stops.ts";
 import { ExpectedRows } from "../../../../mirror/verify/expected.ts";
 import { innermost, isFloat, isNumeric } from "../../../../table/data_type.ts";
@@ -19,6 +19,7 @@ import type {
   MirrorInspector,
 } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { writeArray } from "../cell_texts.ts";
 import {
   connect,
   disconnect,
@@ -28,8 +29,6 @@ import {
   textsParameter,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { inspectionLockMs } from "../limits.ts";
-import { writeArray } from "../cell_texts.ts";
 import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { sameKey } from "./table_statements.ts";
 import {

@@ -16,6 +16,7 @@ import {
 } from "../../../../mirror/stops.ts";
 import type { MirrorTarget, TableCopy } from "../../../../mirror/target.ts";
 import type { SourceTables, TableName } from "../../../contract.ts";
+import { matcherOf } from "../../../names/table_patterns.ts";
 import { hasRouterBelow } from "../../../sink/router_level.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import {
@@ -26,7 +27,6 @@ import {
   type Sql,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { matcherOf } from "../table_patterns.ts";
 import {
   Alteration,
   isRefusal,

@@ -1,16 +1,12 @@
-import { assert, assertEquals, assertStrictEquals } from "@std/assert";
+import { assertEquals, assertStrictEquals } from "@std/assert";
 import {
-  afterGap,
-  begin,
-  cursorWith,
-  firstState,
   follow,
-  readAgain,
-  stateOf,
-  streamCursorOf,
   withDetails,
 } from "../../../../../../lib/connector/builtin/postgres/copy/copy_state.ts";
-import { postgresAgainKeysMax } from "../../../../../../lib/connector/builtin/postgres/limits.ts";
+import {
+  begin,
+  firstState,
+} from "../../../../../../lib/mirror/copy/progress.ts";
 import { copied, tableOf } from "./marks.ts";
 
 const marks = tableOf("id name");
@@ -37,29 +33,4 @@ Deno.test("withDetails() lets a migration cost a copy if the pipeline was delete
     follow(withDetails(state, "later", pipeline), [tableOf("id title")], {})
       .queue;
   assertEquals([queueOf("a"), queueOf("b")], [[], [{ table: 7 }]]);
-});
-
-Deno.test("readAgain() copies the table if there are too many keys", () => {
-  const full = readAgain(running, 7, Array(postgresAgainKeysMax).fill(["1"]));
-  assertEquals(full.queue, []);
-  const { queue, again, running: rest } = readAgain(full, 7, [["2"]]);
-  assertEquals([queue, again, rest], [[{ table: 7 }], [], undefined]);
-});
-
-Deno.test("afterGap() keeps positions rising when the server went back", () => {
-  const { offset, tables, origin } = afterGap(running, 2 ** 45);
-  assert(offset > 2 ** 45);
-  assertEquals([tables, origin], [{}, "o"]);
-});
-
-Deno.test("a cursor has the state and the position in the stream", () => {
-  const cursor = cursorWith(running, "a\nb@1:2:3");
-  assertEquals([stateOf(cursor), streamCursorOf(cursor)], [
-    running,
-    "a\nb@1:2:3",
-  ]);
-  assertEquals([stateOf("a@1"), streamCursorOf("a\nb@1")], [
-    undefined,
-    "a\nb@1",
-  ]);
 });

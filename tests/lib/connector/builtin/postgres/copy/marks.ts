@@ -1,10 +1,10 @@
 /** Tables as the catalog of a source describes them. */
 import {
   type CopyState,
-  firstState,
   follow,
 } from "../../../../../../lib/connector/builtin/postgres/copy/copy_state.ts";
 import { sumOf } from "../../../../../../lib/connector/builtin/postgres/copy/layouts.ts";
+import { firstState } from "../../../../../../lib/mirror/copy/progress.ts";
 
 /** `names` has a word for each column, and `-` for a dropped one. `n:int` is no text, and `!a` is excluded. */
 export function tableOf(names: string, name = "users", id = 7) {

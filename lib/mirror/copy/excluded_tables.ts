@@ -1,8 +1,11 @@
 // Pure: no I/O, no clock, no randomness.
 /** Lets a table of `exclude` wait if it gets a name that the patterns stand for. */
-import { quote } from "../../../../base/errors.ts";
-import type { TableName } from "../../../contract.ts";
-import { hasWildcard, matcherOf } from "../table_patterns.ts";
+import { quote } from "../../base/errors.ts";
+import type { TableName } from "../../connector/contract.ts";
+import {
+  hasWildcard,
+  matcherOf,
+} from "../../connector/names/table_patterns.ts";
 
 /** The name of the text in the memory of the stage. */
 export const excludedTablesName = "excluded tables";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { excludedTables } from "../../../../../../lib/connector/builtin/postgres/copy/excluded_tables.ts";
+import { excludedTables } from "../../../../lib/mirror/copy/excluded_tables.ts";
 
 Deno.test("excludedTables() holds a renamed table, unless it is named or replaces a mirrored one", () => {
   const held = (name: string, options = {}) =>

@@ -3,17 +3,19 @@
  * Keeps excluded columns out through migrations. A pattern holds each column that it has ever matched, by its
  * identity and by its last name. A new column or table that may have the values of such a column is a doubt.
  */
-import { quote } from "../../../../base/errors.ts";
-import type { TableName } from "../../../contract.ts";
+import { quote } from "../../base/errors.ts";
+import type { TableName } from "../../connector/contract.ts";
 import {
-  postgresGoneExclusionsMax,
-  postgresSiblingNamesMax,
-} from "../limits.ts";
-import { columnMatcherOf, matcherOf } from "../table_patterns.ts";
+  columnMatcherOf,
+  type LetterCase,
+  matcherOf,
+} from "../../connector/names/table_patterns.ts";
+import { goneExclusionsMax, siblingNamesMax } from "../limits.ts";
 
 export interface ExclusionOptions {
   readonly exclude_columns?: readonly string[] | undefined;
   readonly include_columns?: readonly string[] | undefined;
+  readonly letters?: LetterCase | undefined;
 }
 
 export interface Table extends TableName {
@@ -70,13 +72,13 @@ export function review<T extends Table>(
   idle: readonly string[] = [],
 ): Review {
   const exclusions: Record<string, Exclusion> = {};
-  const doubts = new Map<number, string>();
+  const doubts = new Map<number, string>(), { letters } = options;
   for (const pattern of options.exclude_columns ?? []) {
     const known = before[pattern];
-    const held = heldNow(pattern, known?.held ?? [], tables);
+    const held = heldNow(pattern, known?.held ?? [], tables, letters);
     const unsure = known || held.length > 0 || idle.includes(pattern)
       ? []
-      : meantBy(pattern, tables).filter((table) => !isSent(table));
+      : meantBy(pattern, tables, letters).filter((table) => !isSent(table));
     for (const { id } of unsure) {
       doubts.set(
         id,
@@ -93,7 +95,7 @@ export function review<T extends Table>(
     exclusions[pattern] = { held, peers };
   }
   const isExcluded = excluderOf(exclusions, options);
-  const isIncluded = matcherOf(options.include_columns),
+  const isIncluded = matcherOf(options.include_columns, letters),
     newest = newestOf(tables);
   for (const [pattern, { held, peers }] of Object.entries(exclusions)) {
     const isPeer = new Set(peers);
@@ -111,7 +113,7 @@ export function review<T extends Table>(
         : { ...each, isGone: true };
     });
     const old = next.filter(({ isGone }) => isGone)
-      .slice(0, -postgresGoneExclusionsMax);
+      .slice(0, -goneExclusionsMax);
     const kept = next.filter((each) => !old.includes(each));
     exclusions[pattern] = { held: kept, peers };
   }
@@ -126,9 +128,9 @@ export type Excluder = (
 
 export function excluderOf(
   exclusions: Exclusions,
-  { exclude_columns = [] }: ExclusionOptions,
+  { exclude_columns = [], letters }: ExclusionOptions,
 ): Excluder {
-  const matches = matcherOf(exclude_columns);
+  const matches = matcherOf(exclude_columns, letters);
   const held = exclude_columns.flatMap((it) => exclusions[it]?.held ?? []);
   const byId = Map.groupBy(held, ({ id }) => id);
   const byName = Map.groupBy(held, ({ name }) => name);
@@ -151,9 +153,11 @@ function heldNow(
   pattern: string,
   before: readonly Held[],
   tables: readonly Table[],
+  letters: LetterCase | undefined,
 ): Held[] {
   const isHeld = excluderOf({ [pattern]: { held: before, peers: [] } }, {
     exclude_columns: [pattern],
+    letters,
   });
   const all = new Map(before.map((it) => [`${it.id}/${it.column.number}`, it]));
   const highest = newestOf(tables);
@@ -165,7 +169,7 @@ function heldNow(
       const { first = own, last = table.last, newest = highest } =
         all.get(`${id}/${number}`) ?? {};
       const siblings = streamed.flatMap((it) => it.name === own ? [] : it.name)
-        .slice(0, postgresSiblingNamesMax);
+        .slice(0, siblingNamesMax);
       all.set(`${id}/${number}`, {
         id,
         schema,
@@ -182,8 +186,15 @@ function heldNow(
 }
 
 /** The tables that may have the column of a pattern that matches none. */
-function meantBy<T extends Table>(pattern: string, tables: readonly T[]): T[] {
-  const { table: isTable, column: isColumn } = columnMatcherOf(pattern);
+function meantBy<T extends Table>(
+  pattern: string,
+  tables: readonly T[],
+  letters: LetterCase | undefined,
+): T[] {
+  const { table: isTable, column: isColumn } = columnMatcherOf(
+    pattern,
+    letters,
+  );
   const named = tables.filter(({ schema, name }) => isTable(schema, name));
   const having = tables.filter((it) =>
     it.streamed.some(({ name }) => isColumn(name))

@@ -4,8 +4,8 @@ import {
   type ExclusionOptions,
   type Exclusions,
   review,
-} from "../../../../../../lib/connector/builtin/postgres/copy/exclusions.ts";
-import { tableOf } from "./marks.ts";
+} from "../../../../lib/mirror/copy/exclusions.ts";
+import { tableOf } from "../../connector/builtin/postgres/copy/marks.ts";
 
 type Tables = readonly ReturnType<typeof tableOf>[];
 const first = tableOf("id name password");

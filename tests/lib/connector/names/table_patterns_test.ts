@@ -3,7 +3,7 @@ import {
   hasParts,
   hasWildcard,
   matcherOf,
-} from "../../../../../lib/connector/builtin/postgres/table_patterns.ts";
+} from "../../../../lib/connector/names/table_patterns.ts";
 
 Deno.test("matcherOf() reads patterns as SQL reads names", () => {
   const cases: [string, string[], boolean][] = [
@@ -28,4 +28,15 @@ Deno.test("a quoted star is no pattern, and a broken pattern has no parts", () =
     ["a.*", "a..*", '"a*', "a b*", "a.b.*"].map((it) => hasParts(it, 1, 2)),
     [true, false, false, false, false],
   );
+});
+
+Deno.test("matcherOf() can keep or ignore the case of letters, and then takes backticks", () => {
+  const matches = (pattern: string, letters: "exact" | "any") =>
+    matcherOf([pattern], letters)("Shop", 'a.`"b');
+  assertEquals([
+    matches("Shop.*", "exact"),
+    matches("shop.*", "exact"),
+    matches("shop.*", "any"),
+    matches('`a.``"b`', "exact"),
+  ], [true, false, true, true]);
 });
