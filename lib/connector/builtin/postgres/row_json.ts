@@ -3,6 +3,7 @@
  * numbers keep their digits and times keep their microseconds.
  */
 import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { writeJsonString } from "../../../data/json_string.ts";
 import { type Column, notSent, sqlNull, type Tuple } from "./pgoutput.ts";
 
 const char = {
@@ -130,38 +131,4 @@ function writeUtcTimestamp(
   while (bytes[at] !== char.space) at++;
   bytes[at] = char.T;
   out.byte(char.Z).range(view, zoneAt, end).byte(char.quote);
-}
-
-/** The escape of `JSON.stringify` for each byte that has one. */
-const escapes = Array.from({ length: 256 }, (_, byte) => {
-  const text = JSON.stringify(String.fromCharCode(byte)).slice(1, -1);
-  return text.length > 1 ? text : undefined;
-});
-
-/** The text is UTF-8, unless the database has the encoding SQL_ASCII. Its bytes stay as they are. */
-function writeJsonString(
-  out: ByteWriter,
-  view: DataView,
-  start: number,
-  end: number,
-): void {
-  out.byte(char.quote);
-  let copied = start;
-  for (let at = start; at < end;) {
-    while (at + 4 <= end && isPlain(view.getInt32(at, true))) at += 4;
-    for (const last = Math.min(at + 4, end); at < last; at++) {
-      const escape = escapes[view.getUint8(at)];
-      if (escape === undefined) continue;
-      out.range(view, copied, at).text(escape);
-      copied = at + 1;
-    }
-  }
-  out.range(view, copied, end).byte(char.quote);
-}
-
-/** True if none of four bytes is a quote, a control character or a backslash. */
-function isPlain(word: number): boolean {
-  const borrows = (word ^ 0x02020202) - 0x21212121 |
-    (word ^ 0x5c5c5c5c) - 0x01010101;
-  return (borrows & ~word & 0x80808080) === 0;
 }
