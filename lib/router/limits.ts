@@ -128,8 +128,8 @@ export const secretBytesMax = 1024 * 1024;
 /** Time for another router or a sidecar to find a record. Then it is named as not answering. */
 export const traceTimeoutMs = 5_000;
 
-/** Time in which `delete` looks at the target of a mirror. Then it gives no warning of what is missing there. */
-export const shortfallsMs = 8_000;
+/** Time for the servers of a mirror to tell `delete` what the target lacks. Then it gives no warning of that. */
+export const shortfallsMs = 1_500;
 /** Calls of `verify` and `cutover` that a router runs at once. Another one is refused. */
 export const verifyRunsMax = 4;
 /** Time for one page at a connector. Then `verify` fails. */

@@ -8,6 +8,7 @@ import type {
   CutoverResponse,
 } from "../../../proto/messages/router.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { inTime } from "../../base/pause.ts";
 import { connectors, specOf } from "../../connector/builtin/connectors.ts";
 import type { Move } from "../../connector/move.ts";
 import { waitsName } from "../../mirror/copy_report.ts";
@@ -16,13 +17,14 @@ import { checkMirror } from "../../mirror/verify/mirror_check.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { shortfallsMs } from "../limits.ts";
+import { connectorStepMs, shortfallsMs } from "../limits.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
   RemoteDriver,
   requireAllowed,
 } from "./remote_driver.ts";
+import { remoteMethods } from "./remote_methods.ts";
 import { resolveConnector } from "./secrets.ts";
 import { partsOf, type Run } from "./verify_pipeline.ts";
 
@@ -70,12 +72,14 @@ export async function shortfallsOf(
   plan: Plan,
   host: ConnectorHost,
 ): Promise<string[]> {
-  const signal = AbortSignal.timeout(shortfallsMs);
+  const signal = AbortSignal.timeout(connectorStepMs);
   const run: Run = { config: plan.config, host, signal, stops: [] };
   const paths = pathsOf(plan.running).map(({ path }) => path.toReversed());
   const found = await Promise.all(
     paths.filter(canMove).map((path) =>
-      moveOf(path, false, run).then((move) => move.shortfalls()).catch(() => [])
+      moveOf(path, false, run)
+        .then((move) => inTime(shortfallsMs, move.shortfalls()))
+        .then((found) => found ?? [], () => [])
     ),
   );
   await Promise.all(run.stops.map((stop) => stop()));
@@ -155,21 +159,5 @@ async function moveOf(
   const hasFunctions = path.some(({ kind }) => kind === "transform");
   const settings = { hasOwners, hasFunctions };
   await driver.call("openMove", { source: source.stage, settings }, signal);
-  const method = (name: keyof Move) => (request?: unknown) =>
-    driver.call("move", { name, request }, signal) as Promise<never>;
-  return {
-    lock: method("lock"),
-    sealed: method("sealed"),
-    survey: method("survey"),
-    compare: method("compare"),
-    mend: method("mend"),
-    activity: method("activity"),
-    snapshot: method("snapshot"),
-    copy: method("copy"),
-    refresh: method("refresh"),
-    seal: method("seal"),
-    unseal: method("unseal"),
-    finish: method("finish"),
-    shortfalls: method("shortfalls"),
-  };
+  return remoteMethods<Move>((call) => driver.call("move", call, signal));
 }

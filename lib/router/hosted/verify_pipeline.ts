@@ -28,6 +28,7 @@ import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { verifyCallMs } from "../limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
+import { remoteMethods } from "./remote_methods.ts";
 
 export async function* verifyPipeline(
   plan: Plan,
@@ -147,20 +148,11 @@ function inspectorOf(
   );
   stops.push(() => connector.close());
   const limits = { timeoutMs: verifyCallMs, signal };
-  const method = (name: keyof InspectorCalls) => (request?: unknown) =>
-    connector.call("inspect", { name, request }, limits) as Promise<never>;
-  return {
-    open: method("open"),
-    mark: method("mark"),
-    backlog: method("backlog"),
-    tables: method("tables"),
-    leftOut: method("leftOut"),
-    notMirrored: method("notMirrored"),
-    scan: method("scan"),
-    lookUp: method("lookUp"),
-    lacks: method("lacks"),
-    compare: method("compare"),
-    keys: method("keys"),
-    recopy: (wanted) => connector.call("recopy", wanted, limits),
-  };
+  return remoteMethods<InspectorCalls & Pick<MirrorParts, "recopy">>((
+    { name, request },
+  ) =>
+    name === "recopy"
+      ? connector.call(name, request, limits)
+      : connector.call("inspect", { name, request }, limits)
+  );
 }

@@ -26,6 +26,7 @@ import { oldRows } from "./old_rows.ts";
 import { keptName } from "./schema/plan.ts";
 import { plainName } from "./schema/sql_text.ts";
 import type { SchemaPair, Side } from "./schema_pair.ts";
+import { shortfalls } from "./shortfalls.ts";
 import {
   sequenceValues,
   type SourceRelation,
@@ -231,30 +232,7 @@ class PostgresMove implements Move {
     const target = this.#target;
     const claims = await target.claims();
     if (!claims.some(({ mirror }) => mirror === target.mirror)) return [];
-    const found = new Map(
-      (await sequenceValues(target.sql)).map((each) => [each.name, each]),
-    );
-    const behind = (await sequenceValues(this.#source.sql)).filter((each) =>
-      each.isCalled &&
-      JSON.stringify(found.get(each.name)) !== JSON.stringify(each)
-    ).map(({ name, value }) => `${name} (${value})`);
-    const schema = await this.#dumps.compare([], new Map()).then(
-      ({ pair }) => pair.steps.map(({ key }) => key),
-      () => ["maybe defaults, indexes and constraints"],
-    );
-    const start = "If an application is to move to the target,";
-    return [
-      ...schema.length > 0
-        ? [`${start} mend its schema. It differs in: ${listed(schema)}`]
-        : [],
-      ...behind.length > 0
-        ? [
-          `${start} set these sequences to the source's values: ${
-            listed(behind)
-          }`,
-        ]
-        : [],
-    ];
+    return await shortfalls(this.#source.sql, target.sql);
   }
 
   async close(): Promise<void> {

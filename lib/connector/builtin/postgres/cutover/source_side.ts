@@ -44,7 +44,7 @@ export const valueSettings = {
 } as const;
 
 /** The relations `c` of the application, with their schemas `n`. */
-const ownRelations = `
+export const ownRelations = `
   pg_class c join pg_namespace n on n.oid = relnamespace
   where nspname !~ '^(pg_|(information_schema|conveyor)$)' and not exists(
     select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
