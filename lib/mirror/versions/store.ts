@@ -90,6 +90,8 @@ export interface Claim {
   readonly next?: Readonly<Record<"target" | "aside", string>> | undefined;
   /** True in that other target until its copy begins. */
   readonly awaitsCopy?: boolean | undefined;
+  /** True in that other target once its copy has ended, so only the swap is left. */
+  readonly isBuilt?: boolean | undefined;
   readonly asides?: readonly Aside[] | undefined;
 }
 

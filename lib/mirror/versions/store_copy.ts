@@ -10,7 +10,7 @@ import type {
 import { withFields } from "../changes/rows.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import { mirrorOriginGapBytes, mirrorTargetAgeMs } from "../limits.ts";
-import { tableLabel, tableStop } from "../stops.ts";
+import { tableLabel, TableWait } from "../stops.ts";
 import type { TableCopy, TableWriter } from "../target.ts";
 import { isClaimOf } from "./claims.ts";
 import { removeRows } from "./row_removal.ts";
@@ -103,6 +103,8 @@ export class StoreCopy implements TableCopy, StoreTable {
       claim?.origin === table.origin ? claim : await this.#newClaim(changes),
     );
     if (!hasCopy) this.#parent.marks.forget(table);
+    // The table waits until the swap works, so no copy is made in vain.
+    if (this.#claim!.isBuilt) await this.#slowly(this.#swapIn(table));
   }
 
   beginCopy({ table }: ChangeCursor): Promise<void> {
@@ -122,10 +124,7 @@ export class StoreCopy implements TableCopy, StoreTable {
     await this.removeOld(changes, since, kept);
     const { retyped, awaitsCopy } = this.#claim!;
     if (awaitsCopy || !retyped && !this.#next) return;
-    await this.#parent.session.takeTime(
-      `migrating the ${this.#label}`,
-      this.#finishMigration(changes.table),
-    );
+    await this.#slowly(this.#finishMigration(changes.table));
   }
 
   async removeOld(
@@ -171,10 +170,14 @@ export class StoreCopy implements TableCopy, StoreTable {
     return `${this.#parent.store.noun} ${JSON.stringify(this.target)}`;
   }
 
+  #slowly(work: Promise<void>): Promise<void> {
+    return this.#parent.session.takeTime(`migrating the ${this.#label}`, work);
+  }
+
   /** Gives the columns their new types, or swaps the new table in. */
   async #finishMigration(table: SourceTable): Promise<void> {
     const { store, marks, session } = this.#parent, editor = store.editor!;
-    const claim = this.#claim!, next = this.#next;
+    const claim = this.#claim!;
     await marks.forgetNow(table);
     for (const column of table.columns) {
       if (!claim.retyped?.includes(column[0])) continue;
@@ -187,11 +190,21 @@ export class StoreCopy implements TableCopy, StoreTable {
         });
       });
     }
+    const done = { ...claim, retyped: undefined, step: undefined };
+    await this.#fit(table, { ...done, isBuilt: this.#next && true });
+    if (this.#next) await this.#swapIn(table);
+  }
+
+  /** After a crash, only the end of the claim can be left to do. */
+  async #swapIn(table: SourceTable): Promise<void> {
+    const { store, marks } = this.#parent, editor = store.editor!;
+    const place = store.targetOf(table), next = this.#next;
     if (next) {
-      const place = store.targetOf(table);
+      await marks.forgetNow(table);
+      await editor.commit?.();
       await editor.swap(place, next.target, next.aside).catch((error) => {
         if (hasCode(error, Code.Unavailable)) throw error;
-        throw tableStop(
+        throw new TableWait(
           table,
           `${
             messageOf(error)
@@ -202,7 +215,7 @@ export class StoreCopy implements TableCopy, StoreTable {
       this.target = place;
       this.#next = undefined;
     }
-    await this.#fit(table, { ...claim, retyped: undefined, step: undefined });
+    await this.#fit(table, { ...this.#claim!, isBuilt: undefined });
   }
 
   /** The versions of a new origin lie above all that the target has or has had. */

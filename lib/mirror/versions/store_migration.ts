@@ -195,6 +195,7 @@ export class StoreMigration {
       retyped: undefined,
       asides,
       awaitsCopy: true,
+      isBuilt: undefined,
     });
     return "copy";
   }

@@ -10,6 +10,7 @@ import type {
   SourcePartition,
   TableNotice,
 } from "../../../lib/data/table_change.ts";
+import { waitsName } from "../../../lib/mirror/copy_report.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import {
   type DirectSink,
@@ -108,6 +109,12 @@ export class MigratingTable {
         (error) => error === crash ? false : Promise.reject(error),
       );
     }
+  }
+
+  /** Why the table waits. Empty if it does not. */
+  async waitsFor(): Promise<string> {
+    const [wait] = JSON.parse(await this.memory.load(waitsName) ?? "[]");
+    return wait?.waitsFor ?? "";
   }
 
   /** Copies the rows 1 to 3, each in the partition of its month. */

@@ -27,7 +27,8 @@ export async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
   return {
     open: (id: string, more = {}) =>
       openSink(driver, options(more), stageOf(id)),
-    openFor: (stage: StageContext) => openSink(driver, options({}), stage),
+    openFor: (stage: StageContext, more = {}) =>
+      openSink(driver, options(more), stage),
     check: (id: string, more = {}) =>
       driver.check!(options(more), stageOf(id), {
         database: "",

@@ -23,13 +23,14 @@ export interface StoreTarget extends Target {
 }
 
 export async function clickHouseTarget(): Promise<
-  StoreTarget & { sql(query: string): Promise<string> }
+  StoreTarget & { readonly url: string; sql(query: string): Promise<string> }
 > {
   const server = new PythonServer("clickhouse_server.py");
   await server.restart();
   const sql = async (query: string) => (await sqlAt(server.url)(query)).trim();
   return {
     ...storeOf("clickhouse", clickHouseCopies(server.url)),
+    url: server.url,
     sql,
     highest: (table, column) =>
       sql(`SELECT max(${column}) FROM public_${table} FINAL`),

@@ -136,6 +136,29 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     },
   );
 
+  await t.step("only one table waits for a swap that fails", async () => {
+    const table = new MigratingTable("held", trial.openFor);
+    await table.copy([{ id: 1, email: "a" }]);
+    await table.migrate({ key: ["email"] });
+    const [[next]] = file.values(
+      "select name from sqlite_schema where name glob 'public_held_new_*' and type = 'table'",
+    ) as [[string]];
+    const aside = next.replace("_new_", "_old_");
+    file.exec(`create table ${aside} (n)`);
+    await table.copy([{ id: 2, email: "b" }]);
+    assertMatch(await table.waitsFor(), /already another table.*Mend that/);
+    await table.migrate({});
+    assertEquals([await rows("held", ["id"]), table.requests], [["1"], 1]);
+    file.exec(`drop table ${aside}`);
+    await table.migrate({});
+    assertEquals([await rows("held", ["id"]), table.requests], [["2"], 2]);
+    await table.copy([{ id: 3, email: "c" }]);
+    assertEquals([await rows("held", ["id"]), await table.waitsFor()], [
+      ["3"],
+      "",
+    ]);
+  });
+
   await migrationSteps(t, sqliteSink, target);
   await pipelineSteps(t, target);
 });
@@ -226,6 +249,46 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
       await sql("SELECT toTypeName(id), n FROM public_texts"),
       "String\t1.50",
     );
+  });
+
+  await t.step("a replicated table waits for its successor", async () => {
+    // This server has no Keeper, so a proxy gives each table that engine.
+    await using proxy = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+      async (request) => {
+        const { method, headers, url } = request;
+        const body = await request.bytes();
+        const answer = await fetch(target.url + new URL(url).search, {
+          method,
+          headers,
+          body,
+        });
+        const text = (await answer.text())
+          .replace('"ReplacingMergeTree"', '"ReplicatedReplacingMergeTree"');
+        return new Response(text, { status: answer.status });
+      },
+    );
+    const url = `http://127.0.0.1:${proxy.addr.port}`;
+    const table = new MigratingTable(
+      "shared",
+      (stage) => trial.openFor(stage, { url }),
+    );
+    await table.copy([{ id: 1, email: "a" }]);
+    await table.migrate({ key: ["email"] }, { id: 2, email: "b" });
+    assertMatch(await table.waitsFor(), /each replica.*EXCHANGE TABLES/);
+    assertEquals(await rows("shared", ["id"]), ["1"]);
+    await sql(
+      `CREATE TABLE successor (email String, _conveyor_version UInt128, _conveyor_deleted UInt8)
+      ENGINE ReplacingMergeTree(_conveyor_version, _conveyor_deleted) ORDER BY email`,
+    );
+    await sql("EXCHANGE TABLES successor AND public_shared");
+    await table.migrate({});
+    assertEquals(table.requests, 1);
+    await table.copy([{ id: 2, email: "b" }]);
+    assertEquals([await rows("shared", ["id"]), await table.waitsFor()], [
+      ["2"],
+      "",
+    ]);
   });
 
   await migrationSteps(t, clickHouseSink, target);

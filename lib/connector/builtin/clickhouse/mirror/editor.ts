@@ -112,7 +112,8 @@ export class ClickHouseEditor implements StoreEditor {
     const engine = await this.#store.tableFact(target, "engine");
     if (engine.startsWith("Replicated")) {
       throw mirrorStop(
-        "the key needs a new table, and the mirror cannot create one on each replica",
+        "the key needs a new table, and the mirror cannot create one on each replica. " +
+          "Create an empty table with the new key, and swap the two with EXCHANGE TABLES",
       );
     }
     await this.#drop(next);
