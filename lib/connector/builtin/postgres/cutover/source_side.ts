@@ -41,6 +41,8 @@ export const valueSettings = {
   lock_timeout: `${cutoverLockTimeoutMs}`,
   idle_in_transaction_session_timeout: "0",
   row_security: "off",
+  // The server would compile a query of a large catalog for seconds.
+  jit: "off",
 } as const;
 
 /** The relations `c` of the application, with their schemas `n`. */
