@@ -117,7 +117,7 @@ export async function catalogTables(
   options: SourceOptions,
   published: readonly Published[],
 ): Promise<readonly CatalogTable[]> {
-  const rows = await sql<Row[]>`
+  const query = sql<Row[]>`
     select p.id::bigint::float8 as id, nspname as schema, relname as name,
       format('%s%I.%I', case relkind when 'r' then 'only ' end, nspname, relname) as "from",
       relfilenode::bigint::float8 as file, greatest(reltuples, 0)::float8 as rows,
@@ -196,6 +196,11 @@ export async function catalogTables(
         and case relreplident when 'i' then indisreplident else indisprimary and relreplident <> 'n' end
     ) k
     order by nspname, relname`;
+  // The server expects a large tree, and would compile this query for seconds.
+  const [, rows] = await sql.batch([
+    sql`select set_config('jit', 'off', true)`,
+    query,
+  ]);
   const isExcluded = excluderOf({}, options);
   const entries = new Map(published.map((each) => [each.id, each]));
   return rows.map(({ attributes, fills, ...row }) => {

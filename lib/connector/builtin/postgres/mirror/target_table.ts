@@ -75,7 +75,8 @@ export async function readCatalog<T extends readonly object[]>(
 ): Promise<T> {
   const [, rows] = await sql.batch([
     sql`select set_config('search_path', '', true), set_config('TimeZone', 'UTC', true),
-      set_config('DateStyle', 'ISO', true), set_config('standard_conforming_strings', 'on', true)`,
+      set_config('DateStyle', 'ISO', true), set_config('standard_conforming_strings', 'on', true),
+      set_config('jit', 'off', true)`,
     query,
     // A function in a check or an index can need the path.
     sql`select set_config('search_path', null, true)`,
