@@ -216,7 +216,7 @@ export class PipelineSupervisor {
   #set(pipeline: Readonly<Pipeline>): void {
     const { pipelineId, enabled } = pipeline;
     if (!enabled) {
-      if (hostedCountIn(pipeline.config) > 0) {
+      if (!pipeline.isCutOver && hostedCountIn(pipeline.config) > 0) {
         warnOfDisabled(storedPlan(pipeline));
       }
       return this.#stop(pipelineId);

@@ -198,6 +198,11 @@ export interface SetPipelineEnabled {
    * 3 on.
    */
   author: string;
+  /**
+   * Whether `cutover` disables it, and removes what it has created on its
+   * servers. From level 4 on.
+   */
+  isCutOver: boolean;
 }
 
 /** The pipeline after a command. */
@@ -774,6 +779,8 @@ export interface Pipeline {
   updatedAtMs: number;
   /** Where the files of its stages are; absent: unknown. */
   homes?: FileHomes | undefined;
+  /** Set from a `cutover` until the pipeline is enabled again. */
+  isCutOver?: boolean | undefined;
 }
 
 /** A change in the history of a pipeline. */

@@ -57,6 +57,7 @@ const introduced: Levels = {
   resetOffsets: 1,
   "saveCheckpoint.replaces": 4,
   "setPipelineEnabled.author": 3,
+  "setPipelineEnabled.isCutOver": 4,
   skipRefused: 1,
   "updatePipeline.author": 3,
   "updatePipeline.homes": 4,

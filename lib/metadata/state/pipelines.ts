@@ -121,10 +121,11 @@ export class Pipelines implements Aggregate, PipelinesView {
         expectedVersion,
       );
     }
-    const { homes: _, ...kept } = before;
+    const { homes: _, isCutOver, ...kept } = before;
     return this.#put("updated", {
       ...kept,
       ...homes && { homes },
+      ...isCutOver && !enabled && { isCutOver },
       config: config.slice(),
       enabled,
       version: before.version + 1,
@@ -149,14 +150,16 @@ export class Pipelines implements Aggregate, PipelinesView {
   }
 
   setEnabled(command: SetPipelineEnabled, { atMs }: AppliedAt): Outcome {
-    const { pipelineId, enabled } = command;
+    const { pipelineId, enabled, isCutOver } = command;
     const before = this.#table.get(pipelineId);
     if (!before) return notFound("pipeline_id", "pipeline", pipelineId);
     if (before.enabled === enabled) {
       return done([], { pipeline: { version: before.version } });
     }
+    const { isCutOver: _, ...kept } = before;
     return this.#put(enabled ? "enabled" : "disabled", {
-      ...before,
+      ...kept,
+      ...isCutOver && { isCutOver },
       enabled,
       updatedAtMs: atMs,
     });

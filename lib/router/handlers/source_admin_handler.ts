@@ -69,7 +69,14 @@ export class SourceAdminHandler implements SourceAdminHandlers {
       const author = authorOf(context);
       await this.#replicated.change(
         `cut over pipeline "${pipelineId}"`,
-        { setPipelineEnabled: { pipelineId, enabled, author } },
+        {
+          setPipelineEnabled: {
+            pipelineId,
+            enabled,
+            author,
+            isCutOver: !enabled,
+          },
+        },
         signal,
       );
     };

@@ -71,6 +71,10 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
         "large objects",
       ]]);
       assertEquals(await moving.hasSlot(), false);
+      assertEquals(
+        router.process.lines.filter((line) => line.includes("takes room")),
+        [],
+      );
       await moving.assertEqualDumps();
       await moving.assertEqualData();
       await moving.assertEqual(

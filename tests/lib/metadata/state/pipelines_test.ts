@@ -87,6 +87,20 @@ Deno.test("Pipelines.update() raises the version, and refuses an unexpected one"
   );
 });
 
+Deno.test("a pipeline is cut over until it is enabled again", () => {
+  const machine = created(true), pipelineId = "p";
+  const after = (enabled: boolean, isCutOver = false) => {
+    machine.run({ setPipelineEnabled: { pipelineId, enabled, isCutOver } });
+    return machine.state.pipelines.get(pipelineId)?.isCutOver;
+  };
+  assertEquals([after(false, true), after(false), after(true), after(false)], [
+    true,
+    true,
+    undefined,
+    undefined,
+  ]);
+});
+
 Deno.test("Pipelines.setEnabled() changes nothing if the pipeline is already in that state", () => {
   const machine = created(false);
   const set = (enabled: boolean) =>
