@@ -41,6 +41,8 @@ interface Exclusion {
   readonly held: readonly Held[];
   /** The tables that looked like replacements when the pattern was new. */
   readonly peers: readonly number[];
+  /** The tables that were migrated before the pattern held its columns by their identities. */
+  readonly unseen?: readonly number[] | undefined;
 }
 
 interface Held extends TableName {
@@ -63,13 +65,17 @@ export interface Review {
   readonly doubts: ReadonlyMap<number, string>;
 }
 
-/** `isSent` is true for a table that was copied as it is now. The `idle` patterns match only in other tables. */
+/**
+ * `isSent` is true for a table that was copied as it is now, and `isMigrated` if a name may have changed since a
+ * copy that knew no identities. The `idle` patterns match only in other tables.
+ */
 export function review<T extends Table>(
   before: Exclusions,
   tables: readonly T[],
   options: ExclusionOptions,
   isSent: (table: T) => boolean,
   idle: readonly string[] = [],
+  isMigrated: (table: T) => boolean = () => false,
 ): Review {
   const exclusions: Record<string, Exclusion> = {};
   const doubts = new Map<number, string>(), { letters } = options;
@@ -92,12 +98,30 @@ export function review<T extends Table>(
       tables.filter((table) =>
         held.some((it) => suspectsIn(table, it, false).length > 0)
       ).map(({ id }) => id);
-    exclusions[pattern] = { held, peers };
+    const unseen = known ? known.unseen : tables
+      .filter((it) => mayHaveMatched(pattern, it, letters) && isMigrated(it))
+      .map(({ id }) => id);
+    exclusions[pattern] = { held, peers, unseen };
   }
   const isExcluded = excluderOf(exclusions, options);
   const isIncluded = matcherOf(options.include_columns, letters),
     newest = newestOf(tables);
-  for (const [pattern, { held, peers }] of Object.entries(exclusions)) {
+  const isNew = matcherOf(
+    options.exclude_columns?.filter((it) => !before[it]),
+    letters,
+  );
+  for (const [pattern, exclusion] of Object.entries(exclusions)) {
+    const { held, peers } = exclusion;
+    // Any new word of the operator about the table ends this doubt.
+    const isSettled = ({ schema, name, streamed }: Table): boolean =>
+      streamed.some((it) =>
+        isIncluded(schema, name, it.name) ||
+        before[pattern] && isNew(schema, name, it.name)
+      );
+    const unseen = (exclusion.unseen ?? []).filter((id) =>
+      !tables.some((table) => table.id === id && isSettled(table))
+    );
+    for (const id of unseen) doubts.set(id, unseenDoubt(pattern));
     const isPeer = new Set(peers);
     const next = held.map((each): Held => {
       const found = replacements(each, tables, isPeer).filter(([table, it]) =>
@@ -115,7 +139,7 @@ export function review<T extends Table>(
     const old = next.filter(({ isGone }) => isGone)
       .slice(0, -goneExclusionsMax);
     const kept = next.filter((each) => !old.includes(each));
-    exclusions[pattern] = { held: kept, peers };
+    exclusions[pattern] = { held: kept, peers, unseen };
   }
   return { exclusions, doubts };
 }
@@ -202,6 +226,19 @@ function meantBy<T extends Table>(
   return named.length > 0 ? named : having.length > 0 ? having : [...tables];
 }
 
+/** True if the pattern may have matched before a column or the table was renamed. */
+function mayHaveMatched(
+  pattern: string,
+  { schema, name, streamed }: Table,
+  letters: ExclusionOptions["letters"],
+): boolean {
+  const { table: isTable, column: isColumn } = columnMatcherOf(
+    pattern,
+    letters,
+  );
+  return isTable(schema, name) || streamed.some((it) => isColumn(it.name));
+}
+
 /** The new columns that may have got the values of a held column. */
 function replacements(
   held: Held,
@@ -278,4 +315,10 @@ function doubtOf(column: string, held: Held): string {
   return `its new column ${quote(column)} may replace the excluded column ${
     quote(`${held.name}.${held.column.name}`)
   }. Name it in "exclude_columns", or in "include_columns" to send it`;
+}
+
+function unseenDoubt(pattern: string): string {
+  return `it was migrated while the routers were updated, so a column of ${
+    quote(pattern)
+  } may have a new name. Name that column in "exclude_columns". If there is none, name any column of the table in "include_columns"`;
 }

@@ -138,19 +138,21 @@ testOrSkip(
         );
       await sql.unsafe(
         `create table users (id int primary key, password text); create table notes (id int primary key);
+        create table staff (id int primary key, pin text); create table guests (like staff including all);
+        insert into staff values (1, 'secret'); insert into guests table staff;
         create table events (id int primary key) partition by list (id);
         create table events_1 partition of events for values in (1);
         create table events_2 partition of events for values in (2);
         insert into users values (1, 'secret'); insert into notes values (1); insert into events values (1), (2)`,
       );
-      const tables = ["events", "notes", "users"];
+      const tables = ["events", "guests", "notes", "staff", "users"];
       {
         await using router = await HostedRouter.start(released);
         const postgres = {
           url: source.url,
           tables: ["public.*"],
           existing_rows: true,
-          exclude_columns: ["users.password"],
+          exclude_columns: ["users.password", "*.pin"],
         };
         await router.apply(JSON.stringify({
           id: "shop",
@@ -164,7 +166,10 @@ testOrSkip(
         await untilEqual(router, () =>
           copyPhases(router, "shop"), tables.map(following));
       }
-      await sql`alter table users rename password to digest`;
+      await sql.unsafe(
+        `alter table users rename password to digest; alter table staff rename pin to code;
+        alter table guests add n int default 3`,
+      );
       await using router = await HostedRouter.start(present);
       await sql`insert into notes values (2)`;
       await shows(router, "notes", "id", "1", "2");
@@ -175,6 +180,8 @@ testOrSkip(
           )
         );
       await logs("users is left out");
+      await logs("staff is left out: it was migrated");
+      await shows(router, "guests", "n", "3");
       await untilStored(router, "shop/read", '\\"details\\":\\"later');
       await sql.unsafe(
         `alter table events add n int default 7; drop table events_1; alter table notes rename to remarks`,
@@ -190,6 +197,7 @@ testOrSkip(
         line.includes("Table copied")
       );
       assertEquals(copied.map((line) => /public\.\w+/.exec(line)![0]), [
+        "public.guests",
         "public.remarks",
       ]);
     }),

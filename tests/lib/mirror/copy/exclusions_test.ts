@@ -3,6 +3,7 @@ import {
   excluderOf,
   type ExclusionOptions,
   type Exclusions,
+  type Review,
   review,
 } from "../../../../lib/mirror/copy/exclusions.ts";
 import { tableOf } from "../../connector/builtin/postgres/copy/marks.ts";
@@ -105,4 +106,33 @@ Deno.test("review() doubts a pattern that has never matched, unless its table wa
     "id total",
   ]);
   assertEquals(sent([[renamed]], {}, true), ["id name digest"]);
+});
+
+Deno.test("review() doubts a table that was migrated before a wildcard held its columns", () => {
+  const tables = [first, tableOf("id digest", "staff", 8)];
+  const waiting = (...looks: ExclusionOptions[]): number[] => {
+    let last: Review = { exclusions: {}, doubts: new Map() };
+    for (const [n, options] of looks.entries()) {
+      // A table that waits leaves the cursor, so only the first look knows its past.
+      const isMigrated = ({ id }: { id: number }) => n === 0 && id === 8;
+      last = review(
+        last.exclusions,
+        tables,
+        options,
+        () => false,
+        [],
+        isMigrated,
+      );
+    }
+    return [...last.doubts.keys()];
+  };
+  const all = { exclude_columns: ["*.password"] };
+  assertEquals(waiting(all, all), [8]);
+  const named = { exclude_columns: ["*.password", "staff.digest"] };
+  assertEquals(waiting(all, named, named), []);
+  assertEquals(
+    waiting(all, { ...all, include_columns: ["staff.id"] }, all),
+    [],
+  );
+  assertEquals(waiting({ exclude_columns: ["users.password"] }), []);
 });

@@ -35,6 +35,7 @@ import {
   type CatalogColumn,
   type CatalogTable,
   catalogTables,
+  isMigrated,
   keyObstacle,
   matchingPatterns,
   type Published,
@@ -218,6 +219,7 @@ export class Catalog {
       options,
       ({ id, shape }) => this.copied[id]?.[0] === shape,
       await matchingPatterns(this.#sql, unknown),
+      (table) => isMigrated(table, this.copied[table.id], options),
     );
     const text = JSON.stringify(exclusions);
     if (text !== stored) await stage.save?.(exclusionsName, text);

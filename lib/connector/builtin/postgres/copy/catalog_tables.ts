@@ -14,6 +14,7 @@ import type { TreeNode } from "./partitioning.ts";
 import type {
   MarkedColumn,
   PartitionMarks,
+  Seen,
   TableMarks,
 } from "./table_marks.ts";
 
@@ -61,6 +62,8 @@ export interface CatalogColumn extends Omit<MarkedColumn, "labels"> {
   readonly kind: string;
   readonly isRequired: boolean;
   readonly isLoose: boolean;
+  /** Its part of the table's `altered`. */
+  readonly altered: number;
   /** The server's text of the value that rows have if they are older than the column. */
   readonly fill: string | null;
 }
@@ -80,6 +83,7 @@ type Attribute = [
   number: number,
   isRequired: boolean,
   isLoose: boolean,
+  altered: number,
 ];
 
 /** The ids of the types of booleans and times. */
@@ -130,6 +134,8 @@ export async function catalogTables(
       ) + (
         select coalesce(sum(hashtext(attnum || attname)), 0) from pg_attribute
         where attrelid = c.oid and attgenerated <> '' and not attisdropped
+      ) + (
+        select coalesce(sum(hashtext(tgname)), 0) from pg_trigger where tgrelid = any(f.ids) and tgenabled in ('A', 'R')
       ))::float8 as ruled,
       coalesce(k.key, '[]') as key, coalesce(k.schemas, '[]') as "keySchemas",
       has_any_column_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage')
@@ -177,7 +183,7 @@ export async function catalogTables(
     lateral (
       select coalesce(json_agg(json_build_array(
           attname, atttypid::bigint, atttypmod, format_type(atttypid, atttypmod), attnum, attnotnull,
-          attcollation in (select oid from pg_collation where not collisdeterministic)
+          attcollation in (select oid from pg_collation where not collisdeterministic), xmin::text::bigint
         ) order by attnum), '[]') as attributes,
         sum(xmin::text::bigint)::float8 as altered,
         coalesce(json_agg(attname) filter (where attidentity <> '' or atthasdef and exists(
@@ -219,7 +225,8 @@ export async function catalogTables(
 }
 
 function columnOf(
-  [name, type, modifier, typeName, number, isRequired, isLoose]: Attribute,
+  [name, type, modifier, typeName, number, isRequired, isLoose, altered]:
+    Attribute,
   fills: Row["fills"],
 ): CatalogColumn {
   const fill = Object.hasOwn(fills, name) ? fills[name] : undefined;
@@ -232,6 +239,7 @@ function columnOf(
     number,
     isRequired,
     isLoose,
+    altered,
     kind,
     fill: fill ?? null,
     hasKnownFill: fill !== null,
@@ -254,6 +262,25 @@ export function without(
   }));
   const shape = sumOf([schema, name, key, short, entry, filter]);
   return { ...table, columns, shape };
+}
+
+/** True if the table has not merely got columns since a router of d4ace07 saw it. Such a router stored only checksums. */
+export function isMigrated(
+  table: CatalogTable,
+  seen: Seen | undefined,
+  options: SourceOptions,
+): boolean {
+  if (!seen || seen[6] || seen[0] === table.shape) return false;
+  let altered = 0;
+  const streamed = table.streamed
+    .filter((column) => (altered += column.altered) <= seen[2]);
+  const hasGrown =
+    streamed.reduce((sum, it) => sum + it.altered, 0) === seen[2] &&
+    // The patterns may be new.
+    [options, {}].some((each) =>
+      without({ ...table, streamed }, excluderOf({}, each)).shape === seen[0]
+    );
+  return !hasGrown;
 }
 
 /** The patterns that match a column of any table, also of a table that is not published. */
