@@ -65,7 +65,11 @@ export interface TableNotice {
   readonly excluded?: readonly { readonly id: string; readonly name: string }[];
   /** Also the rules that only a partition has. They can be newer than the changes that follow. */
   readonly constraints?: readonly SourceConstraint[];
+  /** The names of the triggers that fire on a replica's writes. */
+  readonly triggers?: readonly string[];
   readonly partitioning?: Partitioning;
+  /** True if the rows of old partitions must stay. It is also set if the partitions are too many to list. */
+  readonly isArchive?: boolean;
 }
 
 export interface ColumnDetail {

@@ -8,7 +8,7 @@ import {
   type Operation,
   type RowReader,
 } from "./changes/rows.ts";
-import { mirrorStop, tableLabel } from "./stops.ts";
+import { mirrorStop, tableLabel, TableWait } from "./stops.ts";
 
 export class ChangeCursor extends ChangeReader {
   index = 0;
@@ -49,13 +49,29 @@ export class ChangeCursor extends ChangeReader {
 
   /** The error that stops the mirror at this record. `reason` ends with the way out. */
   refusal(reason: string): ConveyorError {
+    return mirrorStop(
+      `The mirror stops at a change of table ${
+        tableLabel(this.table)
+      }${this.#withKey()}: ${reason}`,
+    );
+  }
+
+  /** The same if only this table must wait. A new copy then also brings a row that was mended at the source. */
+  wait(reason: string, pipelineId: string): TableWait {
+    const { table } = this, name = `${table.schema}.${table.name}`;
+    const command = `conveyor recopy ${pipelineId}` +
+      (/^[\w.]+$/.test(name) ? ` ${name}` : "");
+    return new TableWait(
+      table,
+      `the target refuses a change${this.#withKey()}. If you mend the source, run "${command}". The server says: ${reason}`,
+      this.refusal(reason).message,
+    );
+  }
+
+  #withKey(): string {
     const key = this.batch.key(this.index);
     const shown = new TextDecoder().decode(key.subarray(0, shownKeyBytesMax)) +
       (key.length > shownKeyBytesMax ? "…" : "");
-    return mirrorStop(
-      `The mirror stops at a change of table ${tableLabel(this.table)}${
-        shown && ` with the key ${shown}`
-      }: ${reason}`,
-    );
+    return shown && ` with the key ${shown}`;
   }
 }

@@ -17,7 +17,7 @@ import {
 import { ChangeCursor } from "./cursor.ts";
 import { idOf, nameKey } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
-import { keptRows } from "./migrations/steps.ts";
+import { keptRows, presentRows } from "./migrations/steps.ts";
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
 import { mirrorStop, TableWait } from "./stops.ts";
@@ -175,6 +175,7 @@ export class MirrorEngine {
           changes,
           notice.since,
           entry && keptRows(entry.description),
+          entry && presentRows(entry.description),
         );
       }
       default:

@@ -23,11 +23,13 @@ export function tableStop(table: TableName, reason: string): ConveyorError {
  * again from time to time, and then asks for a copy. `reason` ends with the way out.
  */
 export class TableWait extends ConveyorError {
-  constructor(readonly table: TableName, readonly reason: string) {
-    super(
-      Code.FailedPrecondition,
-      `The mirror stops at table ${tableLabel(table)}: ${reason}`,
-    );
+  /** `message` is for a mirror that cannot let a table wait. */
+  constructor(
+    readonly table: TableName,
+    readonly reason: string,
+    message: string = tableStop(table, reason).message,
+  ) {
+    super(Code.FailedPrecondition, message);
   }
 }
 

@@ -21,6 +21,8 @@ export interface MirrorTarget {
   labelOf(table: TableName): string;
   /** What to do if two tables have the same label. */
   readonly sharedWayOut: string;
+  /** True if a sweep sets the rows aside that may be of old partitions. Other targets delete them. */
+  readonly setsRowsAside?: boolean;
   /** For `apply`. Throws if the server or the login cannot work. Returns warnings. */
   check(source: SourceTables | undefined): Promise<readonly string[] | void>;
   /** Reads the copy of a table, which may be missing. `notice` is set if the engine follows it next. */
@@ -70,11 +72,15 @@ export interface TableCopy {
   fit(changes: ChangeCursor, notice: TableNotice): Promise<void | "copy">;
   /** All rows of the table follow. */
   beginCopy?(changes: ChangeCursor): Promise<void>;
-  /** Removes the rows that were not written since this position, but not the `kept` rows of old partitions. */
+  /**
+   * Removes the rows that were not written since this position, but not the `kept` rows of old partitions. If
+   * `present` is set, a row outside these sets may be of an old partition too.
+   */
   sweep(
     changes: ChangeCursor,
     since: string,
     kept?: readonly RowSet[],
+    present?: readonly RowSet[],
   ): Promise<void>;
   open(changes: ChangeCursor): Soon<TableWriter>;
 }

@@ -142,9 +142,11 @@ export class Migrator {
     if (
       step.kind === "drop partition" && step.keepsRows && !step.partition.rows
     ) {
-      this.#session.stage.log.warn(
-        "Rows of an old partition stay only until the next copy of their table, because no simple condition names them. " +
-          "To keep them, move them to another table of the target",
+      log.warn(
+        "Rows of an old partition leave their table at its next copy, because no simple condition names them. " +
+          (this.#target.setsRowsAside
+            ? "The mirror then sets them aside"
+            : "To keep them, move them to another table of the target"),
         { table: label, partition: step.partition.name },
       );
     }

@@ -71,6 +71,7 @@ export interface Description extends TableName {
   readonly partitions: readonly SourcePartition[];
   /** The partitions that have left the table, and whose rows stay. */
   readonly kept: readonly SourcePartition[];
+  readonly isArchive?: boolean;
   /** Excluded columns that may have values from before the first description. The next copy empties them. */
   readonly unchecked?: readonly string[] | undefined;
 }
@@ -203,7 +204,7 @@ export function planStart(table: SourceTable, notice: TableNotice): Migration {
 /** The description of a copy that has nothing from earlier times. */
 export function descriptionOf(
   { schema, name, key, columns: given }: SourceTable,
-  { types, details, partitioning }: TableNotice,
+  { types, details, partitioning, isArchive }: TableNotice,
 ): Description {
   const columns = given.map((column, n) => ({
     id: details?.[n]?.id ?? column[0],
@@ -218,12 +219,24 @@ export function descriptionOf(
     leftovers: [],
     partitions: partitioning?.partitions ?? [],
     kept: [],
+    ...isArchive && { isArchive },
   };
 }
 
 /** The rows that a sweep must spare. */
 export function keptRows({ kept }: Description): RowSet[] {
   return kept.flatMap(({ rows }) => rows ? [rows] : []);
+}
+
+/** The rows of an archive that surely belong to no old partition. */
+export function presentRows(
+  { kept, partitions, isArchive }: Description,
+): RowSet[] | undefined {
+  if (!isArchive) return undefined;
+  // A later partition can cover the rows of an old one.
+  return kept.some(({ rows }) => !rows)
+    ? []
+    : partitions.flatMap(({ rows, by }) => rows && !by ? [rows] : []);
 }
 
 function tableRename(
@@ -314,14 +327,18 @@ function partitionsOf(
   const gone = before.partitions.filter(isGone);
   const kept = before.kept.filter(isGone);
   if (!missing) {
+    // If the notice has no list, any partition may have left.
+    const unsure = partitioning ? gone : gone.map(({ rows: _, ...it }) => it);
     return {
-      partitions: [...gone.map(renamed), ...partitions],
+      partitions: [...unsure.map(renamed), ...partitions],
       kept: kept.map(renamed),
       steps: [],
     };
   }
   // The rows of a partition with partitions of its own are theirs.
-  const leaves = gone.filter(({ by }) => !by), keepsRows = missing === "keep";
+  const keepsRows = missing === "keep";
+  const leaves = gone.filter(({ by }) => !by)
+    .map((leaf) => keepsRows ? withRowsOfParent(leaf, gone) : leaf);
   return {
     partitions,
     kept: keepsRows ? bounded([...kept, ...leaves].map(renamed)) : [],
@@ -331,6 +348,17 @@ function partitionsOf(
       keepsRows,
     })),
   };
+}
+
+/** If a month has left with its hash partitions, the month names their rows. */
+function withRowsOfParent(
+  partition: SourcePartition,
+  gone: readonly SourcePartition[],
+): SourcePartition {
+  if (partition.rows) return partition;
+  const parent = gone.find(({ id }) => id === partition.parent);
+  const rows = parent && withRowsOfParent(parent, gone).rows;
+  return rows ? { ...partition, rows } : partition;
 }
 
 /** Joins the oldest partitions. */

@@ -138,6 +138,7 @@ export class Comparison {
 
   async *#judge(table: InspectedTable, open: readonly Open[]): Events {
     const seen = await this.#look(table, open.map(({ key }) => key));
+    const mayBeKept = (await this.#sides.kept(table)).some(({ rows }) => !rows);
     for (const [i, { key, label, suspect }] of open.entries()) {
       const verdict = judge(suspect, seen[i]?.sighting);
       const row = { kind: "finding", table, key, label } as const;
@@ -152,7 +153,8 @@ export class Comparison {
           break;
         case "wrong": {
           const { kind, columns, source } = verdict.last;
-          const needsCopy = kind === "extra" && source !== "";
+          // A delete would destroy a row of an old partition, which a copy can set aside.
+          const needsCopy = kind === "extra" && (source !== "" || mayBeKept);
           yield { ...row, verdict: kind, columns, needsCopy };
           break;
         }

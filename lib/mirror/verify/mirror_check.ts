@@ -94,14 +94,20 @@ async function keptLines(
   found: Tallies,
 ): Promise<string[]> {
   const lines: string[] = [];
-  for (const table of found.keys()) {
-    const kept = (await parts.kept(table)).filter(({ rows }) => rows);
-    if (kept.length === 0) continue;
-    const more = kept.length > 1 ? ` and ${kept.length - 1} more` : "";
-    lines.push(
-      `rows that ${nameOf(table)} keeps of old partitions: ${
-        nameOf(kept[0]!)
-      }${more}`,
+  for (const [table, { counts }] of found) {
+    const all = await parts.kept(table);
+    const add = (what: string, [first, ...rest]: readonly TableName[]) => {
+      const more = rest.length > 0 ? ` and ${rest.length} more` : "";
+      if (first) lines.push(`${what}: ${nameOf(first)}${more}`);
+    };
+    add(
+      `rows that ${nameOf(table)} keeps of old partitions`,
+      all.filter(({ rows }) => rows),
+    );
+    if (counts.extra === 0) continue;
+    add(
+      `extra rows of ${nameOf(table)} may be of old partitions`,
+      all.filter(({ rows }) => !rows),
     );
   }
   return lines;

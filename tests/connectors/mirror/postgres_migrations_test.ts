@@ -150,8 +150,170 @@ const scenarios: Record<string, (trial: Trial) => Promise<void>> = {
       where connamespace = 'public'::regnamespace and contype in ('c', 'u') order by 1`,
       ["late", "own", "unique_email"],
     );
+  },
+
+  async "a row that an own rule refuses makes only its table wait"(trial) {
+    const { source, target } = trial;
+    await started(trial, shop, shopRows);
+    await target`alter table customers add constraint own check (id < 9), add constraint short check (length(role) < 6)`;
+    await trial.apply();
+    await trial.equal();
     await source`insert into customers values (9)`;
-    await trial.stopped("copy", '"own"');
+    await source`update orders set id = id + 100`;
+    await trial.shown('check constraint "own"');
+    await becomes(target, "select min(id) from orders", ["101"]);
+    // Each attempt is a transaction of the ledger, and none of them costs a copy.
+    const since = "select since from conveyor.mirror_tables order by id";
+    const copies = await texts(target, since);
+    const [writes] = await texts(target, "select writes from conveyor.mirrors");
+    await becomes(
+      target,
+      `select writes > ${writes} + 1 from conveyor.mirrors`,
+      ["true"],
+    );
+    assertEquals(await texts(target, since), copies);
+    await target`alter table customers drop constraint own`;
+    await trial.equal();
+    // The same at the end of a rebuild, with the other way out.
+    await source`alter table customers alter email type int using length(email) + id, alter role type text using role || 'istrator'`;
+    const advice = await trial.shown('run "conveyor ');
+    await source`update orders set id = id + 100`;
+    await becomes(target, "select min(id) from orders", ["201"]);
+    await source`update customers set role = 'user'`;
+    await trial.ctl(...advice.split('"')[0]!.split(" "));
+    await trial.equal();
+  },
+
+  async "a table that d4ace07 copied loses a rule only if it refuses a row"(
+    trial,
+  ) {
+    const { source, target } = trial;
+    await started(
+      trial,
+      `${shop}; create index by_customer on orders (customer)`,
+      shopRows,
+    );
+    await trial.apply();
+    await trial.equal();
+    // The ledger of that version has no states.
+    await trial.ctl("disable", trial.id);
+    await target`delete from conveyor.table_states`;
+    await trial.ctl("enable", trial.id);
+    await becomes(target, "select count(*) from conveyor.table_states", ["2"]);
+    await source.unsafe(`drop index by_customer; alter table orders add n int;
+      alter table customers drop role, drop constraint one_email; insert into customers values (3, 'a')`);
+    await trial.equal();
+    assertEquals(
+      await texts(
+        target,
+        "select role from customers where id = 3 union all select to_regclass('by_customer')::text",
+      ),
+      ["user", "by_customer"],
+    );
+  },
+
+  async "options keep dropped rules, and stop at a misfit"(trial) {
+    const { source, target } = trial;
+    await started(
+      trial,
+      `${shop}; create index by_customer on orders (customer)`,
+      shopRows,
+    );
+    const sink = { dropped_rules: "keep", on_misfit: "stop" };
+    await trial.apply({ sink });
+    await trial.equal();
+    await source.unsafe(
+      `drop index by_customer; alter table customers drop role, drop constraint one_email;
+      insert into customers values (3, 'c')`,
+    );
+    await becomes(
+      target,
+      "select role from customers where id = 3 union all select to_regclass('by_customer')::text",
+      ["user", "by_customer"],
+    );
+    await source`update customers set email = 'a' where id = 3`;
+    await trial.stopped("copy", "one_email");
+    await target`alter table customers drop constraint one_email`;
+    await source`alter table customers alter email type int using length(email)`;
+    await trial.stopped("copy", "Set on_misfit: continue");
+    await target`alter table customers alter email type int using 0`;
+    await trial.equal();
+    await source`alter table customers alter email type uuid using md5(email::text)::uuid`;
+    await trial.stopped("copy", "Set on_misfit: continue");
+    await trial.apply({ sink: { ...sink, on_misfit: "continue" } });
+    await trial.equal();
+  },
+
+  async "only the target's own triggers fire on a replica"(trial) {
+    const { source, target } = trial;
+    const trigger = (name: string, table: string, mode: string) => `
+      create trigger ${name} before insert or update or delete on ${table} for each row execute function note();
+      alter table ${table} enable ${mode} trigger ${name};`;
+    await started(
+      trial,
+      `create table items (id int primary key, n text) partition by range (id);
+      create table items_1 partition of items for values from (0) to (9000);
+      create schema own; create table own.fired (name text);
+      create function note() returns trigger language plpgsql as
+        $$ begin insert into own.fired values (tg_name); return coalesce(new, old); end $$;
+      ${trigger("stamp", "items", "always")} ${
+        trigger("echo", "items", "replica")
+      }`,
+      "insert into items select n, n from generate_series(1, 2000) n",
+    );
+    await target.unsafe(trigger("mine", "items", "always"));
+    await trial.apply({ source: { exclude: ["items_1"] } });
+    await becomes(target, "select count(*) from items", ["2000"]);
+    await source.unsafe(
+      `delete from items where id > 9; alter table items alter n type int using n::int + 1`,
+    );
+    await becomes(target, "select sum(n) from items", ["54"]);
+    assertEquals(await texts(target, "select distinct name from own.fired"), [
+      "mine",
+    ]);
+    assertEquals(
+      await texts(
+        target,
+        "select distinct tgname || tgenabled::text from pg_trigger order by 1",
+      ),
+      ["echoR", "mineA", "stampA"],
+    );
+  },
+
+  async "an archive loses no row of a partition without a simple condition"(
+    trial,
+  ) {
+    const { source, target } = trial;
+    await source.unsafe(
+      `create table words (word text primary key, n text) partition by range (word);
+      create table words_a partition of words for values from ('a') to ('m');
+      create table words_m partition of words for values from ('m') to ('x');
+      create table words_rest partition of words default;
+      insert into words values ('ant', '1'), ('mole', '2'), ('yak', '3')`,
+    );
+    await trial.apply({ source: { old_partitions: "keep" } });
+    await trial.equal();
+    await source`drop table words_a`;
+    assertStringIncludes(
+      await trial.ctl("verify", trial.id, "--repair"),
+      "may be of old partitions: public.words_a",
+    );
+    await source`drop table words_rest`;
+    await source`alter table words alter n type int using n::int + 1`;
+    await trial.equal();
+    const saved = await texts(
+      target,
+      "select name from conveyor.set_aside order by id",
+    );
+    assertEquals(
+      await texts(
+        target,
+        saved.map((name) => `select t::text from ${name} t`).join(
+          " union all ",
+        ),
+      ),
+      ["(ant,1)", "(yak,3)"],
+    );
   },
 
   async "partitions come and go as at the source"(trial) {
@@ -212,6 +374,14 @@ const scenarios: Record<string, (trial: Trial) => Promise<void>> = {
     await trial.shown('view emails (SQLSTATE 42501). Make "writer" its owner');
     await target`alter view emails owner to writer`;
     await trial.equal();
+    const trigger = `create trigger same before update on orders for each row
+      execute function suppress_redundant_updates_trigger(); alter table orders enable always trigger same`;
+    await target.unsafe(trigger);
+    await source.unsafe(`${trigger}; delete from orders where id > 110`);
+    await target.unsafe(
+      await trial.advice('alter table "public"."orders" owner to'),
+    );
+    await trial.equal();
   },
 
   async "a function that writes an old name stops the mirror"(trial) {
@@ -237,6 +407,11 @@ const scenarios: Record<string, (trial: Trial) => Promise<void>> = {
 
 testOrSkip(postgresMissing, "at a PostgreSQL target", async (t) => {
   await using server = await PostgresServer.start();
+  await server.restart(
+    "max_replication_slots=16",
+    "max_wal_senders=16",
+    "max_connections=200",
+  );
   await using router = await HostedRouter.start();
   // Each migration waits for the source's next look at its catalog, so the scenarios run at once.
   const runs = Object.values(scenarios).map(async (scenario, at) => {

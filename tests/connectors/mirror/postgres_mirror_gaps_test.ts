@@ -122,6 +122,7 @@ testOrSkip(
     await source`alter table items add primary key (id)`;
     await trial.apply({
       buffer: { jetstream: { servers, stream: "purged", partitions: 1 } },
+      sink: { on_misfit: "stop" },
     });
     await trial.equal();
     await target`alter table items add constraint small check (id < 6)`;

@@ -106,8 +106,8 @@ testOrSkip(postgresMissing, "a mirror of PostgreSQL", async (t) => {
       await source`update items set name = 'later'`;
       await trial.apply({ code: "(r) => r" });
       assertStringIncludes(
-        await trial.stopped("copy", "picky"),
-        '"public.items" with the key {"id":4}',
+        await trial.shown('refuses a change with the key {"id":4}'),
+        "picky",
       );
       await target`alter table items drop constraint picky`;
       await trial.equal();

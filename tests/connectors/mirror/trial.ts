@@ -18,8 +18,8 @@ export class Trial implements AsyncDisposable {
   readonly source: postgres.Sql;
   readonly target: postgres.Sql;
   readonly urls: readonly [string, string];
+  readonly id: string;
   readonly #router: HostedRouter;
-  readonly #id: string;
 
   private constructor(
     server: PostgresServer,
@@ -37,7 +37,7 @@ export class Trial implements AsyncDisposable {
     this.source = postgres(this.urls[0], options);
     this.target = postgres(this.urls[1], options);
     this.#router = router;
-    this.#id = id;
+    this.id = id;
   }
 
   static async start(
@@ -61,13 +61,15 @@ export class Trial implements AsyncDisposable {
     return stderr;
   }
 
+  /** Returns the output of a command that succeeds. */
+  async ctl(...words: string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.#router.ctl(...words);
+    assertEquals(code, 0, stdout + stderr);
+    return stdout + stderr;
+  }
+
   async delete(): Promise<void> {
-    const { code, stderr } = await this.#router.ctl(
-      "delete",
-      this.#id,
-      "--force",
-    );
-    assertEquals(code, 0, stderr);
+    await this.ctl("delete", this.id, "--force");
   }
 
   async equal(): Promise<void> {
@@ -89,7 +91,7 @@ export class Trial implements AsyncDisposable {
   async stopped(stage: string, text: string): Promise<string> {
     let reason = "";
     await until(async () => {
-      reason = (await this.#router.stage(this.#id, stage))?.trouble ?? "";
+      reason = (await this.#router.stage(this.id, stage))?.trouble ?? "";
       return reason.includes(text);
     });
     return reason;
@@ -99,7 +101,7 @@ export class Trial implements AsyncDisposable {
   async shown(text: string): Promise<string> {
     let all = "";
     await until(async () =>
-      (all = (await this.#router.ctl("status", this.#id)).stdout).includes(text)
+      (all = (await this.#router.ctl("status", this.id)).stdout).includes(text)
     ).catch(() => assertStringIncludes(all, text));
     return all.split(text)[1]!.split("\n")[0]!;
   }
@@ -123,7 +125,7 @@ export class Trial implements AsyncDisposable {
       ...source,
     };
     return JSON.stringify({
-      id: this.#id,
+      id: this.id,
       enabled: true,
       buffer,
       stages: [

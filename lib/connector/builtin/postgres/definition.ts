@@ -73,6 +73,20 @@ const server = {
   ),
 };
 
+/** The options that need `mirror`. */
+const targetFields = {
+  on_misfit: optional(
+    choice("continue", "stop"),
+    "With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait.",
+    { unset: "`continue`", since: 4 },
+  ),
+  dropped_rules: optional(
+    choice("drop", "keep"),
+    "With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row.",
+    { unset: "`drop`; `keep` for a table that d4ace07 copied", since: 4 },
+  ),
+};
+
 const sinkOptions = group(
   {
     ...server,
@@ -82,11 +96,13 @@ const sinkOptions = group(
       { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
     ),
     ...mirrorFields,
+    ...targetFields,
     ...rowFields,
     replace: replaceField,
   },
   (options) =>
     tableConflict(options) ?? replaceConflict(options) ??
+      unmetNeed(options, targetFields, "mirror") ??
       (options.mirror && !/^$|^[^.]+\..|\$\{/s.test(options.table)
         ? 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"'
         : undefined),
@@ -192,14 +208,8 @@ const sourceOptions = group(
       existing_rows,
       slot,
     }).find(([, value]) => value)?.[0];
-    const ofMirror =
-      (Object.keys(migrationFields) as (keyof typeof migrationFields)[]).find((
-        name,
-      ) => options[name]);
-    if (ofMirror && !existing_rows) {
-      return `has "${ofMirror}", which needs existing_rows: true`;
-    }
-    return queryConflict(options) ??
+    return unmetNeed(options, migrationFields, "existing_rows") ??
+      queryConflict(options) ??
       (hasQuery(options)
         ? ofChanges &&
           `has "query" and "${ofChanges}", but a source reads either a query or changes`
@@ -370,4 +380,16 @@ function readsTable(
 function lsnText(lsn: bigint): string {
   return [lsn >> 32n, lsn & 0xffff_ffffn]
     .map((half) => half.toString(16).toUpperCase()).join("/");
+}
+
+/** Names one of the `fields` that is set without the flag that it needs. */
+function unmetNeed(
+  options: Readonly<Record<string, unknown>>,
+  fields: object,
+  needed: string,
+): string | undefined {
+  const set = Object.keys(fields).find((name) => options[name]);
+  return set && !options[needed]
+    ? `has "${set}", which needs ${needed}: true`
+    : undefined;
 }

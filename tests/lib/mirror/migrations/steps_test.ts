@@ -9,6 +9,7 @@ import {
   keptRows,
   planMigration,
   planStart,
+  presentRows,
 } from "../../../../lib/mirror/migrations/steps.ts";
 
 /** Each column is `id:name`, and maybe `:type`. The first one is the key. */
@@ -173,4 +174,37 @@ Deno.test("planMigration() also empties the dropped column whose name an exclude
     steps,
     ["pin_old_x", "pin"].map((name) => ({ kind: "empty column", name })),
   );
+});
+
+Deno.test("an archive names the rows of hash partitions by their parent, or else doubts all rows", () => {
+  const by = { method: "list", columns: ["id"] } as const;
+  const part = (id: string, more: object) => ({
+    id,
+    schema: "s",
+    name: id,
+    bound: "",
+    ...more,
+  });
+  const among = (value: string) => [{ column: "id", among: [value] }];
+  const two = part("two", { rows: among("2") }), rest = part("rest", {});
+  const archive = (...partitions: typeof two[]) =>
+    announced("1:id", {
+      isArchive: true,
+      partitioning: { by, partitions, missing: "keep" },
+    });
+  const first = descriptionOf(
+    ...archive(
+      part("one", { by, rows: among("1") }),
+      part("hash", { parent: "one" }),
+      two,
+      rest,
+    ),
+  );
+  const after = (next: ReturnType<typeof announced>) =>
+    planMigration(first, ...next, "x").after;
+  assertEquals(keptRows(after(archive(two, rest))), [among("1")]);
+  assertEquals(presentRows(after(archive(two, rest))), [among("2")]);
+  assertEquals(presentRows(after(archive(two))), []);
+  assertEquals(presentRows(after(announced("1:id", { isArchive: true }))), []);
+  assertEquals(presentRows(after(announced("1:id"))), undefined);
 });

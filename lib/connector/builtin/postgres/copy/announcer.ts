@@ -92,13 +92,13 @@ function typesOf(
 function detailsOf(
   { columns, numbers }: DescribedTable,
   known: KnownTable | undefined,
-  { followsRenames }: MigrationRules,
+  { followsRenames, keepsPartitions }: MigrationRules,
 ): Partial<TableNotice> | undefined {
   if (!numbers) return undefined;
   const idOf = (name: string, number: number): string =>
     followsRenames ? `${number}` : name;
   const live = new Map(known?.columns.map((it) => [it.number, it]));
-  const { constraints, generated = {} } = known?.rules ?? {};
+  const { constraints, triggers = [], generated = {} } = known?.rules ?? {};
   const partitioning = known &&
     known.partitions.length < postgresListedPartitionsMax &&
     partitioningOf(known.tree);
@@ -117,6 +117,8 @@ function detailsOf(
     excluded: known?.streamed.filter(({ number }) => !live.has(number))
       .map(({ name, number }) => ({ id: idOf(name, number), name })) ?? [],
     ...constraints && { constraints },
+    ...triggers.length > 0 && { triggers },
     ...partitioning && { partitioning },
+    ...keepsPartitions && known?.tree[0] && { isArchive: true },
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The constraints and generated columns of tables. The server locks a table to print them. So they are read
+ * The constraints, triggers and generated columns of tables. The server locks a table to print them. So they are read
  * only after a change, and a locked table keeps its earlier rules.
  */
 import type { SourceConstraint } from "../../../../data/table_change.ts";
@@ -10,6 +10,8 @@ export interface TableRules {
   /** The `ruled` of the table when they were read. */
   readonly ruled: number;
   readonly constraints: readonly SourceConstraint[];
+  /** Only the triggers that fire on a replica. */
+  readonly triggers: readonly string[];
   /** The expressions, by the numbers of their columns. */
   readonly generated: { readonly [number: number]: string };
 }
@@ -43,6 +45,10 @@ export async function tableRules(
         where attrelid = t.id and attgenerated = 's' and not attisdropped
           and current_setting('server_version_num')::int < 180000
       ) r where definition is not null) as constraints,
+      to_json(array(
+        select distinct tgname from pg_trigger
+        where tgrelid = any(family) and tgenabled in ('A', 'R') and not tgisinternal order by 1
+      )) as triggers,
       (select coalesce(json_object_agg(attnum, pg_get_expr(adbin, adrelid)), '{}')
         from pg_attribute join pg_attrdef on adrelid = attrelid and adnum = attnum
         where attrelid = t.id and attgenerated <> '') as generated

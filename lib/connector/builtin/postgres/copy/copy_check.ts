@@ -65,8 +65,8 @@ export async function checkCopy(
       warnings.push(
         `If partition ${
           quote(vague.name)
-        } is dropped or detached, its rows stay only until table ${name} is copied again. ` +
-          "A copy spares only lists, and ranges of one integer, date or timestamp",
+        } is dropped or detached, its rows leave table ${name} at the next copy. ` +
+          "A PostgreSQL target then sets them aside, and other targets delete them",
       );
     }
   }

@@ -9,7 +9,11 @@ import { isTemporary, type Queries, wordsOf } from "../database.ts";
 import type { Claim } from "./ledger.ts";
 import type { TableState } from "./table_state.ts";
 import { sqlNameOf, stemOf } from "./sql_names.ts";
-import { readTarget, type TargetTable } from "./target_table.ts";
+import {
+  readTarget,
+  sourceTriggers,
+  type TargetTable,
+} from "./target_table.ts";
 
 /** A row of `conveyor.set_aside`. */
 export interface SetAside {
@@ -54,25 +58,35 @@ export class Alteration {
   /** Runs a statement that deletes or writes rows, and returns their number. A person's run would fire foreign keys. */
   async write(text: string): Promise<number> {
     this.advice = undefined;
-    return (await this.sql.unsafe(text).simple()).count;
+    const { sql, state } = this;
+    const table = state.triggers.length > 0 &&
+      await readTarget(sql, this.sqlName);
+    const muted = table && table.isOwned ? sourceTriggers(table, state) : [];
+    for (const { off } of muted) await sql.unsafe(off);
+    const { count } = await sql.unsafe(text).simple();
+    for (const { on } of muted) await sql.unsafe(on);
+    return count;
   }
 
-  /** Returns the server's refusal, if there is one. All of the work is then undone. */
+  /** Returns the server's refusal, if there is one. All of the work is then undone, and always with "undo". */
   async attempt(
     work: string | (() => Promise<unknown>),
+    ending: "keep" | "undo" = "keep",
   ): Promise<postgres.PostgresError | undefined> {
     const { sql, state } = this;
     const advice = this.advice?.slice(), warnings = this.warnings.slice();
+    let refusal: postgres.PostgresError | undefined;
     await sql`savepoint attempt`;
     try {
       await (typeof work === "string" ? this.run(work) : work());
-      await sql`release attempt`;
+      if (ending === "keep") return void await sql`release attempt`;
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      await sql`rollback to attempt; release attempt`.simple();
-      Object.assign(this, { state, advice, warnings });
-      return error;
+      refusal = error;
     }
+    await sql`rollback to attempt; release attempt`.simple();
+    Object.assign(this, { state, advice, warnings });
+    return refusal;
   }
 
   async setAside(entry: SetAside): Promise<void> {

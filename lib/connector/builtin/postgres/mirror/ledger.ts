@@ -171,7 +171,7 @@ export class Ledger {
 
   /** Runs the work in one transaction, with one round trip. */
   async commit({ position, statements, timeoutMs }: Work): Promise<void> {
-    const queries = this.#queries(statements);
+    const queries = queriesOf(this.#sql, statements);
     await this.#advance(
       this.#sql,
       position,
@@ -193,7 +193,7 @@ export class Ledger {
       await sql.batch([
         sql`begin`,
         this.#opening(timeoutMs),
-        ...this.#queries(statements),
+        ...queriesOf(this.#sql, statements),
       ]);
       await copyIn(sql, text, pieces);
       await this.#advance(
@@ -231,16 +231,6 @@ export class Ledger {
       await sql`rollback`.catch(() => {});
       throw error;
     }
-  }
-
-  #queries(statements: Work["statements"]): Query[] {
-    const sql = this.#sql;
-    return statements.map((each) =>
-      sql.unsafe<postgres.Row[]>(
-        each.text,
-        each.arrays?.map((array) => textsParameter(sql, array)),
-      )
-    );
   }
 
   #opening(timeoutMs: number): Query {
@@ -286,6 +276,18 @@ export class Ledger {
       values.map((each) => textParameter(sql, `${each}`)),
     );
   }
+}
+
+export function queriesOf(
+  sql: Queries,
+  statements: readonly Statement[],
+): Query[] {
+  return statements.map(({ text, arrays }) =>
+    sql.unsafe<postgres.Row[]>(
+      text,
+      arrays?.map((array) => textsParameter(sql, array)),
+    )
+  );
 }
 
 export function hasLedger(sql: Sql): Promise<boolean> {

@@ -13,6 +13,7 @@ import { type Alteration, missingRight } from "./alteration.ts";
 import { allowNullSql } from "./columns.ts";
 import { type NewTypes, retypeSql, withoutDependents } from "./dependents.ts";
 import { nextTableOf } from "./ledger.ts";
+import { saveOldRows } from "./old_rows.ts";
 import { writeRelaxed } from "./rules.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import { planColumns, rowsSql, tableCreation } from "./table_plan.ts";
@@ -80,10 +81,12 @@ interface Swap {
   readonly saved: string;
 }
 
+/** With `known`, the other rows that the source lacks are saved. */
 export async function finishRebuild(
   alteration: Alteration,
   { key }: SourceTable,
   keptRows: readonly RowSet[],
+  known: readonly RowSet[] | undefined,
 ): Promise<void> {
   const { sql, claim } = alteration, table = await alteration.table();
   const next = (await readTarget(sql, nextTableOf(claim)))!;
@@ -96,6 +99,15 @@ export async function finishRebuild(
   const own = table.columns.filter(({ name, isGenerated }) =>
     !isGenerated && !columnOf(next, name)
   ).map(({ name }) => name);
+  if (known) {
+    const match = matchOf({ table, key, types });
+    const isOld = match
+      ? `not exists(select from ${next.sqlName} n where ${
+        sameKey(table, match, "n", "t")
+      })`
+      : "true";
+    await saveOldRows(alteration, table, isOld, known);
+  }
   const name = await alteration.freeName(alteration.name);
   const saved = sqlNameOf({ schema: "conveyor", name });
   const swap = { table, next, key, types, own, kept: rowsSql(keptRows), saved };
@@ -133,7 +145,7 @@ async function refill(
   const index = keyIndexOf(table, key);
   const old = index ? undefined : table.uniqueKeys.find((it) => it.isPrimary);
   const alter = `alter table ${table.sqlName}`;
-  const match = key.some((name) => types.has(name)) ? undefined : index;
+  const match = matchOf(swap);
   let keptCount = 0;
   await withoutDependents(
     alteration,
@@ -163,6 +175,15 @@ async function refill(
     reason:
       `${table.sqlName} was built again, and these rows have data that the source lacks`,
   });
+}
+
+/** The index that finds the old row for a row of the next table. Undefined after a change of the key. */
+function matchOf(
+  { table, key, types }: Pick<Swap, "table" | "key" | "types">,
+): UniqueKey | undefined {
+  return key.some((name) => types.has(name))
+    ? undefined
+    : keyIndexOf(table, key);
 }
 
 async function dropOldKey(
@@ -219,8 +240,9 @@ async function insertKept(
     `t.${identifier(name)}` +
     (types.has(name) ? `::text::${columnOf(now, name)!.plainType}` : "")
   );
-  await alteration.attempt(
-    insertion(now, names, `select ${values} ${rows} on conflict do nothing`),
+  const query = `select ${values} ${rows} on conflict do nothing`;
+  await alteration.attempt(() =>
+    alteration.write(insertion(now, names, query))
   );
   return row!.count;
 }

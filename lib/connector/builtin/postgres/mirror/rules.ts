@@ -98,10 +98,14 @@ async function writeWithoutOne(
   for (const { name, removal, definition } of await readRules(sql, sqlName)) {
     if (name === keyIndex) continue;
     if (!state.constraints.some((each) => each.name === name)) continue;
-    if (await alteration.attempt(`${removal}; ${text}`)) continue;
+    if (
+      await alteration.attempt(async () => {
+        await alteration.run(removal);
+        await alteration.write(text);
+      })
+    ) continue;
     const reason = "a row of the source breaks it";
     await alteration.setAside({ kind: "constraint", name, reason, definition });
-    alteration.advice = undefined;
     return true;
   }
   return false;

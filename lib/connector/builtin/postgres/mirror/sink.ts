@@ -6,6 +6,7 @@ import type { SinkDriver } from "../../../contract.ts";
 import { connect, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { requirePrimary } from "../rights.ts";
+import type { Refusals } from "./refusals.ts";
 import { PostgresTarget } from "./target.ts";
 
 export const driver: SinkDriver<SinkOptions> = {
@@ -21,8 +22,9 @@ export const driver: SinkDriver<SinkOptions> = {
     }),
   inspect: async (options) =>
     (await import("./inspector.ts")).mirrorInspector(options),
-  open: (options, stage) =>
-    mirrorWriter(
+  open: (options, stage) => {
+    const refusals: Refusals = new Map();
+    return mirrorWriter(
       options,
       stage,
       (session) =>
@@ -30,6 +32,8 @@ export const driver: SinkDriver<SinkOptions> = {
           session,
           options,
           connect(options, {}, { closesIdle: true }),
+          refusals,
         ),
-    ),
+    );
+  },
 };

@@ -32,6 +32,8 @@ interface Scene {
   readonly notice: TableNotice;
   readonly table: TargetTable;
   readonly nameOf: Namer;
+  /** True if a dropped column keeps its default and its NOT NULL. */
+  readonly keepsRules: boolean;
 }
 
 export async function runStep(
@@ -71,7 +73,7 @@ async function outcomeOf(
       return index && stays ? "done" : awaitRebuild(alteration);
     }
     case "drop column":
-      if (columnOf(table, step.name)) {
+      if (columnOf(table, step.name) && !scene.keepsRules) {
         await releaseColumn(alteration, step.name);
       }
       return "done";

@@ -16,20 +16,23 @@ import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Alteration } from "./alteration.ts";
 import { type Claim, oldKeysOf } from "./ledger.ts";
+import { saveOldRows } from "./old_rows.ts";
 import { isClaimedBy, type Place } from "./place.ts";
 import { beginRebuild, finishRebuild } from "./rebuild.ts";
+import { isOfRow, requireMended } from "./refusals.ts";
 import { unprovenChecks } from "./rules.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import { fitTable } from "./table_fit.ts";
 import { rowsSql } from "./table_plan.ts";
 import { including } from "./table_state.ts";
 import { sameKey, type TablePair } from "./table_statements.ts";
-import type { PostgresTarget } from "./target.ts";
+import type { PostgresTarget, Stop } from "./target.ts";
 import {
   alone,
   columnOf,
   hasRows,
   keyIndexOf,
+  sourceTriggers,
   type TargetColumn,
 } from "./target_table.ts";
 
@@ -102,11 +105,18 @@ export class PostgresCopy implements TableCopy {
       );
   }
 
-  fit(changes: ChangeCursor, notice: TableNotice): Promise<void | "copy"> {
+  async fit(
+    changes: ChangeCursor,
+    notice: TableNotice,
+  ): Promise<void | "copy"> {
+    const target = this.#target, place = this.#place, id = place.claim?.id ?? 0;
+    const refusal = target.refusals.get(id);
     this.#epoch = undefined;
-    return this.#target.atNotice(
-      fitTable(this.#target, this.#place, changes, notice),
-    );
+    if (refusal && notice.hasCopy) {
+      await target.atNotice(requireMended(target, place, refusal));
+    }
+    target.refusals.delete(id);
+    return await target.atNotice(fitTable(target, place, changes, notice));
   }
 
   async beginCopy({ table: source, position }: ChangeCursor): Promise<void> {
@@ -143,10 +153,12 @@ export class PostgresCopy implements TableCopy {
   }
 
   async sweep(
-    { table: source, position }: ChangeCursor,
+    changes: ChangeCursor,
     since: string,
     kept: readonly RowSet[] = [],
+    present?: readonly RowSet[],
   ): Promise<void> {
+    const { table: source, position } = changes;
     const place = this.#place, table = place.table!, claim = place.claim!;
     const { rebuild } = place.state, isOfThisCopy = since === claim.since;
     if (claim.origin !== source.origin) return;
@@ -154,12 +166,23 @@ export class PostgresCopy implements TableCopy {
     // The rows of other tables must not follow a delete.
     if (rebuild || claim.old_key) await this.#target.requireNoTriggers(table);
     const oldKeys = oldKeysOf(claim), index = keyIndexOf(table, source.key);
+    const known = present && [...kept, ...present];
+    if (rebuild) {
+      return await this.#swap(
+        changes,
+        (alteration) => finishRebuild(alteration, source, kept, known),
+      );
+    }
     await this.#change(position, async (alteration) => {
-      if (rebuild) return await finishRebuild(alteration, source, kept);
       if (index && isOfThisCopy && tracksKey(claim, source)) {
+        const isOld = `exists(select from ${oldKeys} o where ${
+          sameKey(table, index, "t", "o")
+        })`;
+        if (known) await saveOldRows(alteration, table, isOld, known);
         await alteration.write(
-          `delete from ${alone(table)} t using ${oldKeys} o ` +
-            `where ${sameKey(table, index, "t", "o")} and not ${rowsSql(kept)}`,
+          `delete from ${alone(table)} t where ${isOld} and not ${
+            rowsSql(kept)
+          }`,
         );
       }
       if (claim.old_key !== null) {
@@ -168,7 +191,6 @@ export class PostgresCopy implements TableCopy {
       }
       await alteration.restore("of this table");
     });
-    if (rebuild) this.#target.epoch++;
   }
 
   async open(changes: ChangeCursor): Promise<TableWriter> {
@@ -203,10 +225,11 @@ export class PostgresCopy implements TableCopy {
       oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
       hasOldRows: claim.old_key !== null,
       isReplica: target.isReplica,
+      muted: table.isOwned ? sourceTriggers(table, state) : [],
       add: (op) => transactions.add(writer, op),
       flush: () => transactions.commit(),
       truncate: () =>
-        transactions.truncate([
+        transactions.truncate(writer, [
           `${table.isReferenced ? "delete from" : "truncate"} ${alone(table)}`,
           ...claim.old_key ? [`truncate ${oldKeysOf(claim)}`] : [],
         ]),
@@ -254,16 +277,34 @@ export class PostgresCopy implements TableCopy {
     return column;
   }
 
-  /** A refusal stops the whole mirror, because the table could go on only with another copy. */
+  /** If a rule refuses one of the new rows, only this table waits. */
+  async #swap(
+    changes: ChangeCursor,
+    finish: (alteration: Alteration) => Promise<void>,
+  ): Promise<void> {
+    const target = this.#target, { claim, source } = this.#place;
+    await this.#change(changes.position, finish, (reason, error) => {
+      if (!isOfRow(error)) return tableStop(source, reason);
+      const wait = changes.wait(reason, target.session.stage.pipelineId);
+      target.refusals.set(claim!.id, {
+        wait,
+        message: error.message,
+        work: async (alteration, { next }) => next && await finish(alteration),
+      });
+      return wait;
+    });
+    target.epoch++;
+  }
+
+  /** By default a refusal stops the whole mirror, because the table could go on only with another copy. */
   #change(
     position: string,
     work: (alteration: Alteration) => Promise<void>,
+    stop: Stop = (reason) => tableStop(this.#place.source, reason),
   ): Promise<void> {
     const target = this.#target;
     this.#epoch = undefined;
-    return target.atNotice(
-      target.alter(this.#place, position, work, tableStop),
-    );
+    return target.atNotice(target.alter(this.#place, position, work, stop));
   }
 }
 

@@ -4,6 +4,10 @@ import {
   type TableNotice,
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { TableWait } from "../../../../mirror/stops.ts";
+import type { TableName } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { ownerAdvice } from "./advice.ts";
 import type { Alteration } from "./alteration.ts";
 import { resetCollation, widenColumn } from "./columns.ts";
 import { fitPartitions, hasPartitions } from "./partitions.ts";
@@ -18,7 +22,11 @@ import {
   tableCreation,
 } from "./table_plan.ts";
 import type { PostgresTarget } from "./target.ts";
-import { keyIndexOf, type TargetTable } from "./target_table.ts";
+import {
+  keyIndexOf,
+  sourceTriggers,
+  type TargetTable,
+} from "./target_table.ts";
 
 export async function fitTable(
   target: PostgresTarget,
@@ -43,7 +51,30 @@ export async function fitTable(
       return await alter(target, alteration, place, changes, notice, isOld);
     });
   }
+  if (notice.triggers && place.table && !place.state.isInherited) {
+    await requireOwner(target, source, place.table, notice.triggers);
+  }
   if (lacksValues || place.state.rebuild === "due") return "copy";
+}
+
+/** Only the owner of a table can keep these triggers from firing. */
+async function requireOwner(
+  target: PostgresTarget,
+  source: TableName,
+  table: TargetTable,
+  triggers: readonly string[],
+): Promise<void> {
+  const [first] = sourceTriggers(table, { triggers });
+  if (!first || table.isOwned) return;
+  throw new TableWait(
+    source,
+    `the trigger ${
+      identifier(first.name)
+    } would fire on the mirror's writes. ${await ownerAdvice(
+      target.sql,
+      table,
+    )}`,
+  );
 }
 
 async function fits(
@@ -64,7 +95,7 @@ async function fits(
     notice,
     table,
     state,
-    isOld,
+    isOld || target.keepsRules(state),
   );
   const { partitioning } = notice;
   return [added, widened, freed, misfits, loose, dropped, renamed, optional]
@@ -107,9 +138,10 @@ async function alter(
 ): Promise<boolean> {
   const table = await alteration.table(), { sqlName } = table;
   const keyIndex = keyIndexOf(table, source.key);
+  const keepsAll = isOld || target.keepsRules(alteration.state);
   await followRules(
     alteration,
-    planRules(source, notice, table, alteration.state, isOld),
+    planRules(source, notice, table, alteration.state, keepsAll),
     keyIndex?.name,
   );
   const { added, widened, freed, misfits, loose } = planColumns(

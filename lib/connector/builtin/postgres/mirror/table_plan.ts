@@ -10,7 +10,7 @@ import { isInteger } from "../../../../table/data_type.ts";
 import { typeNamed } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { literal, sqlNameOf } from "./sql_names.ts";
-import type { TableState } from "./table_state.ts";
+import { including, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
 import { typeSql } from "./type_plan.ts";
 
@@ -63,20 +63,20 @@ export interface RulesPlan {
   readonly state: TableState;
 }
 
-/** With `isOld`, the notice may be a repeat, so it takes nothing away. */
+/** With `keepsAll` it takes nothing away, as for a notice that may be a repeat. */
 export function planRules(
   { columns }: SourceTable,
   notice: TableNotice,
   found: Pick<TargetTable, "columns"> | undefined,
   state: TableState,
-  isOld: boolean,
+  keepsAll: boolean,
 ): RulesPlan {
   const { details, excluded = [], types, partitioning } = notice;
   const now = notice.constraints?.map(({ id, name }) => ({ id, name }));
   const gone = state.constraints.filter((old) =>
     !now?.some(({ name }) => name === old.name)
   );
-  const lost = isOld || !now ? [] : gone;
+  const lost = keepsAll || !now ? [] : gone;
   const renamed = lost.flatMap((old) =>
     now!.filter(({ id }) => id === old.id)
       .map(({ name }) => [old, name] as const)
@@ -84,7 +84,7 @@ export function planRules(
   const required = columns.filter((_, at) => details?.[at]?.isRequired)
     .map(([name]) => name);
   const relaxed = state.required.filter((name) => !required.includes(name));
-  const isCurrent = !isOld && details !== undefined;
+  const isCurrent = !keepsAll && details !== undefined;
   const domains = types.filter(({ kind }) => kind === "domain").map(sqlNameOf);
   return {
     dropped: lost.filter((old) => !renamed.some(([each]) => each === old)),
@@ -97,7 +97,8 @@ export function planRules(
       ...state,
       constraints: [...now ?? [], ...lost === gone ? [] : gone],
       required: [...required, ...isCurrent ? [] : relaxed],
-      domains: [...new Set([...state.domains, ...domains])],
+      domains: including(state.domains, ...domains),
+      triggers: including(state.triggers, ...notice.triggers ?? []),
       hasPartitions: state.hasPartitions || partitioning !== undefined,
     },
   };

@@ -11,7 +11,10 @@ export interface TableState {
   }[];
   readonly required: readonly string[];
   readonly domains: readonly string[];
+  readonly triggers: readonly string[];
   readonly hasPartitions: boolean;
+  /** True if d4ace07 has copied the table. That version took no rule away, and its users may rely on them. */
+  readonly isInherited: boolean;
   /** The columns that a function fills. */
   readonly fields: readonly string[];
   /** The earlier names of columns, each with the present one. */
@@ -26,7 +29,9 @@ export const newState: TableState = {
   constraints: [],
   required: [],
   domains: [],
+  triggers: [],
   hasPartitions: false,
+  isInherited: false,
   fields: [],
   renamed: [],
   rebuild: null,
@@ -35,11 +40,11 @@ export const newState: TableState = {
 
 export async function stateOf(
   sql: Queries,
-  { id }: Claim,
+  { id, since }: Claim,
 ): Promise<TableState> {
   const [row] =
     await sql`select state from conveyor.table_states where id = ${id}`;
-  return { ...newState, ...row?.state };
+  return { ...newState, ...row?.state ?? { isInherited: since !== null } };
 }
 
 export async function saveState(

@@ -15,6 +15,7 @@ import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
 import { type CellRows, copyPieces, writeArray } from "../cell_texts.ts";
 import {
   alone,
+  type ReplicaTrigger,
   type TargetColumn,
   type TargetTable,
   type UniqueKey,
@@ -45,6 +46,8 @@ export interface TablePair {
   readonly hasOldRows: boolean;
   /** True if the mirror's writes fire no triggers. */
   readonly isReplica: boolean;
+  /** The triggers that must be disabled during a write. */
+  readonly muted: readonly ReplicaTrigger[];
 }
 
 export class TableStatements {
@@ -83,7 +86,7 @@ export class TableStatements {
 
   finish(): readonly Statement[] {
     this.#flush();
-    return [...this.#statements, ...this.#guard()];
+    return muting(this.#pair, [...this.#statements, ...this.#guard()]);
   }
 
   /** Inserts the reader's row for as long as `readNext` returns true. Fails if the target has one of the keys. */
@@ -106,8 +109,8 @@ export class TableStatements {
    */
   replacement(): Copy | undefined {
     const { after, hasOmitted, hasNewKey } = this.#reader;
-    const { target, oldKeys } = this.#pair;
-    if (hasOmitted || hasNewKey) return undefined;
+    const { target, oldKeys, muted } = this.#pair;
+    if (hasOmitted || hasNewKey || muted.length > 0) return undefined;
     for (const table of oldKeys ? [alone(target), oldKeys] : [alone(target)]) {
       this.#delete(table, { cells: after, width: 0 }, [0]);
     }
@@ -277,6 +280,17 @@ export class TableStatements {
   #sameKey(a: string, b: string): string {
     return sameKey(this.#pair.target, this.#pair.keyIndex, a, b);
   }
+}
+
+export function muting(
+  { muted }: Pick<TablePair, "muted">,
+  statements: readonly Statement[],
+): Statement[] {
+  return [
+    ...muted.map(({ off: text }) => ({ text })),
+    ...statements,
+    ...muted.map(({ on: text }) => ({ text })),
+  ];
 }
 
 /** Frees the memory at once. A sink makes little other garbage, so collections are rare. */

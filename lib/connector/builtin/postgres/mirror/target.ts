@@ -18,7 +18,6 @@ import type { MirrorTarget, TableCopy } from "../../../../mirror/target.ts";
 import type { SourceTables, TableName } from "../../../contract.ts";
 import { matcherOf } from "../../../names/table_patterns.ts";
 import { hasRouterBelow } from "../../../sink/router_level.ts";
-import { identifier } from "../../../sql/clauses.ts";
 import {
   databaseIdOf,
   disconnect,
@@ -27,12 +26,8 @@ import {
   type Sql,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import {
-  Alteration,
-  isRefusal,
-  missingRight,
-  shownWords,
-} from "./alteration.ts";
+import { migrationAdvice, userOf } from "./advice.ts";
+import { Alteration, isRefusal, shownWords } from "./alteration.ts";
 import {
   claimOf,
   hasLedger,
@@ -43,12 +38,12 @@ import {
 } from "./ledger.ts";
 import { isClaimedBy, type Place, readPlace } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
-import { relax } from "./rules.ts";
+import type { Refusals } from "./refusals.ts";
 import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { runStep } from "./steps.ts";
 import { PostgresCopy } from "./table_copy.ts";
 import { renameTable } from "./table_rename.ts";
-import { saveState, stateOf } from "./table_state.ts";
+import { saveState, stateOf, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
 import { fitTypes, hasTypes } from "./target_types.ts";
 import { Transactions } from "./transactions.ts";
@@ -60,9 +55,13 @@ const doings = {
   copied: "removing the old rows of",
 };
 
+/** Makes the error for a refusal of the server. `reason` ends with the way out. */
+export type Stop = (reason: string, refusal: postgres.PostgresError) => Error;
+
 export class PostgresTarget implements MirrorTarget {
   readonly serverName: string;
   readonly sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"';
+  readonly setsRowsAside = true;
   /** Set from the first write on. */
   ledger!: Ledger;
   /** Set only during a write, because it holds the batch. */
@@ -82,6 +81,7 @@ export class PostgresTarget implements MirrorTarget {
     readonly session: MirrorSession,
     options: SinkOptions,
     readonly sql: Sql,
+    readonly refusals: Refusals = new Map(),
   ) {
     this.#options = options;
     this.serverName = serverOf(options);
@@ -89,6 +89,16 @@ export class PostgresTarget implements MirrorTarget {
 
   readonly nameOf = (source: TableName): TableName =>
     targetOf(this.#options.table, source);
+
+  get stopsAtMisfit(): boolean {
+    return this.#options.on_misfit === "stop";
+  }
+
+  /** True if a rule that the source has dropped stays until it refuses a row. */
+  keepsRules({ isInherited }: TableState): boolean {
+    const { dropped_rules } = this.#options;
+    return dropped_rules ? dropped_rules === "keep" : isInherited;
+  }
 
   labelOf(table: TableName): string {
     return `the target ${sqlNameOf(this.nameOf(table))}`;
@@ -157,8 +167,7 @@ export class PostgresTarget implements MirrorTarget {
     place: Place,
     position: string,
     work: (alteration: Alteration) => Promise<T>,
-    stop = (table: TableName, reason: string): Error =>
-      new TableWait(table, reason),
+    stop: Stop = (reason) => new TableWait(place.source, reason),
   ): Promise<T> {
     const { source, name } = place, { name: mirror, stage } = this.session;
     let alteration: Alteration | undefined;
@@ -170,6 +179,7 @@ export class PostgresTarget implements MirrorTarget {
         alteration = new Alteration(sql, name, claim, state);
         const result = await work(alteration);
         const isNew = alteration.state.rebuild && !state.rebuild;
+        if (isNew && this.stopsAtMisfit) throw misfitStop(source);
         if (isNew && await hasRouterBelow(4, stage)) throw olderRouters(source);
         if (alteration.state !== state) {
           await saveState(sql, claim, alteration.state);
@@ -180,8 +190,13 @@ export class PostgresTarget implements MirrorTarget {
       return result;
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      const advice = await this.#advice(place, error, alteration?.advice);
-      throw stop(source, `${shownWords(error)}. ${advice}`);
+      const advice = await migrationAdvice(
+        this.sql,
+        place.table,
+        error,
+        alteration?.advice,
+      );
+      throw stop(`${shownWords(error)}. ${advice}`, error);
     }
   }
 
@@ -195,36 +210,6 @@ export class PostgresTarget implements MirrorTarget {
     await this.alter(place, "", (it) => fitTypes(it, types, goal));
     this.epoch++;
     return true;
-  }
-
-  /** Changes the target so that it takes the change at the cursor, or needs none. False if a person must act. */
-  async makeWay(
-    changes: ChangeCursor,
-    refusal: postgres.PostgresError,
-  ): Promise<boolean> {
-    const { table: source, isCopied } = changes;
-    const place = await this.placeOf(source);
-    // A copy that fails again has another cause.
-    const isRepeat = isCopied && place.next !== undefined;
-    if (!isRepeat && mayPrecedeNotice(refusal, place.next ?? place.table)) {
-      await this.skipUntilCopy(
-        changes,
-        `refuses a row (SQLSTATE ${refusal.code})`,
-      );
-      return true;
-    }
-    if (!refusal.code.startsWith("23")) return false;
-    const relaxing = this.alter(
-      place,
-      "",
-      (alteration) => relax(alteration, refusal, source.key),
-      (_, reason) => changes.refusal(`${shownWords(refusal)}. ${reason}`),
-    );
-    this.epoch++;
-    return this.session.takeTime(
-      `migrating table ${tableLabel(source)}`,
-      relaxing,
-    );
   }
 
   /** Asks for a copy that builds the table again. Until then the table keeps its rows as they are. */
@@ -244,8 +229,9 @@ export class PostgresTarget implements MirrorTarget {
     if (this.isReplica || !table?.hasTriggers) return;
     throw mirrorStop(
       `Table ${table.sqlName} of the target has foreign keys or triggers, which must not act on a copy. ` +
-        `Run there as a superuser: grant set on parameter session_replication_role to ${await this
-          .#user()}`,
+        `Run there as a superuser: grant set on parameter session_replication_role to ${await userOf(
+          this.sql,
+        )}`,
     );
   }
 
@@ -296,6 +282,8 @@ export class PostgresTarget implements MirrorTarget {
     }
     const place = await this.placeOf(source), notice = given as TableNotice;
     if (!place.table || !isClaimedBy(place, this.session.name)) return "done";
+    // The refused work has the table's earlier form.
+    this.refusals.delete(place.claim!.id);
     if (step.kind === "drop partition") {
       if (step.keepsRows) return "done";
       await this.requireNoTriggers(place.table);
@@ -309,34 +297,12 @@ export class PostgresTarget implements MirrorTarget {
       );
       await this.fitTypes(place, types, isCopied ? "equal" : "hold");
     }
-    const { nameOf } = this;
+    const { nameOf } = this, keepsRules = this.keepsRules(place.state);
     return await this.alter(place, "", async (alteration) => {
       const table = await alteration.table();
-      return runStep(alteration, { source, notice, table, nameOf }, step);
+      const scene = { source, notice, table, nameOf, keepsRules };
+      return runStep(alteration, scene, step);
     });
-  }
-
-  /** The way out of a refused migration. */
-  async #advice(
-    { table }: Place,
-    { code }: postgres.PostgresError,
-    statements: readonly string[] | undefined,
-  ): Promise<string> {
-    if (statements?.length) {
-      return `Mend that, or run at the target: ${statements.join("; ")}`;
-    }
-    if (code !== missingRight) {
-      return "The mirror goes on when the target is mended";
-    }
-    const user = await this.#user();
-    return table && !table.isOwned
-      ? `Run at the target: alter table ${table.sqlName} owner to ${user}`
-      : `Make ${user} its owner at the target, or drop it there`;
-  }
-
-  async #user(): Promise<string> {
-    const [row] = await this.sql`select current_user as name`;
-    return identifier(row!.name);
   }
 
   async #openLedger(origin: string): Promise<void> {
@@ -355,13 +321,11 @@ function wouldRead(
     matcherOf(patterns)(schema, name) && !matcherOf(excluded)(schema, name);
 }
 
-/** The first row can come before the notice of a changed type, or of a dropped index or generated column. */
-function mayPrecedeNotice(
-  { code, routine }: postgres.PostgresError,
-  table: TargetTable | undefined,
-): boolean {
-  return /^(enum|record)_in$/.test(routine) || code === "54000" ||
-    code.startsWith("22") && Boolean(table?.hasExpressions);
+function misfitStop(source: TableName): Error {
+  return tableStop(
+    source,
+    "its copy must be built again. Set on_misfit: continue, or give the target's table the source's columns, types and key",
+  );
 }
 
 /** An older router would write the table itself, and not the next one. */

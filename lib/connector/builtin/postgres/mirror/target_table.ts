@@ -2,6 +2,7 @@
 import type postgres from "postgres";
 import type { TableName } from "../../../contract.ts";
 import type { Queries } from "../database.ts";
+import type { TableState } from "./table_state.ts";
 
 export interface TargetTable {
   readonly id: number;
@@ -15,10 +16,19 @@ export interface TargetTable {
   readonly isReferenced: boolean;
   /** True if a write fires a trigger or a rule, such as the check of a foreign key. */
   readonly hasTriggers: boolean;
+  /** The triggers that fire on a replica's writes, also in partitions. A parent comes first. */
+  readonly replicaTriggers: readonly ReplicaTrigger[];
   /** True if an index or a generated column computes with the values of a row. */
   readonly hasExpressions: boolean;
   readonly columns: readonly TargetColumn[];
   readonly uniqueKeys: readonly UniqueKey[];
+}
+
+export interface ReplicaTrigger {
+  readonly name: string;
+  /** The statements that disable it, and that enable it as it was. */
+  readonly off: string;
+  readonly on: string;
 }
 
 export interface TargetColumn {
@@ -106,6 +116,14 @@ export async function readTarget(
         relhasrules or exists(
           select from pg_trigger, family where tgrelid = member and tgenabled = 'O'
         ) as "hasTriggers",
+        to_json(array(
+          select json_build_object(
+            'name', tgname, 'off', format('alter table only %s disable trigger %I', member, tgname),
+            'on', format('alter table only %s enable %s trigger %I',
+              member, case tgenabled when 'A' then 'always' else 'replica' end, tgname))
+          from pg_trigger, family where tgrelid = member and tgenabled in ('A', 'R')
+          order by (select count(*) from pg_partition_ancestors(member))
+        )) as "replicaTriggers",
         exists(select from pg_index, family where indrelid = member and num_nonnulls(indexprs, indpred) > 0) or
           exists(select from pg_attribute where attrelid = c.oid and attgenerated <> '') as "hasExpressions",
         to_json(array(
@@ -154,4 +172,15 @@ export async function hasRows(
 ): Promise<boolean> {
   const rows = await sql.unsafe(`select from ${alone(table)} limit 1`);
   return rows.length > 0;
+}
+
+/**
+ * The triggers that a dump has brought, and that would fire on the mirror's writes. Their work arrives with the
+ * source's rows, so each write disables them for its own transaction. Only the owner may do that.
+ */
+export function sourceTriggers(
+  { replicaTriggers }: TargetTable,
+  { triggers }: Pick<TableState, "triggers">,
+): ReplicaTrigger[] {
+  return replicaTriggers.filter(({ name }) => triggers.includes(name));
 }

@@ -1,10 +1,8 @@
 /**
  * Commits the changes of one batch, in order. The changes between two notices are one transaction, in which
  * each key is written once. If the server refuses that, as when two rows swap a unique value, the
- * changes are applied in halves. A change that is refused alone stops the mirror, unless the refusal comes
- * from a rule that the source has relaxed.
+ * changes are applied in halves. `makeWay` handles a change that is refused alone.
  */
-import type postgres from "postgres";
 import { ConveyorError } from "../../../../base/errors.ts";
 import {
   MalformedChange,
@@ -12,17 +10,17 @@ import {
 } from "../../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
-import { identifier } from "../../../sql/clauses.ts";
 import {
   postgresCopyPauseBatches,
   postgresCopyRowsMin,
   postgresKeptBytesMax,
 } from "../limits.ts";
-import { isRefusal, shownWords } from "./alteration.ts";
+import { reasonOf } from "./advice.ts";
+import { isRefusal } from "./alteration.ts";
 import { Overtaken } from "./ledger.ts";
-import { type TablePair, TableStatements } from "./table_statements.ts";
+import { makeWay } from "./refusals.ts";
+import { muting, type TablePair, TableStatements } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
-import { sqlNameOf } from "./sql_names.ts";
 import { readTarget } from "./target_table.ts";
 
 /** The server has refused a transaction. The cursor is back at its first change. */
@@ -84,10 +82,10 @@ export class Transactions {
       : this.#add(pair, op);
   }
 
-  async truncate(texts: readonly string[]): Promise<void> {
+  async truncate(pair: TablePair, texts: readonly string[]): Promise<void> {
     await this.commit();
     const { session, ledger } = this.#target, changes = this.changes;
-    const statements = texts.map((text) => ({ text }));
+    const statements = muting(pair, texts.map((text) => ({ text })));
     await session.takeTime(
       `truncating table ${tableLabel(changes.table)}`,
       ledger.commit({ position: changes.position, statements, timeoutMs: 0 }),
@@ -112,8 +110,9 @@ export class Transactions {
       changes.moveTo(first);
       if (!isRefusal(error)) throw error;
       if (this.#hasFailed) {
-        if (first === last) await this.#makeWay(error);
-        else this.#size = last - first + 1 >> 1;
+        if (first === last) {
+          await makeWay(this.#target, changes, error, statements);
+        } else this.#size = last - first + 1 >> 1;
       } else if (error.code !== uniqueViolation) {
         // The target may have been migrated.
         this.#target.epoch++;
@@ -121,12 +120,6 @@ export class Transactions {
       this.#hasFailed = true;
       throw new Refused();
     }
-  }
-
-  /** Stops the mirror, unless the target can be changed so that it takes the change at the cursor. */
-  async #makeWay(refusal: postgres.PostgresError): Promise<void> {
-    if (await this.#target.makeWay(this.changes, refusal)) return;
-    throw this.changes.refusal(reasonOf(refusal));
   }
 
   #add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
@@ -161,10 +154,10 @@ export class Transactions {
   }
 
   /** True if many rows of a chunk start at the cursor, and the target probably lacks them. */
-  #startsCopy({ hasOldRows, reader }: TablePair): boolean {
+  #startsCopy({ hasOldRows, reader, muted }: TablePair): boolean {
     const changes = this.changes, { batch, index, table } = changes;
     const last = index + postgresCopyRowsMin - 1;
-    if (hasOldRows || reader.hasOmitted) return false;
+    if (hasOldRows || reader.hasOmitted || muted.length > 0) return false;
     if (this.#target.copyPause > 0 || last >= batch.count) return false;
     const isLong = changes.read(last) && changes.isCopied &&
       changes.table === table;
@@ -212,14 +205,4 @@ function isWholeInsert({ reader }: TablePair, i: number): boolean {
     if (error instanceof MalformedChange) return false;
     throw error;
   }
-}
-
-function reasonOf(error: postgres.PostgresError): string {
-  const { code, schema_name, table_name, column_name } = error;
-  const mend = code === "23502" && table_name && column_name
-    ? `Run at the target: alter table ${
-      sqlNameOf({ schema: schema_name!, name: table_name })
-    } alter ${identifier(column_name)} drop not null`
-    : "The mirror goes on when the target is mended";
-  return `${shownWords(error)}. ${mend}`;
 }

@@ -1,0 +1,94 @@
+/**
+ * Handles a row that the target refuses. The mirror relaxes a rule of the source, and lets the table wait at any
+ * other rule. A wait ends with a copy of the whole table. So the mirror first repeats the refused work and undoes
+ * it, until the answer changes. After a restart it knows no such work, and tries a copy.
+ */
+import type postgres from "postgres";
+import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { tableLabel, type TableWait } from "../../../../mirror/stops.ts";
+import { reasonOf } from "./advice.ts";
+import { type Alteration, shownWords } from "./alteration.ts";
+import { queriesOf } from "./ledger.ts";
+import type { Place } from "./place.ts";
+import { relax } from "./rules.ts";
+import type { Statement } from "./table_statements.ts";
+import type { PostgresTarget } from "./target.ts";
+import type { TargetTable } from "./target_table.ts";
+
+export interface Refusal {
+  readonly wait: TableWait;
+  /** The server's words. */
+  readonly message: string;
+  readonly work: (alteration: Alteration, place: Place) => Promise<unknown>;
+}
+
+/** By the id of the table's claim. It outlives the connections of a mirror. */
+export type Refusals = Map<number, Refusal>;
+
+/** True if the cause lies in the rows or the rules of one table. */
+export function isOfRow({ code }: postgres.PostgresError): boolean {
+  return /^(2[123]|44|54|P0)/.test(code);
+}
+
+/** Changes the target so that it takes the change at the cursor, or needs none. Throws if a person must act. */
+export async function makeWay(
+  target: PostgresTarget,
+  changes: ChangeCursor,
+  refusal: postgres.PostgresError,
+  statements: readonly Statement[],
+): Promise<void> {
+  const { table: source, isCopied } = changes, { session } = target;
+  if (target.stopsAtMisfit) throw changes.refusal(reasonOf(refusal));
+  const place = await target.placeOf(source);
+  // A copy that fails again has another cause.
+  const isRepeat = isCopied && place.next !== undefined;
+  if (!isRepeat && mayPrecedeNotice(refusal, place.next ?? place.table)) {
+    const reason = `refuses a row (SQLSTATE ${refusal.code})`;
+    return await target.skipUntilCopy(changes, reason);
+  }
+  if (!isOfRow(refusal)) throw changes.refusal(reasonOf(refusal));
+  const work = async (alteration: Alteration): Promise<void> => {
+    const again = await alteration.attempt(async () => {
+      for (const query of queriesOf(alteration.sql, statements)) await query;
+    });
+    if (again && !await relax(alteration, again, source.key)) throw again;
+  };
+  const waitFor = (reason: string, { message }: Error): TableWait => {
+    const wait = changes.wait(reason, session.stage.pipelineId);
+    target.refusals.set(place.claim!.id, { wait, message, work });
+    return wait;
+  };
+  const relaxing = target.alter(
+    place,
+    "",
+    (alteration) => relax(alteration, refusal, source.key),
+    (reason, error) => waitFor(`${shownWords(refusal)}. ${reason}`, error),
+  );
+  target.epoch++;
+  const step = `migrating table ${tableLabel(source)}`;
+  if (await session.takeTime(step, relaxing)) return;
+  throw waitFor(reasonOf(refusal), refusal);
+}
+
+/** The first row can come before the notice of a changed type, or of a dropped index or generated column. */
+function mayPrecedeNotice(
+  { code, routine }: postgres.PostgresError,
+  table: TargetTable | undefined,
+): boolean {
+  return /^(enum|record)_in$/.test(routine) || code === "54000" ||
+    code.startsWith("22") && Boolean(table?.hasExpressions);
+}
+
+/** Throws the wait again if the target still refuses the work. */
+export async function requireMended(
+  target: PostgresTarget,
+  place: Place,
+  { wait, message, work }: Refusal,
+): Promise<void> {
+  const answer = await target.alter(
+    place,
+    "",
+    (alteration) => alteration.attempt(() => work(alteration, place), "undo"),
+  );
+  if (answer?.message === message) throw wait;
+}
