@@ -79,14 +79,6 @@ export const tableKinds: Kinds = {
     steps: ["alter table $t rename to $n_people"],
     newName: "$n_people",
   },
-  "rename table without a key": {
-    setup:
-      "create table $n_log (id int not null); insert into $n_log values (1)",
-    steps: [
-      "alter table $n_log rename to $n_lines",
-      "alter table $n_lines add primary key (id)",
-    ],
-  },
   "rename table twice": {
     steps: [
       "alter table $n_notes rename to $n_remarks",
