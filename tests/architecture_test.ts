@@ -60,7 +60,7 @@ const plainNames = ["file", "generate", "http", "log", "stdout"];
 /** The texts outside of their folders that may name a connector, by the start of a path. */
 const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   // Names in the metadata of records, which buffers and dead letters store.
-  ["lib/", /"(kafka\.tombstone|postgres\.lsn)"/],
+  ["lib/", /"(kafka\.tombstone|postgres\.lsn|mysql\.gtid)"/],
   // The field's term, and an example in a message.
   ["lib/", /tombstone of Kafka/],
   ["clients/forms/short_forms.ts", /such as \{ kafka:/],

@@ -64,6 +64,8 @@ interface SourceFacts {
   readonly sendsRowsAgain?: boolean;
   /** True if its server keeps unread data without a limit. Its one partition is then also measured while it is disabled. */
   readonly holdsLog?: boolean;
+  /** True if it misses what its server gets before its first read. The driver's `kept` is then called. */
+  readonly startsAtFirstRead?: boolean;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles?: boolean;
   /** The option that makes the source remove the files that it has read. */

@@ -1,6 +1,12 @@
 /** The lag of a source: what its server has beyond the records that the pipeline has settled. */
 
-export type LagUnit = "messages" | "entries" | "batches" | "rows" | "bytes";
+export type LagUnit =
+  | "messages"
+  | "entries"
+  | "batches"
+  | "rows"
+  | "bytes"
+  | "transactions";
 
 /** For each partition to measure, the cursor of its last settled record. It can be foreign, as in a read. */
 export type Cursors = ReadonlyMap<number, string | undefined>;

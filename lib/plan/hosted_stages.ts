@@ -44,6 +44,15 @@ export function mirrorFeeds(plan: Plan): readonly ConnectorStage[] {
     .filter((stage) => factsOf(plan, stage).feedsMirror);
 }
 
+/** The sources for which `apply` waits, because they would miss earlier changes. */
+export function awaitedSources(plan: Plan): readonly ConnectorStage[] {
+  return hostedStages(plan).filter((stage) => stage.kind === "connector")
+    .filter((stage) => {
+      const { creates, startsAtFirstRead } = factsOf(plan, stage);
+      return stage.role === "source" && (creates || startsAtFirstRead);
+    });
+}
+
 /** The sources whose servers keep all that is not read. */
 export function logHolders(plan: Plan): readonly ConnectorStage[] {
   return hostedStages(plan).filter((stage) => stage.kind === "connector")

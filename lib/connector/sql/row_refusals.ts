@@ -87,7 +87,7 @@ export function bareKeyRefusal(
   table: Table,
 ): Error | undefined {
   const isDelete = batch.recordType(i).endsWith(".delete") &&
-    "postgres.lsn" in batch.metadata(i);
+    ["postgres.lsn", "mysql.gtid"].some((name) => name in batch.metadata(i));
   return isDelete ? removalRefusal("delete", table.name) : undefined;
 }
 

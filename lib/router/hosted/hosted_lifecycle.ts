@@ -19,6 +19,7 @@ import {
   needsEmptyBuffer,
 } from "../../plan/buffer_checks.ts";
 import {
+  awaitedSources,
   creatorsOf,
   hostedStages,
   mirrorFeeds,
@@ -105,7 +106,7 @@ export class HostedLifecycle {
     if (this.#host.local) return [];
     const waitMs = plan.config.enabled ? keptWaitMs : 0;
     const found = await Promise.all(
-      sourcesThatCreate(plan).map(async (stage) => {
+      awaitedSources(plan).map(async (stage) => {
         const kept = placedStep(
           this.#host,
           plan,

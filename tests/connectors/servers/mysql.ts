@@ -125,6 +125,16 @@ export class MySqlServer implements AsyncDisposable {
     );
   }
 
+  /** Removes all transactions from the binlog. A file stays while the server sends it. */
+  async purge(): Promise<void> {
+    await this.query("flush binary logs");
+    await until(async () => {
+      const files = await this.query<{ Log_name: string }>("show binary logs");
+      await this.query(`purge binary logs to '${files.at(-1)!.Log_name}'`);
+      return files.length === 1;
+    });
+  }
+
   /** Makes this replica a primary. */
   async promote(): Promise<void> {
     await this.query("stop replica", "reset replica all");

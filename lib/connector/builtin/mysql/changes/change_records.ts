@@ -1,0 +1,177 @@
+/** Writes the records of changes, with the payload of the `postgres` source. A row allocates nothing. */
+import { BatchBuilder, sharedFields } from "../../../../data/batch_builder.ts";
+import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
+import type {
+  ReadRecords,
+  StageContext,
+  TableName,
+} from "../../../contract.ts";
+import { sourceKey } from "../../../source/source_key.ts";
+import { Bytes, DamagedBinlog } from "../binlog/bytes.ts";
+import { writeJson } from "../binlog/json_value.ts";
+import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
+import { mysqlEventBytes, mysqlEventRecords } from "../limits.ts";
+import {
+  constant,
+  headOf,
+  type RecordHead,
+  type StreamColumn,
+  type StreamTable,
+} from "./stream_table.ts";
+import type { Transaction } from "./transactions.ts";
+
+const afterLabel = constant(',"after":');
+
+export class ChangeRecords {
+  readonly #stage: StageContext;
+  #batch: BatchBuilder | undefined;
+  /** For each record, its transaction and its number in it. */
+  #transactions: Transaction[] = [];
+  #numbers: number[] = [];
+  /** What the records of one transaction share. */
+  #shared: { of: Transaction; keyHead: DataView; fields: DataView } | undefined;
+  #zeroDates = 0;
+  readonly #warned = new Set<string>();
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+  }
+
+  get isFull(): boolean {
+    const batch = this.#batch;
+    return batch !== undefined &&
+      (batch.count >= mysqlEventRecords ||
+        batch.payload.length >= mysqlEventBytes);
+  }
+
+  /** The records since the last call, if there are any. */
+  take(): ReadRecords | undefined {
+    const batch = this.#batch,
+      transactions = this.#transactions,
+      numbers = this.#numbers;
+    if (!batch?.count) return undefined;
+    this.#batch = undefined;
+    this.#transactions = [];
+    this.#numbers = [];
+    if (this.#zeroDates > 0) {
+      this.#stage.countValues("changed", this.#zeroDates);
+    }
+    this.#zeroDates = 0;
+    return {
+      kind: "records",
+      batch,
+      cursorAfter: (i) => transactions[i]!.cursorAfter(numbers[i]!),
+    };
+  }
+
+  /** Adds the row that `rows` has just found. */
+  row(
+    transaction: Transaction,
+    table: StreamTable,
+    rows: Rows,
+    before: Cells,
+    after: Cells,
+  ): void {
+    const { key, payload } = this.#batch ??= new BatchBuilder();
+    const { op } = rows,
+      head = table.heads[op],
+      { columns, keyColumns } = table;
+    append(payload, head.payload);
+    if (op === "insert") payload.text("null");
+    else this.#write(payload, table, columns, rows, before);
+    append(payload, afterLabel);
+    if (op === "delete") payload.text("null");
+    else this.#write(payload, table, columns, rows, after, before);
+    payload.text("}");
+    if (keyColumns.length > 0) {
+      this.#write(
+        key,
+        table,
+        keyColumns,
+        rows,
+        op === "delete" ? before : after,
+      );
+    }
+    this.#end(transaction, head);
+  }
+
+  truncate(transaction: Transaction, table: TableName): void {
+    const head = headOf(table, "truncate");
+    append((this.#batch ??= new BatchBuilder()).payload, head.payload).text(
+      'null,"after":null}',
+    );
+    this.#end(transaction, head);
+  }
+
+  #end(transaction: Transaction, head: RecordHead): void {
+    if (this.#shared?.of !== transaction) {
+      const { gtid, micros } = transaction;
+      this.#shared = {
+        of: transaction,
+        // A reset binlog uses a GTID again, but not its time.
+        keyHead: viewOf(sourceKey(this.#stage, `0/mysql:${gtid}@${micros}:`)),
+        fields: viewOf(sharedFields({
+          metadata: { "mysql.gtid": gtid },
+          eventTime: {
+            seconds: BigInt(Math.floor(micros / 1e6)),
+            nanos: micros % 1e6 * 1_000,
+          },
+        })),
+      };
+    }
+    const batch = this.#batch!, { keyHead, fields } = this.#shared;
+    append(batch.idempotencyKey, keyHead).decimal(transaction.rows);
+    append(append(batch.fields, head.type), fields);
+    batch.end();
+    this.#transactions.push(transaction);
+    this.#numbers.push(transaction.lastRecord = transaction.rows);
+  }
+
+  /** With `old`, a JSON column can have edits of its value there. */
+  #write(
+    out: ByteWriter,
+    table: StreamTable,
+    columns: readonly StreamColumn[],
+    { view, edited }: Rows,
+    cells: Cells,
+    old?: Cells,
+  ): void {
+    out.text("{");
+    for (let i = 0; i < columns.length; i++) {
+      const { index, label, write, name } = columns[i]!;
+      const start = cells[2 * index]!, end = cells[2 * index + 1]!;
+      out.range(label, i === 0 ? 1 : 0, label.byteLength);
+      if (start === sqlNull) out.text("null");
+      else if (old && edited?.includes(index)) {
+        if (old[2 * index] === sqlNull) {
+          throw new DamagedBinlog("NULL has JSON edits");
+        }
+        writeJson(
+          out,
+          new Bytes(view, old[2 * index], old[2 * index + 1]),
+          new Bytes(view, start, end),
+        );
+      } else if (write(out, view, start, end) === false) {
+        out.text("null");
+        if (columns === table.columns) {
+          this.#noteZeroDate(`${table.schema}.${table.name}.${name}`);
+        }
+      }
+    }
+    out.text("}");
+  }
+
+  #noteZeroDate(column: string): void {
+    this.#zeroDates++;
+    if (this.#warned.has(column)) return;
+    this.#warned.add(column);
+    this.#stage.log.warn(
+      "Dates such as 0000-00-00 become null, because no calendar has them",
+      { column },
+    );
+  }
+}
+
+function append(out: ByteWriter, bytes: DataView): ByteWriter {
+  return out.range(bytes, 0, bytes.byteLength);
+}

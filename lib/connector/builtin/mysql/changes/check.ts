@@ -1,0 +1,138 @@
+/** Finds what `apply` must say about a source of changes. Each fault has the statement that mends it. */
+import type { TableName } from "../../../contract.ts";
+import { hasWildcard } from "../../../names/table_patterns.ts";
+import { type Connection, quoted } from "../connection.ts";
+import { isServerError, misfit } from "../faults.ts";
+import type { SourceOptions } from "../source_definition.ts";
+import { selectionOf } from "./selection.ts";
+
+type Variables = ReadonlyMap<string, string>;
+
+const rowSettings = {
+  binlog_format: "ROW",
+  binlog_row_image: "FULL",
+  binlog_row_metadata: "FULL",
+};
+/** MySQL goes through these one by one. */
+const gtidModes = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
+const accessDenied = [1045, 1227];
+const cascade =
+  /^ *CONSTRAINT .* FOREIGN KEY .* ON (DELETE|UPDATE) (CASCADE|SET NULL)/m;
+
+/** Returns the warnings, or throws FailedPrecondition. Changes nothing. */
+export async function checkSource(
+  db: Connection,
+  options: SourceOptions,
+): Promise<string[]> {
+  const variables = await checkServer(db);
+  const tables = await db.query<TableName & { type: string }>(
+    "select table_schema `schema`, table_name name, table_type type from information_schema.tables where table_type in ('BASE TABLE', 'SYSTEM VERSIONED')",
+  );
+  const warnings: string[] = [];
+  for (const name of options.tables) {
+    if (
+      tables.some(await selectionOf(db, { tables: [name], exclude: undefined }))
+    ) continue;
+    const words = `No table matches "${name}", or the user lacks SELECT on it`;
+    if (!hasWildcard(name)) throw misfit(words);
+    warnings.push(words);
+  }
+  const selected = tables.filter(await selectionOf(db, options));
+  const versioned = selected.filter(({ type }) => type !== "BASE TABLE");
+  if (versioned.length > 0) {
+    throw misfit(
+      `Cannot read ${
+        namesOf(versioned)
+      }: with system versioning, the binlog has old rows as new ones. Name such a table in "exclude"`,
+    );
+  }
+  const logsCascades = variables.get("innodb_native_foreign_keys") === "OFF";
+  const children: TableName[] = [];
+  for (const table of logsCascades || options.cascades ? [] : selected) {
+    // The catalog of MariaDB hides foreign keys from a user who may only read.
+    const [row] = await db.lists<[string, string]>(
+      `show create table ${quoted(table.schema, table.name)}`,
+    );
+    if (cascade.test(row![1])) children.push(table);
+  }
+  if (children.length > 0) {
+    throw misfit(
+      `A foreign key deletes or updates rows of ${
+        namesOf(children)
+      }, and the server does not log these changes. ` +
+        'Set "cascades: ignore" to read all other changes, or name such a table in "exclude"',
+    );
+  }
+  if (Number(variables.get("sync_binlog")) !== 1) {
+    warnings.push(
+      "After a crash of its machine, the server can have changes that its binlog lacks. To prevent that, run: SET GLOBAL sync_binlog = 1;",
+    );
+  }
+  return warnings;
+}
+
+/** Throws FailedPrecondition with all settings and rights that are missing. */
+async function checkServer(db: Connection): Promise<Variables> {
+  const variables = new Map(
+    await db.lists<[string, string]>("show global variables"),
+  );
+  const set = db.isMariaDb ? "SET GLOBAL" : "SET PERSIST";
+  const faults: string[] = [], statements: string[] = [];
+  const isRead = variables.get("log_bin") === "ON";
+  if (!isRead) faults.push("the server must be started with --log-bin");
+  if (
+    variables.get("log_slave_updates") === "OFF" &&
+    variables.get("read_only") === "ON"
+  ) {
+    faults.push("a replica must be started with --log-slave-updates");
+  }
+  for (const [name, value] of Object.entries(rowSettings)) {
+    if (variables.get(name) === value) continue;
+    faults.push(
+      `${name} is ${variables.get(name) ?? "unknown to this version"}`,
+    );
+    statements.push(`${set} ${name} = ${value};`);
+  }
+  const mode = variables.get("gtid_mode") ?? "ON";
+  if (mode !== "ON") {
+    faults.push(`gtid_mode is ${mode}`);
+    statements.push(
+      `${set} enforce_gtid_consistency = ON;`,
+      ...gtidModes.slice(gtidModes.indexOf(mode) + 1).map((next) =>
+        `${set} gtid_mode = ${next};`
+      ),
+    );
+  }
+  const [row] = await db.lists<[string]>("select current_user()");
+  const [, user, host] = /^(.*)@(.*)$/s.exec(row![0])!;
+  const grants = (await db.lists<[string]>("show grants")).map(([each]) =>
+    each
+  );
+  const mayList = !isRead ||
+    await db.query("show binary logs").then(() => true, (error) => {
+      if (isServerError(error) && accessDenied.includes(error.errno)) {
+        return false;
+      }
+      throw error;
+    });
+  const rights = [
+    !grants.some((each) =>
+      /^GRANT .*(ALL PRIVILEGES|REPLICATION (SLAVE|REPLICA)(?! ADMIN)).* ON \*\.\* /
+        .test(each)
+    ) && "REPLICATION SLAVE",
+    !mayList && "REPLICATION CLIENT",
+  ].filter(Boolean);
+  if (rights.length > 0) {
+    faults.push(`the user lacks ${rights.join(" and ")}`);
+    statements.push(
+      `GRANT ${rights.join(", ")} ON *.* TO ${quoted(user!)}@${quoted(host!)};`,
+    );
+  }
+  if (faults.length === 0) return variables;
+  const mend = statements.length > 0 ? `. Run: ${statements.join(" ")}` : "";
+  throw misfit(`Cannot read the binlog: ${faults.join(", ")}${mend}`);
+}
+
+function namesOf(tables: readonly TableName[]): string {
+  return tables.map(({ schema, name }) => `${schema}.${name}`).join(", ");
+}

@@ -1,0 +1,40 @@
+/** The tables that a source reads. */
+import type { TableName } from "../../../contract.ts";
+import {
+  hasParts,
+  type LetterCase,
+  matcherOf,
+} from "../../../names/table_patterns.ts";
+import { type Connection, quoted } from "../connection.ts";
+import { misfit } from "../faults.ts";
+import type { SourceOptions } from "../source_definition.ts";
+
+export type Selection = (table: TableName) => boolean;
+
+const ownDatabase = /^(mysql|sys|(information|performance)_schema)$/;
+
+/** Letters match as they do on the server. The server's own databases are never read. */
+export async function selectionOf(
+  db: Connection,
+  { tables, exclude }: Pick<SourceOptions, "tables" | "exclude">,
+): Promise<Selection> {
+  const [row] = await db.lists<[string | null, string]>(
+    "select database(), @@lower_case_table_names",
+  );
+  const [database, foldsCase] = row!;
+  const letters: LetterCase = Number(foldsCase) ? "any" : "exact";
+  const includes = matcherOf(
+    tables.map((name) => {
+      if (hasParts(name, 2, 2, letters)) return name;
+      if (database) return `${quoted(database)}.${name}`;
+      throw misfit(
+        `Cannot find "${name}": the URL has no database. Write "DATABASE.${name}"`,
+      );
+    }),
+    letters,
+  );
+  const excludes = matcherOf(exclude, letters);
+  return ({ schema, name }) =>
+    includes(schema, name) && !excludes(schema, name) &&
+    !ownDatabase.test(schema);
+}

@@ -1,0 +1,50 @@
+/** Asks a server what its binlog has. */
+import type { Distance } from "../../../lag.ts";
+import { type Gtid, GtidSet } from "../binlog/gtid_set.ts";
+import type { Connection } from "../connection.ts";
+import { cursorIn } from "./cursor.ts";
+
+export interface ServerLog {
+  readonly server: number;
+  readonly executed: GtidSet;
+  /** The transactions before the oldest file. */
+  readonly purged: GtidSet;
+  /** Only in MariaDB: the last transaction of each server in each domain. */
+  readonly lasts: readonly Gtid[];
+}
+
+export async function serverLogOf(db: Connection): Promise<ServerLog> {
+  const files = db.isMariaDb
+    ? await db.lists<[string]>("show binary logs")
+    : [];
+  const [row] = await db.lists<[string, string | null, string]>(
+    db.isMariaDb
+      ? "select @@server_id, binlog_gtid_pos(?, 4), @@gtid_binlog_state"
+      : "select @@server_id, @@global.gtid_purged, ''",
+    files[0]?.slice(0, 1),
+  );
+  const [server, purged, state] = row!;
+  if (purged === null) throw new Error("the oldest binlog was just purged");
+  return {
+    server: Number(server),
+    executed: await executedOf(db),
+    purged: GtidSet.parse(purged),
+    lasts: state.split(",").flatMap((each) => GtidSet.parse(each).lasts),
+  };
+}
+
+export async function executedOf(db: Connection): Promise<GtidSet> {
+  const name = db.isMariaDb ? "gtid_binlog_pos" : "gtid_executed";
+  const [row] = await db.lists<[string]>(`select @@global.${name}`);
+  return GtidSet.parse(row![0]);
+}
+
+/** The transactions after a cursor. A source without a cursor starts at the end. */
+export async function binlogDistance(
+  db: Connection,
+  cursor: string | undefined,
+): Promise<Distance> {
+  const executed = await executedOf(db);
+  const amount = executed.minus(cursorIn(cursor)?.done ?? executed).count;
+  return { amount, end: executed.count };
+}

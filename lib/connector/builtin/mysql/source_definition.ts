@@ -1,0 +1,64 @@
+/** Defines the source of changes. */
+import { wordsBy } from "../../cursor/words.ts";
+import { driverAt, type Spec } from "../../definition.ts";
+import { hasParts, matcherOf } from "../../names/table_patterns.ts";
+import {
+  choice,
+  group,
+  list,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../option.ts";
+import { loopBy } from "../../place.ts";
+import { placeOf, serverFacts, serverFields } from "./server_options.ts";
+
+const patterns = list(
+  text(
+    'must be a table, or a pattern such as "shop.*"',
+    (name) => hasParts(name, 1, 2, "exact"),
+  ),
+);
+
+const sourceOptions = group({
+  ...serverFields,
+  tables: required(
+    patterns,
+    "The tables whose changes are read. `*` stands for any text. A name without a database is in that of the URL.",
+  ),
+  exclude: optional(patterns, "Tables that `tables` does not stand for."),
+  cascades: optional(
+    choice("ignore"),
+    "Accepts tables whose rows a foreign key deletes or updates. The source misses those changes.",
+    { unset: "`apply` refuses such a table" },
+  ),
+});
+
+export type SourceOptions = ValueOf<typeof sourceOptions>;
+
+export const mysqlSource: Spec<SourceOptions> = {
+  options: since(4, sourceOptions),
+  onGap: "continue",
+  load: driverAt(new URL("./changes/source.ts", import.meta.url)),
+  facts: (options) => ({
+    ...serverFacts(options),
+    reads: {
+      servers: [placeOf(options.url)],
+      loopWith: ({ name }) =>
+        matcherOf(options.tables, "exact")(...name.split(".")) &&
+        !matcherOf(options.exclude, "exact")(...name.split(".")) &&
+        loopBy("table", name, false),
+    },
+    gives: "data",
+    startsAtFirstRead: true,
+    readsPart: "reads changes, and not all rows",
+    cannotGoBack: "a source of changes reads its binlog only forwards",
+  }),
+  words: wordsBy([
+    /(?:^|\n)mysql:\{"done":"([^"]*)".*$/,
+    (gtids) =>
+      gtids ? `after the GTIDs ${gtids}` : "at the start of the binlog",
+  ]),
+};
