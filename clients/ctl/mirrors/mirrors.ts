@@ -42,7 +42,9 @@ export function mirrorText(
   const shown = listsAll ? tables : open;
   const summary = [
     `${stage}: ${tableCount - open.length} of ${tableCount} tables copied`,
-    `the slot holds ${sizeText(Number(heldBytes))} of WAL`,
+    ...heldBytes > 0n
+      ? [`the slot holds ${sizeText(Number(heldBytes))} of WAL`]
+      : [],
     ...ageMs > freshMs ? [`as of ${Math.round(ageMs / 1_000)} s ago`] : [],
   ].join(", ");
   const rows = shown.map(({ name, phase, waitsFor, ...counts }) => [

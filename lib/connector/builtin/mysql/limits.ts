@@ -24,3 +24,20 @@ export const mysqlKeptLookMs = 50;
 export const mysqlKeepAliveMs = 60_000;
 /** Time for the server to describe or check tables. Then the step fails. */
 export const mysqlSetupTimeoutMs = 20_000;
+/** Pause between two looks of a mirror's source at the catalog. A statement in the binlog causes a look at once. */
+export const mysqlCatalogCheckMs = 5_000;
+/** The share of time that these looks may take. With slower ones, the pause is longer. */
+export const mysqlCatalogCheckShare = 0.1;
+/** Pause between two looks for requests of `recopy`. */
+export const mysqlRequestPollMs = 500;
+/** Characters of the keys of one request. With more, the table is copied again. */
+export const mysqlRequestCharsMax = 100_000;
+/** Characters of the default of a new column. With more, the table is copied again. */
+export const mysqlFillCharsMax = 200;
+/** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
+export const mysqlChunkLockSeconds = 1;
+/** Time of one wait for a commit that queries do not see yet, and the pause between two looks in MariaDB. Then the status says so. */
+export const mysqlCommitWaitSeconds = 1;
+export const mysqlSnapshotPollMs = 5;
+/** Counters of writes that `verify` keeps. Rows that share one can count as busy. */
+export const mysqlWriteCounters = 2 ** 20;

@@ -13,6 +13,7 @@ import {
   type ValueOf,
 } from "../../option.ts";
 import { loopBy } from "../../place.ts";
+import { copyConflict, copyFields } from "./copy/options.ts";
 import { placeOf, serverFacts, serverFields } from "./server_options.ts";
 
 const patterns = list(
@@ -34,7 +35,8 @@ const sourceOptions = group({
     "Accepts tables whose rows a foreign key deletes or updates. The source misses those changes.",
     { unset: "`apply` refuses such a table" },
   ),
-});
+  ...copyFields,
+}, copyConflict);
 
 export type SourceOptions = ValueOf<typeof sourceOptions>;
 
@@ -52,9 +54,12 @@ export const mysqlSource: Spec<SourceOptions> = {
         loopBy("table", name, false),
     },
     gives: "data",
+    feedsMirror: options.existing_rows,
     startsAtFirstRead: true,
     readsPart: "reads changes, and not all rows",
-    cannotGoBack: "a source of changes reads its binlog only forwards",
+    cannotGoBack: options.existing_rows
+      ? undefined
+      : "a source of changes reads its binlog only forwards",
   }),
   words: wordsBy([
     /(?:^|\n)mysql:\{"done":"([^"]*)".*$/,

@@ -1,6 +1,6 @@
 /** Writes the records of changes, with the payload of the `postgres` source. A row allocates nothing. */
 import { BatchBuilder, sharedFields } from "../../../../data/batch_builder.ts";
-import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
+import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import type {
   ReadRecords,
   StageContext,
@@ -11,6 +11,7 @@ import { Bytes, DamagedBinlog } from "../binlog/bytes.ts";
 import { writeJson } from "../binlog/json_value.ts";
 import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
 import { mysqlEventBytes, mysqlEventRecords } from "../limits.ts";
+import type { ChangeObserver } from "./observer.ts";
 import {
   constant,
   headOf,
@@ -20,10 +21,15 @@ import {
 } from "./stream_table.ts";
 import type { Transaction } from "./transactions.ts";
 
+const letterN = 110;
 const afterLabel = constant(',"after":');
 
 export class ChangeRecords {
   readonly #stage: StageContext;
+  readonly #observer: ChangeObserver | undefined;
+  readonly #watchedKey = new ByteWriter();
+  /** For an observer, the columns of the last row whose `null` is a JSON value. */
+  readonly #jsonNulls: string[] = [];
   #batch: BatchBuilder | undefined;
   /** For each record, its transaction and its number in it. */
   #transactions: Transaction[] = [];
@@ -33,7 +39,8 @@ export class ChangeRecords {
   #zeroDates = 0;
   readonly #warned = new Set<string>();
 
-  constructor(stage: StageContext) {
+  constructor(stage: StageContext, observer?: ChangeObserver) {
+    this.#observer = observer;
     this.#stage = stage;
   }
 
@@ -80,8 +87,13 @@ export class ChangeRecords {
     if (op === "insert") payload.text("null");
     else this.#write(payload, table, columns, rows, before);
     append(payload, afterLabel);
+    const nulls = this.#jsonNulls;
+    if (nulls.length > 0) nulls.length = 0;
     if (op === "delete") payload.text("null");
     else this.#write(payload, table, columns, rows, after, before);
+    if (nulls.length > 0) {
+      payload.text(`,"json_nulls":${JSON.stringify(nulls)}`);
+    }
     payload.text("}");
     if (keyColumns.length > 0) {
       this.#write(
@@ -92,7 +104,19 @@ export class ChangeRecords {
         op === "delete" ? before : after,
       );
     }
-    this.#end(transaction, head);
+    const watcher = this.#observer?.keyWatcher(table);
+    if (watcher) {
+      for (
+        const cells of op === "update"
+          ? [before, after]
+          : [op === "delete" ? before : after]
+      ) {
+        this.#watchedKey.length = 0;
+        this.#write(this.#watchedKey, table, keyColumns, rows, cells);
+        watcher(this.#watchedKey.written);
+      }
+    }
+    this.#end(transaction, head, table);
   }
 
   truncate(transaction: Transaction, table: TableName): void {
@@ -103,7 +127,7 @@ export class ChangeRecords {
     this.#end(transaction, head);
   }
 
-  #end(transaction: Transaction, head: RecordHead): void {
+  #end(transaction: Transaction, head: RecordHead, table?: StreamTable): void {
     if (this.#shared?.of !== transaction) {
       const { gtid, micros } = transaction;
       this.#shared = {
@@ -122,6 +146,7 @@ export class ChangeRecords {
     const batch = this.#batch!, { keyHead, fields } = this.#shared;
     append(batch.idempotencyKey, keyHead).decimal(transaction.rows);
     append(append(batch.fields, head.type), fields);
+    if (table) this.#observer?.finish(batch, table, transaction);
     batch.end();
     this.#transactions.push(transaction);
     this.#numbers.push(transaction.lastRecord = transaction.rows);
@@ -138,9 +163,9 @@ export class ChangeRecords {
   ): void {
     out.text("{");
     for (let i = 0; i < columns.length; i++) {
-      const { index, label, write, name } = columns[i]!;
+      const { index, label, write, name, type } = columns[i]!;
       const start = cells[2 * index]!, end = cells[2 * index + 1]!;
-      out.range(label, i === 0 ? 1 : 0, label.byteLength);
+      const at = out.range(label, i === 0 ? 1 : 0, label.byteLength).length;
       if (start === sqlNull) out.text("null");
       else if (old && edited?.includes(index)) {
         if (old[2 * index] === sqlNull) {
@@ -157,6 +182,10 @@ export class ChangeRecords {
           this.#noteZeroDate(`${table.schema}.${table.name}.${name}`);
         }
       }
+      if (
+        this.#observer && type === "jsonb" && start !== sqlNull &&
+        out.bytes[at] === letterN
+      ) this.#jsonNulls.push(name);
     }
     out.text("}");
   }

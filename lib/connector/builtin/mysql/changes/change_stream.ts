@@ -31,6 +31,7 @@ import { BinlogSocket } from "./binlog_socket.ts";
 import { ChangeRecords } from "./change_records.ts";
 import { type Cursor, cursorIn, cursorText } from "./cursor.ts";
 import { afterReset, firstCursor, resumption } from "./gaps.ts";
+import type { ChangeObserver } from "./observer.ts";
 import { type Selection, selectionOf } from "./selection.ts";
 import { executedOf, serverLogOf } from "./server_log.ts";
 import {
@@ -45,7 +46,7 @@ export const startName = "start";
 
 /** Why the decoding has paused. */
 type Pause =
-  | { readonly kind: "empty" | "full" | "reset" }
+  | { readonly kind: "empty" | "full" | "observer" | "reset" }
   | { readonly kind: "describe"; readonly table: TableMap }
   | { readonly kind: "unreadable"; readonly what: string };
 
@@ -54,6 +55,7 @@ export class ChangeStream implements Disposable {
   readonly #stage: StageContext;
   readonly #signal: AbortSignal;
   readonly #records: ChangeRecords;
+  readonly #observer: ChangeObserver | undefined;
   #db: Connection | undefined;
   #socket!: BinlogSocket;
   #decoder: BinlogDecoder | undefined;
@@ -61,7 +63,7 @@ export class ChangeStream implements Disposable {
   #selection!: Selection;
   #describer!: TableDescriber;
   /** A text says why the table cannot be read, and null that it is not selected. */
-  readonly #tables = new WeakMap<TableMap, StreamTable | string | null>();
+  #tables = new WeakMap<TableMap, StreamTable | string | null>();
   /** Events of rows that are not read to their end. The next one is the last. */
   #rows: Rows[] = [];
   #before = new Int32Array(0);
@@ -76,12 +78,30 @@ export class ChangeStream implements Disposable {
     options: SourceOptions,
     stage: StageContext,
     signal: AbortSignal,
+    observer?: ChangeObserver,
   ) {
     this.#options = options;
     this.#stage = stage;
     this.#signal = signal;
-    this.#records = new ChangeRecords(stage);
+    this.#records = new ChangeRecords(stage, observer);
+    this.#observer = observer;
     signal.addEventListener("abort", this.#close);
+  }
+
+  /** The place after the last complete transaction. */
+  get cursor(): Cursor {
+    return this.#transactions.cursor;
+  }
+
+  /** True if a part of a transaction has been read, also by an earlier read. */
+  get isInTransaction(): boolean {
+    const { open, cursor } = this.#transactions;
+    return open !== undefined || cursor.last?.rows !== undefined;
+  }
+
+  /** The observer gets each table again before its next change. */
+  describeAgain(): void {
+    this.#tables = new WeakMap();
   }
 
   [Symbol.dispose](): void {
@@ -99,7 +119,9 @@ export class ChangeStream implements Disposable {
       return await serverLogOf(db);
     });
     const first = await memory?.load(startName);
-    const known = cursorIn(stored) ?? cursorIn(first) ?? firstCursor(log);
+    const known = cursorIn(stored) ??
+      // A copy brings the earlier changes.
+      (this.#observer ? undefined : cursorIn(first)) ?? firstCursor(log);
     if (!first) await memory?.save(startName, cursorText(known));
     const { cursor, gap } = resumption(known, log);
     if (gap) yield gap;
@@ -198,7 +220,10 @@ export class ChangeStream implements Disposable {
       case "begin":
         return transactions.begin(event) ? undefined : { kind: "reset" };
       case "commit":
-        return transactions.commit();
+        transactions.commit();
+        return this.#observer?.pausesAt(transactions.cursor.done)
+          ? { kind: "observer" }
+          : undefined;
       case "rows":
         if (!transactions.isHolding) {
           return void (isNew && this.#rows.push(event));
@@ -268,6 +293,10 @@ export class ChangeStream implements Disposable {
   #statement(statement: Statement): Pause | void {
     const open = this.#transactions.open!, { log } = this.#stage;
     const truncated = truncatedBy(statement), changed = changedBy(statement);
+    if (this.#observer && !changed?.some(this.#selection)) {
+      this.#observer.statement(statement, open);
+      return this.describeAgain();
+    }
     if (truncated) {
       if (++open.rows <= open.skips || !this.#selection(truncated)) return;
       return this.#records.truncate(open, truncated);
@@ -288,9 +317,10 @@ export class ChangeStream implements Disposable {
 
   async #describe(map: TableMap): Promise<void> {
     try {
-      const table = await this.#describer.describe(map);
-      await this.#stage.types?.announce(payloadType(table));
-      this.#tables.set(map, table);
+      const whole = await this.#describer.describe(map);
+      const table = this.#observer ? this.#observer.describe(whole) : whole;
+      if (table) await this.#stage.types?.announce(payloadType(table));
+      this.#tables.set(map, table ?? null);
     } catch (error) {
       if (!(error instanceof UnknownInBinlog)) throw error;
       this.#tables.set(map, error.message);

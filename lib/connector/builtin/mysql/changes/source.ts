@@ -13,13 +13,27 @@ import { ChangeStream, startName } from "./change_stream.ts";
 import { checkSource } from "./check.ts";
 import { binlogDistance } from "./server_log.ts";
 import { withConnection } from "../connection.ts";
+import { checkCopy, mirroredTables, requestCopy } from "../copy/lifecycle.ts";
+import { MirrorReader } from "../copy/reader.ts";
 import { serverFault } from "../faults.ts";
 import { mysqlKeptLookMs, mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
 
 export const driver: SourceDriver<SourceOptions> = {
-  check: (options) => withConnection(options, (db) => checkSource(db, options)),
-  open: (options, stage) => new ChangeReader(options, stage),
+  check: async (options, stage) => [
+    ...await withConnection(options, (db) => checkSource(db, options)),
+    ...options.existing_rows ? await checkCopy(options, stage) : [],
+  ],
+  recopy: requestCopy,
+  tables: mirroredTables,
+  inspect: async (...request) => {
+    const { MySqlSourceInspector } = await import("../copy/inspector.ts");
+    return new MySqlSourceInspector(...request);
+  },
+  open: (options, stage) =>
+    options.existing_rows
+      ? new MirrorReader(options, stage)
+      : new ChangeReader(options, stage),
   async kept(_options, { memory }, waitMs) {
     const endMs = systemClock.monotonicMs() + waitMs;
     while (memory && !await memory.load(startName)) {

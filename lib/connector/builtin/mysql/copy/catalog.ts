@@ -1,0 +1,95 @@
+/** Reads the tables that the source stands for, as they are now. */
+import { quote } from "../../../../base/errors.ts";
+import type { TableName } from "../../../contract.ts";
+import type { Connection } from "../connection.ts";
+import type { Shape } from "./admission.ts";
+import { type CatalogColumn, columnOf, type ColumnRow } from "./columns.ts";
+import { nameKey } from "./copy_state.ts";
+
+export interface CatalogTable extends Shape {
+  readonly columns: readonly CatalogColumn[];
+  /** The server's estimates. */
+  readonly rows: number;
+  readonly bytes: number;
+}
+
+/** The names of a row of `information_schema`. */
+type Of = { readonly schema: string; readonly table: string };
+const of = "table_schema as `schema`, table_name as `table`";
+
+export async function readCatalog(
+  db: Connection,
+  isSelected: (table: TableName) => boolean,
+): Promise<CatalogTable[]> {
+  // Without sizes, the server opens no table.
+  const schemas =
+    (await db.query<Of>(`select ${of} from information_schema.tables`))
+      .flatMap(({ schema, table: name }) =>
+        isSelected({ schema, name }) ? schema : []
+      );
+  const tables: CatalogTable[] = [];
+  for (const schema of new Set(schemas)) {
+    tables.push(...await tablesIn(db, schema));
+  }
+  return tables.filter(isSelected);
+}
+
+async function tablesIn(
+  db: Connection,
+  schema: string,
+): Promise<CatalogTable[]> {
+  const read = async <Row>(
+    names: string,
+    view: string,
+    rest: string,
+  ): Promise<Map<string, (Row & Of)[]>> =>
+    Map.groupBy(
+      await db.query<Row & Of>(
+        `select ${of}, ${names} from information_schema.${view} where table_schema = ? ${rest}`,
+        [schema],
+      ),
+      ({ schema, table: name }) => nameKey({ schema, name }),
+    );
+  const tables = await read<{ kind: string; count: string; bytes: string }>(
+    "table_type as kind, table_rows as count, data_length as bytes",
+    "tables",
+    "and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by table_name",
+  );
+  const columns = await read<ColumnRow & { isKey: string }>(
+    `column_name as name, column_type as definition, character_set_name as charset,
+      collation_name as \`collation\`, column_key = 'PRI' as isKey`,
+    "columns",
+    "order by ordinal_position",
+  );
+  const indexes = await read<{ index: string; name: string }>(
+    "index_name as `index`, column_name as name",
+    "statistics",
+    "and non_unique = 0 order by index_name <> 'PRIMARY', seq_in_index",
+  );
+  return [...tables].flatMap(([id, [table]]) => {
+    const { table: name, kind, count, bytes } = table!, rows = columns.get(id);
+    // The table was dropped meanwhile, or the server has ignored the case of the name.
+    if (!rows || table!.schema !== schema) return [];
+    const own = rows.map(columnOf), unknown = rows[own.indexOf(undefined)];
+    // Without a primary key, the server marks the columns of the unique key that takes its place.
+    const marked = rows.flatMap((it) => Number(it.isKey) ? it.name : []);
+    const key = Map.groupBy(indexes.get(id) ?? [], ({ index }) =>
+      index).values()
+      .map((parts) => parts.map(({ name }) => name))
+      .find((names) =>
+        names.length === marked.length && names.every((it) =>
+          marked.includes(it)
+        )
+      ) ?? [];
+    return {
+      ...{ schema, name, key, rows: Number(count), bytes: Number(bytes) },
+      columns: own.filter((it) => it !== undefined),
+      obstacle: kind !== "BASE TABLE"
+        ? 'its binlog also has the history of its rows. Name it in "exclude"'
+        : unknown &&
+          `its column ${quote(unknown.name)} has the unknown type ${
+            quote(unknown.definition)
+          }. Name it in "exclude"`,
+    };
+  });
+}

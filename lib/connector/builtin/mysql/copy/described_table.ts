@@ -1,0 +1,48 @@
+/** A table with the texts that its records and its notice have, for changes and copied rows alike. */
+import type { CopiedTable } from "../../../../mirror/copy/records.ts";
+import {
+  type SourceColumn,
+  type TableNotice,
+  tableText,
+} from "../../../../data/table_change.ts";
+import type { Admitted, Shape } from "./admission.ts";
+import { type CopyState, noteOf } from "./copy_state.ts";
+
+export interface DescribedTable extends CopiedTable {
+  readonly notice: TableNotice;
+}
+
+export function describeTable(
+  state: CopyState,
+  table: Admitted<Shape>,
+): DescribedTable {
+  const { id, schema, name, key, columns, excluded } = table,
+    seen = state.tables[id]!;
+  return {
+    id,
+    name: `${schema}.${name}`,
+    text: tableText({
+      ...{
+        origin: state.origin,
+        database: schema,
+        id: `${id}`,
+        schema,
+        name,
+        key,
+      },
+      // Targets take an interval only in the form of ISO 8601, and a time can exceed a day.
+      columns: columns.map((
+        { name, type },
+      ): SourceColumn => [name, type === "interval" ? "text" : type]),
+    }),
+    notice: {
+      kind: "table",
+      types: [],
+      details: columns.map(({ name }) => {
+        const { id, fill } = noteOf(seen, name);
+        return { id, ...fill !== undefined && { fill } };
+      }),
+      excluded: excluded.map((name) => ({ id: noteOf(seen, name).id, name })),
+    },
+  };
+}

@@ -1,0 +1,218 @@
+/**
+ * One read of a source with `existing_rows`. It puts changes, chunks and notices into one order, and gives each a
+ * cursor with the state of the copy.
+ */
+import { abortable } from "../../../../base/abortable.ts";
+import { systemClock } from "../../../../base/clock.ts";
+import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import { mirrorGap } from "../../../../mirror/copy/operator.ts";
+import {
+  afterGap,
+  cursorWith,
+  hasCopy,
+} from "../../../../mirror/copy/progress.ts";
+import { CopyRecords, type Place } from "../../../../mirror/copy/records.ts";
+import { CopySteps } from "../../../../mirror/copy/steps.ts";
+import { copyStepTimeoutMs } from "../../../../mirror/limits.ts";
+import { answerOf } from "../../../connection/session_writer.ts";
+import type {
+  ReadEvent,
+  ReadRecords,
+  ReadStart,
+  StageContext,
+} from "../../../contract.ts";
+import type { ChangeStream } from "../changes/change_stream.ts";
+import { cursorText } from "../changes/cursor.ts";
+import type { Connection } from "../connection.ts";
+import { serverOf } from "../faults.ts";
+import { mysqlProgressMs } from "../limits.ts";
+import type { SourceOptions } from "../source_definition.ts";
+import { Copier, type KnownTable } from "./copier.ts";
+import type { CopyState, Rules } from "./copy_state.ts";
+import type { DescribedTable } from "./described_table.ts";
+import { commitOf, StepPositions } from "./positions.ts";
+import { StreamTables } from "./stream_tables.ts";
+
+export class MirrorRead {
+  readonly copier: Copier;
+  readonly observer: StreamTables;
+  readonly #options: SourceOptions;
+  readonly #stage: StageContext;
+  readonly #records: CopyRecords;
+  readonly #steps: CopySteps<KnownTable, DescribedTable>;
+  readonly #positions: StepPositions;
+  /** The text of each table's last notice. */
+  readonly #announced = new Map<
+    number,
+    { readonly text: string; readonly hasCopy: boolean }
+  >();
+  readonly #warned = new Set<string>();
+  /** The cursor of the last event. Records that are not in the binlog repeat it. */
+  #cursor = "";
+
+  constructor(
+    state: CopyState,
+    db: Connection,
+    options: SourceOptions,
+    rules: Rules,
+    stage: StageContext,
+  ) {
+    this.copier = new Copier(state, db, options, rules, stage);
+    this.observer = new StreamTables(this.copier, rules);
+    this.#options = options;
+    this.#stage = stage;
+    this.#records = new CopyRecords(stage);
+    this.#steps = new CopySteps(this.copier, this.#records, stage.log);
+    this.#positions = new StepPositions(stage.memory);
+  }
+
+  /** `cursor` has the state with which this read was made. */
+  async *events(
+    stream: ChangeStream,
+    { cursor, signal, until }: ReadStart,
+  ): AsyncGenerator<ReadEvent> {
+    const { copier, observer } = this;
+    await this.#positions.load(copier.state);
+    yield* this.#passGaps(stream, stream.open(cursor));
+    this.#cursor = cursorWith(copier.state, cursorText(stream.cursor));
+    const hasArrived = (): boolean =>
+      !stream.isInTransaction && copier.hasArrived(stream.cursor.done);
+    for (let progressDueMs = 0; !signal.aborted;) {
+      const { isDue } = copier, advances = isDue && !stream.isInTransaction;
+      observer.isAwaited = isDue && !advances;
+      const mayPass = !advances || await answerOf(
+        serverOf(this.#options),
+        copyStepTimeoutMs,
+        abortable(copier.advance(stream.cursor.done), signal),
+      );
+      // The first step of this read follows all changes that the server had at its start.
+      if (until && advances && copier.isDone) {
+        yield this.#progress(stream);
+        return yield { kind: "end" };
+      }
+      if (mayPass && !hasArrived()) {
+        yield* this.#passGaps(stream, stream.step());
+      }
+      if (hasArrived()) yield* this.#atStep(stream);
+      if (systemClock.monotonicMs() >= progressDueMs) {
+        progressDueMs = systemClock.monotonicMs() + mysqlProgressMs / 4;
+        yield this.#progress(stream);
+      }
+    }
+  }
+
+  /** After a gap, all tables are copied again. */
+  async *#passGaps(
+    stream: ChangeStream,
+    events: AsyncIterable<ReadEvent>,
+  ): AsyncGenerator<ReadEvent> {
+    let hasGap = false;
+    for await (const event of events) {
+      if (event.kind === "records") yield* this.#changes(event);
+      else if (event.kind === "gap") {
+        hasGap = true;
+        yield mirrorGap(event, this.#stage);
+      }
+    }
+    if (!hasGap) return;
+    // An earlier read may have passed this gap, and died before it stored its cursor.
+    const { state } = this.copier;
+    this.copier.restart(
+      afterGap(
+        state,
+        this.#positions.commit - commitOf(state, stream.cursor.number),
+      ),
+    );
+    stream.describeAgain();
+  }
+
+  /** Yields changes after the notices that they need. */
+  *#changes(
+    { batch, cursorAfter: inStream }: ReadRecords,
+  ): Generator<ReadEvent> {
+    const { tables, states, position } = this.observer.takeFacts();
+    this.#announce(tables, states[0]!.state, placeAt(position));
+    const notices = this.#records.take();
+    if (notices) yield this.#event(notices);
+    const cursorAfter = (i: number): string =>
+      cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));
+    this.#cursor = cursorAfter(batch.count - 1);
+    yield { kind: "records", batch, cursorAfter };
+  }
+
+  async *#atStep(stream: ChangeStream): AsyncGenerator<ReadEvent> {
+    const { copier } = this, { read, ...step } = await copier.arrive();
+    const { state, toAnnounce } = copier;
+    const isPlain = read && "of" in read && !read.isLast &&
+      !step.hasNewCatalog && toAnnounce.size === 0;
+    const place = placeAt(
+      await this.#positions.next(state, stream.cursor.number, !isPlain),
+    );
+    if (step.hasNewCatalog) stream.describeAgain();
+    const batches = this.#steps.recordsOf({
+      ...step,
+      read: read && { ...read, table: copier.describe(read.known) },
+      nextPlace: () => place,
+      forget: (id) => this.#announced.delete(id),
+      announce: (tables) =>
+        Promise.resolve(this.#announce(tables, copier.state, place)),
+    });
+    for await (const batch of batches) yield this.#event(batch);
+    if (read) this.#noteZeroDates(read.known, read.rows.zeroDates);
+    yield this.#progress(stream);
+  }
+
+  /** Adds a notice for each table whose last one is outdated. */
+  #announce(
+    tables: Iterable<DescribedTable>,
+    state: CopyState,
+    place: Place,
+  ): void {
+    for (const table of tables) {
+      const last = this.#announced.get(table.id),
+        isCopied = hasCopy(state, table.id);
+      const text = table.text + JSON.stringify(table.notice);
+      this.#announced.set(table.id, { text, hasCopy: isCopied });
+      if (text === last?.text && (isCopied || !last.hasCopy)) continue;
+      this.#records.notice(table, {
+        ...table.notice,
+        ...isCopied && { hasCopy: true },
+      }, place);
+    }
+  }
+
+  #noteZeroDates(
+    { schema, name, columns }: KnownTable,
+    counts: readonly number[],
+  ): void {
+    counts.forEach((count, n) => {
+      const column = `${schema}.${name}.${columns[n]!.name}`;
+      if (count === 0) return;
+      this.#stage.countValues("changed", count);
+      if (this.#warned.has(column)) return;
+      this.#warned.add(column);
+      this.#stage.log.warn(
+        "Dates such as 0000-00-00 become null, because no calendar has them",
+        { column },
+      );
+    });
+  }
+
+  #event(batch: BatchBuilder): ReadEvent {
+    const cursor = this.#cursor;
+    return { kind: "records", batch, cursorAfter: () => cursor };
+  }
+
+  #progress(stream: ChangeStream): ReadEvent {
+    // The state may have followed a statement that the cursor does not cover yet.
+    if (stream.isInTransaction) return { kind: "idle" };
+    const cursor = cursorWith(this.copier.state, cursorText(stream.cursor));
+    if (cursor === this.#cursor) return { kind: "idle" };
+    return { kind: "progress", cursor: this.#cursor = cursor };
+  }
+}
+
+function placeAt(position: string): Place {
+  const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
+  return { position, metadata: {}, eventTime: { seconds, nanos: 0 } };
+}

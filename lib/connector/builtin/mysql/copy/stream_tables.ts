@@ -1,0 +1,119 @@
+/** Follows the changes of a source with `existing_rows`. It gives each its position and its table, and shows it to the copier. */
+import {
+  type BatchBuilder,
+  sharedFields,
+} from "../../../../data/batch_builder.ts";
+import { viewOf } from "../../../../data/byte_writer.ts";
+import { changeEntry, positionText } from "../../../../data/table_change.ts";
+import type { Statement } from "../binlog/events.ts";
+import type { GtidSet } from "../binlog/gtid_set.ts";
+import type { ChangeObserver } from "../changes/observer.ts";
+import type { StreamTable } from "../changes/stream_table.ts";
+import type { Transaction } from "../changes/transactions.ts";
+import { admit } from "./admission.ts";
+import type { Copier } from "./copier.ts";
+import type { CopyState, Rules } from "./copy_state.ts";
+import { type DescribedTable, describeTable } from "./described_table.ts";
+import { commitOf } from "./positions.ts";
+
+/** What the changes of one batch need. */
+export interface BatchFacts {
+  /** Of the first change. */
+  position: string;
+  readonly tables: Set<DescribedTable>;
+  /** The state of the copy after the record `from`, and after the later ones. */
+  readonly states: { from: number; state: CopyState }[];
+}
+
+interface Sent {
+  readonly described: DescribedTable;
+  readonly entry: DataView;
+}
+
+/** The entry with a position ends with its 24 digits. */
+const positionEntry = viewOf(
+  sharedFields({ metadata: { [changeEntry.position]: positionText(0n, 0) } }),
+);
+
+export class StreamTables implements ChangeObserver {
+  /** True while the copier waits for the end of a transaction. */
+  isAwaited = false;
+  readonly #copier: Copier;
+  readonly #rules: Rules;
+  readonly #sent = new WeakMap<StreamTable, Sent>();
+  #facts = noFacts();
+
+  constructor(copier: Copier, rules: Rules) {
+    this.#copier = copier;
+    this.#rules = rules;
+  }
+
+  describe(table: StreamTable): StreamTable | undefined {
+    const copier = this.#copier,
+      { state, sent } = admit(copier.state, table, this.#rules);
+    copier.state = state;
+    if (!sent) return undefined;
+    const described = describeTable(state, sent);
+    this.#sent.set(sent, {
+      described,
+      entry: viewOf(
+        sharedFields({ metadata: { [changeEntry.table]: described.text } }),
+      ),
+    });
+    return sent;
+  }
+
+  keyWatcher(table: StreamTable): ((key: Uint8Array) => void) | undefined {
+    const chunk = this.#copier.chunkOf(this.#sent.get(table)!.described.id);
+    return chunk && ((key) => chunk.drop(key));
+  }
+
+  finish(
+    batch: BatchBuilder,
+    table: StreamTable,
+    { start, rows: nth }: Transaction,
+  ): void {
+    const { described, entry } = this.#sent.get(table)!;
+    const { state } = this.#copier, commit = commitOf(state, start.number);
+    const { bytes, length } = batch.fields.range(
+      positionEntry,
+      0,
+      positionEntry.byteLength,
+    );
+    writeHex(bytes, length - 16, commit / 2 ** 32 | 0);
+    writeHex(bytes, length - 8, commit % 2 ** 32 | 0);
+    writeHex(bytes, length, nth);
+    batch.fields.range(entry, 0, entry.byteLength);
+    const facts = this.#facts;
+    if (batch.count === 0) facts.position = positionText(BigInt(commit), nth);
+    facts.tables.add(described);
+    if (facts.states.at(-1)?.state !== state) {
+      facts.states.push({ from: batch.count, state });
+    }
+  }
+
+  statement(statement: Statement, { start }: Transaction): void {
+    this.#copier.statement(statement, `${start.number}`);
+  }
+
+  pausesAt(done: GtidSet): boolean {
+    return this.isAwaited || this.#copier.hasArrived(done);
+  }
+
+  takeFacts(): BatchFacts {
+    const facts = this.#facts;
+    this.#facts = noFacts();
+    return facts;
+  }
+}
+
+function noFacts(): BatchFacts {
+  return { position: "", tables: new Set(), states: [] };
+}
+
+/** Writes the digits of 32 bits before `end`, over zeros. */
+function writeHex(bytes: Uint8Array, end: number, value: number): void {
+  for (let at = end - 1, rest = value; rest !== 0; at--, rest >>>= 4) {
+    bytes[at] = "0123456789abcdef".charCodeAt(rest & 15);
+  }
+}

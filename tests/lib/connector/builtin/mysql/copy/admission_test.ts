@@ -1,0 +1,42 @@
+import { assertEquals } from "@std/assert";
+import { Follower } from "./shapes.ts";
+
+const guarded = () =>
+  new Follower(["users id name password"], {
+    exclude_columns: ["users.Password"],
+  });
+
+Deno.test("follow() copies a table whose migration was not in the binlog", () => {
+  const source = new Follower(["t id", "u id"]).run("alter table t add a int");
+  source.step("t id a", "u id a", "v id");
+  assertEquals(source.queued, [2, 3]);
+});
+
+Deno.test("an excluded column stays excluded through renames, until its entry is removed", () => {
+  const source = guarded().run(
+    "alter table users rename column password to x, rename to people",
+  );
+  assertEquals(source.sent("people id name x"), "id name");
+  assertEquals([source.step("people id name x"), source.queued], [[], []]);
+  source.rules = { ...source.rules, exclude_columns: undefined };
+  source.step("people id name x");
+  assertEquals([source.sent("people id name x"), source.queued], ["id name x", [
+    1,
+  ]]);
+});
+
+Deno.test("a table waits if a swap may have renamed an excluded column", () => {
+  const source = guarded().run("rename table users to _old, _new to users");
+  assertEquals(source.sent("users id name x"), undefined);
+  assertEquals([source.step("users id name x"), source.queued], [
+    ["shop.users"],
+    [],
+  ]);
+});
+
+Deno.test("a table of exclude waits if it gets a new name", () => {
+  const source = new Follower([], { exclude: ["_*"] }).run(
+    "rename table _secret to open",
+  );
+  assertEquals(source.step("open id"), ["shop.open"]);
+});

@@ -1,0 +1,74 @@
+/** A source that follows statements and catalogs, without a server. */
+import {
+  admit,
+  follow,
+  type Shape,
+} from "../../../../../../lib/connector/builtin/mysql/copy/admission.ts";
+import { alterationOf } from "../../../../../../lib/connector/builtin/mysql/copy/alteration.ts";
+import { columnOf } from "../../../../../../lib/connector/builtin/mysql/copy/columns.ts";
+import {
+  afterStatement,
+  type CopyState,
+  type Rules,
+} from "../../../../../../lib/connector/builtin/mysql/copy/copy_state.ts";
+import { firstState } from "../../../../../../lib/mirror/copy/progress.ts";
+
+export const column = (definition: string, name = "k") =>
+  columnOf({ name, definition, charset: "latin1", collation: "latin1_bin" })!;
+
+/** The first word names the table, and the second its key. */
+export function shape(words: string): Shape {
+  const [name, ...columns] = words.split(" ");
+  return {
+    schema: "shop",
+    name: name!,
+    key: [columns[0]!],
+    columns: columns.map((name) => ({ name, type: "text" })),
+  };
+}
+
+export class Follower {
+  state: CopyState = firstState("o");
+  rules: Rules;
+
+  /** The tables are copied, and have the ids from 1 on. */
+  constructor(tables: readonly string[], rules: Partial<Rules> = {}) {
+    this.rules = { isSelected: ({ name }) => name[0] !== "_", ...rules };
+    this.step(...tables);
+    this.state = { ...this.state, queue: [] };
+  }
+
+  get queued(): number[] {
+    return this.state.queue.map(({ table }) => table);
+  }
+
+  run(sql: string): this {
+    const alteration = alterationOf({
+      kind: "statement",
+      database: "shop",
+      sql,
+    });
+    this.state = afterStatement(this.state, alteration, "9", this.rules);
+    return this;
+  }
+
+  /** Returns the names of the tables that are left out. */
+  step(...tables: readonly string[]): string[] {
+    const { state, leftOut } = follow(
+      this.state,
+      tables.map(shape),
+      () => false,
+      this.rules,
+      1,
+    );
+    this.state = state;
+    return [...leftOut.keys()];
+  }
+
+  /** The columns that a change sends. */
+  sent(table: string): string | undefined {
+    const { state, sent } = admit(this.state, shape(table), this.rules);
+    this.state = state;
+    return sent?.columns.map(({ name }) => name).join(" ");
+  }
+}
