@@ -16,6 +16,7 @@ import { http } from "./http/definition.ts";
 import { jetstream } from "./jetstream/definition.ts";
 import { kafka } from "./kafka/definition.ts";
 import { log } from "./log/definition.ts";
+import { mysql } from "./mysql/definition.ts";
 import { nats } from "./nats/definition.ts";
 import { otlp } from "./otlp/definition.ts";
 import { postgres } from "./postgres/definition.ts";
@@ -33,6 +34,7 @@ export const connectors: readonly Connector[] = [
   http,
   kafka,
   log,
+  mysql,
   nats,
   otlp,
   postgres,

@@ -21,6 +21,8 @@ export interface Receiver {
 }
 
 export class PacedSocket {
+  /** As `pace` of a receiver, while the library still gets the bytes. */
+  pace: Receiver["pace"] | undefined;
   #dialing: AbortController | undefined;
   #plain: Duplex | undefined;
   #secure: Duplex | undefined;
@@ -84,7 +86,7 @@ export class PacedSocket {
     for (let size; (size = await tcp.read(buffer)) !== null;) {
       if (this.#secure || !this.#receiver) plain.push(buffer.slice(0, size));
       else this.#receiver.data(buffer.subarray(0, size));
-      await this.#receiver?.pace(size);
+      await (this.#receiver ?? this).pace?.(size);
     }
     throw new Error("the server closed the connection");
   }

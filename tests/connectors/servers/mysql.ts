@@ -32,7 +32,8 @@ const kinds = {
     sizes: ["--innodb-redo-log-capacity=16M", "--performance-schema=OFF"],
     flags: [
       ...["--mysqlx=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON"],
-      "--innodb-flush-method=nosync",
+      ...["--innodb-flush-method=nosync", "--character-set-server=utf8mb4"],
+      "--collation-server=utf8mb4_0900_ai_ci",
     ],
   },
   mariadb: {
@@ -58,7 +59,7 @@ export function mysqlMissing(flavor: Flavor): string | undefined {
 const firstStatements = `set sql_log_bin = 0;
 create user if not exists admin identified by 'dolphin';
 grant all on *.* to admin with grant option;
-create database if not exists shop;
+create database if not exists shop character set utf8mb4;
 `;
 
 /**
@@ -144,7 +145,7 @@ export class MySqlServer implements AsyncDisposable {
   query<Row = Record<string, unknown>>(
     ...statements: readonly string[]
   ): Promise<Row[]> {
-    const url = `${this.url}?socket=${this.socket}`;
+    const url = `${this.url}?socket=${this.socket}&connect_timeout=60`;
     return withConnection({ url }, async (connection) => {
       let rows: Row[] = [];
       for (const each of statements) rows = await connection.query(each);

@@ -135,7 +135,10 @@ export const lookupSituations = {
           "select id, id from customers where id = $1",
           /two columns named "id"/,
         ],
-        ["delete from customers where id = $1 returning id", /syntax error/],
+        [
+          "delete from customers where id = $1 returning id",
+          /syntax error|error in your SQL syntax/,
+        ],
       ] as const
     ) {
       const applying = apply(trial, database, query);

@@ -43,7 +43,12 @@ export class Connection {
   readonly #closed = new AbortController();
   #client: Client | undefined;
 
-  constructor(options: ServerOptions, settings: Settings = {}) {
+  /** With `takesScripts`, a query can have several statements. */
+  constructor(
+    options: ServerOptions,
+    settings: Settings = {},
+    readonly takesScripts = false,
+  ) {
     this.#options = options;
     this.#settings = { ...usualSettings, ...settings };
   }
@@ -120,6 +125,7 @@ export class Connection {
       // Tokens of clouds are sent as passwords.
       enableCleartextPlugin: Boolean(ssl) && mode !== "preferred",
       flags: ["-LOCAL_FILES", "-IGNORE_SPACE"],
+      multipleStatements: this.takesScripts,
       connectTimeout: 0,
       connectAttributes: { program_name: "conveyor" },
       trace: false,

@@ -1,9 +1,97 @@
 /** Defines `mysql`. */
-import type { Connector } from "../../definition.ts";
+import { type Connector, driverAt, type Spec } from "../../definition.ts";
+import { nameOption } from "../../names/name_option.ts";
+import { group, required, since, text, type ValueOf } from "../../option.ts";
+import { queryField } from "../../sql/lookup_options.ts";
+import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import {
+  queryConflict,
+  queryFacts,
+  queryFields,
+  queryWords,
+  selectOption,
+} from "../../sql/query/options.ts";
+import {
+  replaceConflict,
+  replaceFacts,
+  replaceField,
+} from "../../sql/replace/options.ts";
+import { mysqlBatchBytes, mysqlBatchRecords } from "./limits.ts";
+import { placeOf, serverFacts, serverFields } from "./server_options.ts";
+
+const tableOptions = group(
+  {
+    ...serverFields,
+    table: required(
+      nameOption(text(), /schema|table/),
+      "The table, or `database.table`. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
+    ),
+    ...rowFields,
+    replace: replaceField,
+  },
+  (options) => {
+    const all = { ...options, mirror: false, replace_rows: false };
+    return tableConflict(all) ?? replaceConflict(all);
+  },
+);
+
+const sinkOptions: typeof tableOptions = {
+  ...tableOptions,
+  read(value, path, faults) {
+    if (!Object(value).mirror) return tableOptions.read(value, path, faults);
+    faults.addDescription(
+      `${path}.mirror`,
+      'is not supported: MySQL cannot be the target of a mirror. For one table, set "table" and on_conflict: update',
+    );
+    return undefined!;
+  },
+};
+
+const queryOptions = group({
+  ...serverFields,
+  ...queryFields,
+  query: required(selectOption, queryFields.query.help),
+}, queryConflict);
+
+const lookupOptions = group({ ...serverFields, query: queryField });
+
+export type SinkOptions = ValueOf<typeof sinkOptions>;
+export type QuerySourceOptions = ValueOf<typeof queryOptions>;
+export type LookupOptions = ValueOf<typeof lookupOptions>;
+
+export const mysqlSink: Spec<SinkOptions> = {
+  options: since(4, sinkOptions),
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  facts: (options) => ({
+    ...tableFacts(options, `the table "${options.table}"`),
+    ...serverFacts(options),
+    ...replaceFacts(options, options.url),
+    stopsLateWrites: true,
+    batch: { maxRecords: mysqlBatchRecords, maxBytes: mysqlBatchBytes },
+    writes: { servers: [placeOf(options.url)], name: options.table },
+  }),
+};
+
+export const mysqlSource: Spec<QuerySourceOptions> = {
+  options: since(4, queryOptions),
+  onGap: "continue",
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: (options) => ({ ...serverFacts(options), ...queryFacts(options) }),
+  words: queryWords,
+};
+
+export const mysqlLookup: Spec<LookupOptions> = {
+  options: since(4, lookupOptions),
+  load: driverAt(new URL("./lookup.ts", import.meta.url)),
+  facts: serverFacts,
+};
 
 export const mysql: Connector = {
   name: "mysql",
   summary:
-    "Reads the changes of MySQL and MariaDB tables or the result of a query, writes rows, and looks them up.",
+    "Reads the result of a query from MySQL or MariaDB, writes rows, and looks them up.",
   libraries: ["mysql2"],
+  source: mysqlSource,
+  sink: mysqlSink,
+  lookup: mysqlLookup,
 };

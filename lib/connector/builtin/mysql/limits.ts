@@ -41,3 +41,21 @@ export const mysqlCommitWaitSeconds = 1;
 export const mysqlSnapshotPollMs = 5;
 /** Counters of writes that `verify` keeps. Rows that share one can count as busy. */
 export const mysqlWriteCounters = 2 ** 20;
+/** Records and bytes of a batch for the sink. More go into the next batch. */
+export const mysqlBatchRecords = 10_000;
+export const mysqlBatchBytes = 4 * 1024 * 1024;
+/** Characters of a statement or a script. Further rows go into the next one. */
+export const mysqlScriptChars = 256 * 1024;
+/** Characters that all text columns of a new key share. A longer value becomes a dead letter. */
+export const mysqlKeyChars = 768;
+/** Time for which the sink waits for the lock of a table. Then it tries again later. */
+export const mysqlLockTimeoutMs = 2_000;
+/** In a cluster, the server ends a sink's transaction after this idle time. */
+export const mysqlSharedIdleMs = 5_000;
+/** Keys in one statement of a lookup. More go into the next one. */
+export const mysqlLookupKeys = 100;
+/** Time for which a pipeline may hold a query back. Then the server ends it, and the source resumes. */
+export const mysqlQueryHeldMs = 300_000;
+/** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
+export const mysqlDraftIdleMs = 60_000;
+export const mysqlDraftBeatMs = 2_000;

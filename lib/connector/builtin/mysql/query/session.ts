@@ -1,0 +1,221 @@
+/** Reads the result of a query. The socket is read only while the rows are taken, so a result needs little memory. */
+import { quote } from "../../../../base/errors.ts";
+import { type Log, warningOnce } from "../../../../base/log.ts";
+import type { DataType } from "../../../../table/data_type.ts";
+import { takeTurn } from "../../../connection/dial_turns.ts";
+import { poolConnectionsMax } from "../../../connection/limits.ts";
+import { subquery } from "../../../sql/lookup_query.ts";
+import type {
+  Described,
+  Dialect,
+  QuerySession,
+  RowWriter,
+} from "../../../sql/query/dialect.ts";
+import { Connection, quoted } from "../connection.ts";
+import type { QuerySourceOptions as Options } from "../definition.ts";
+import { misfit, serverFault, serverOf } from "../faults.ts";
+import { mysqlQueryHeldMs } from "../limits.ts";
+import { loginPlanOf } from "../login_plan.ts";
+import { placeOf } from "../server_options.ts";
+import {
+  columnsOf,
+  isZeroDate,
+  queryMode,
+  raw,
+  type RawRow,
+  type ResultColumn,
+  textLiteral,
+  zeroDateWarning,
+} from "./result_columns.ts";
+
+export function dialectOf(options: Options, log: Log): Dialect {
+  const max = options.max_connections ?? loginPlanOf(options.url).poolSize ??
+    poolConnectionsMax;
+  const warnOnce = warningOnce(log);
+  return {
+    server: serverOf(options),
+    turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
+    open: () => new Session(options, warnOnce),
+  };
+}
+
+class Session implements QuerySession {
+  readonly #connection: Connection;
+  readonly #query: string;
+  #columns: readonly ResultColumn[] = [];
+  #cursor: ResultColumn | undefined;
+  /** The rows that have arrived, and the end of their result. */
+  #rows: RawRow[] = [];
+  #end: Promise<unknown> | undefined;
+  #wakeReader = (): void => {};
+  #wakeSocket = (): void => {};
+
+  constructor(readonly options: Options, readonly warnOnce: Log["warn"]) {
+    this.#query = subquery(options.query, (n) => `$${n}`);
+    this.#connection = new Connection(options, {
+      sql_mode: queryMode,
+      net_write_timeout: mysqlQueryHeldMs / 1_000,
+    });
+    this.#connection.socket.pace = () =>
+      this.#rows.length > 0
+        ? new Promise((wake) => this.#wakeSocket = wake)
+        : undefined;
+  }
+
+  async describe(): Promise<Described> {
+    const connection = this.#connection, { url, cursor } = this.options;
+    await this.#orFault(connection.ready());
+    await this.#orFault(
+      connection.query(
+        `set ${
+          connection.isMariaDb ? "max_statement_time" : "max_execution_time"
+        } = 0`,
+      ),
+    );
+    await this.#orFault(connection.query("set session transaction read only"));
+    this.#columns = await this.#orFault(columnsOf(connection, this.#query));
+    this.#cursor = this.#columns.find(({ name }) => name === cursor);
+    if (this.#cursor?.canBeCursor === false) {
+      throw misfit(
+        `"cursor" has ${
+          quote(cursor)
+        }, which must be an integer, a decimal, a double, a time or a text`,
+      );
+    }
+    return {
+      origin: `${placeOf(url)}/${loginPlanOf(url).database}`,
+      names: this.#columns.map(({ name }) => name),
+    };
+  }
+
+  column(name: string): string {
+    return quoted("q", name);
+  }
+
+  literal(value: string): string {
+    if (value[0] !== '"') return value;
+    const text = JSON.parse(value);
+    return textLiteral(
+      this.#cursor!.type.kind === "time"
+        ? text.replace("T", " ").replace("Z", "")
+        : text,
+    );
+  }
+
+  select(clauses: string): Promise<DataType> {
+    const connection = this.#connection, columns = this.#columns;
+    // MariaDB ignores the order of a subquery.
+    const isBare = clauses === "" &&
+      columns.every(({ name, sql }) => sql === this.column(name));
+    const sql = isBare
+      ? this.#query.slice(1, -1)
+      : `select ${
+        columns.map(({ sql }) => sql)
+      } from ${this.#query} as q ${clauses}`;
+    this.#end = undefined;
+    const end = connection.call((done) => {
+      connection.client.once("error", done);
+      connection.client.query({ sql, ...raw }).on("error", done).on(
+        "end",
+        () => {
+          connection.client.off("error", done);
+          done(null);
+        },
+      ).on("result", (row) => {
+        this.#rows.push(row as unknown as RawRow);
+        this.#wakeReader();
+      });
+    });
+    void end.catch(() => {}).then(() => {
+      this.#end = end;
+      this.#wakeReader();
+    });
+    const fields = columns.map(({ name, type }) => [name, type] as const);
+    return Promise.resolve({ kind: "object", name: "query", fields });
+  }
+
+  async fetch(out: RowWriter): Promise<boolean> {
+    while (this.#rows.length === 0 && !this.#end) {
+      await new Promise<void>((wake) => this.#wakeReader = wake);
+    }
+    const rows = this.#rows, columns = this.#columns;
+    if (rows.length === 0) {
+      return await this.#orFault(this.#end!).then(() => false);
+    }
+    this.#rows = [];
+    this.#wakeSocket();
+    const labels = columns.map(({ name }) => `${JSON.stringify(name)}:`);
+    const key = this.options.key?.map((key) =>
+      columns.findIndex(({ name }) => name === key)
+    );
+    const cursor = columns.indexOf(this.#cursor!);
+    for (const row of rows) {
+      const members = columns.map((column, n) => {
+        const json = row[n] ? column.json(row[n]) : "null";
+        if (n === cursor) out.cursors.text(json);
+        if (!isZeroDate(column, json)) return labels[n] + json;
+        this.warnOnce(zeroDateWarning, { column: column.name });
+        return `${labels[n]}null`;
+      });
+      out.batch.payload.text(`{${members}}`);
+      if (key) out.batch.key.text(`{${key.map((n) => members[n])}}`);
+      out.end();
+    }
+    return true;
+  }
+
+  async value(expression: string, clauses = ""): Promise<string | undefined> {
+    const connection = this.#connection,
+      sql = `select ${expression} from ${this.#query} as q ${clauses}`;
+    const rows = await this.#orFault(
+      connection.call<RawRow[]>((done) =>
+        connection.client.query({ sql, ...raw }, done)
+      ),
+    );
+    const value = rows[0]?.[0], cursor = this.#cursor!;
+    if (!value) return undefined;
+    return expression.includes(cursor.sql) ? cursor.json(value) : `${value}`;
+  }
+
+  async hasIndex(): Promise<boolean> {
+    const { sql } = this.#cursor!;
+    const plan = await this.#orFault(
+      this.#connection.lists(
+        `explain format = traditional select ${sql} from ${this.#query} as q order by ${sql} limit 1`,
+      ),
+    );
+    return !`${plan}`.includes("filesort");
+  }
+
+  hasTimes(): Promise<boolean> {
+    return Promise.resolve(this.#cursor!.type.kind === "time");
+  }
+
+  timeFloor(
+    ms: number,
+    floor: string | undefined,
+  ): Promise<string | undefined> {
+    const { sql, type } = this.#cursor!;
+    const isDate = "form" in type && type.form === "date";
+    const time = `cast(max(${sql}) - interval ${ms * 1_000} microsecond as ${
+      isDate ? "date" : "datetime(6)"
+    })`;
+    return this.value(
+      time,
+      `where ${sql} <= now(6)${
+        floor ? ` having ${time} > ${this.literal(floor)}` : ""
+      }`,
+    );
+  }
+
+  close(): void {
+    this.#connection.close();
+    this.#wakeSocket();
+  }
+
+  #orFault<T>(work: Promise<T>): Promise<T> {
+    return work.catch((error) =>
+      Promise.reject(serverFault(this.options, error))
+    );
+  }
+}

@@ -1,0 +1,103 @@
+/** The driver of the sink, for one table or for each table that the records name. */
+import { Code } from "../../../base/errors.ts";
+import type { SinkDriver, StageContext } from "../../contract.ts";
+import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
+import { withReplace } from "../../sql/replace/draft_writer.ts";
+import { sharedConnections } from "../../sql/shared_connections.ts";
+import { keyWarnings } from "../../sql/table.ts";
+import { TableKeeper } from "../../sql/table_keeper.ts";
+import { type Connection, quoted, withConnection } from "./connection.ts";
+import type { SinkOptions } from "./definition.ts";
+import { mysqlSetupTimeoutMs } from "./limits.ts";
+import { joinDatabase } from "./pool.ts";
+import { CreatedTable } from "./sink/created_table.ts";
+import { drafts } from "./sink/drafts.ts";
+import { stringOf } from "./sink/literals.ts";
+import { TableSession } from "./sink/session.ts";
+import { conflictClause } from "./sink/statements.ts";
+import { nameOf } from "./sink/table.ts";
+import { tableNaming } from "./sink/table_names.ts";
+
+const oneTable: SinkDriver<SinkOptions> = {
+  async check(options, stage) {
+    const tables = share(options, stage);
+    try {
+      return await tables.check(options, stage);
+    } finally {
+      await tables.close();
+    }
+  },
+  async open(options, stage) {
+    const tables = share(options, stage);
+    try {
+      await tables.check(options, stage);
+      return { ...await tables.open(options, stage), close: tables.close };
+    } catch (error) {
+      await tables.close();
+      throw error;
+    }
+  },
+};
+
+export const driver: SinkDriver<SinkOptions> = withTargets(
+  withReplace(oneTable, drafts),
+  {
+    naming: tableNaming,
+    template: ({ table }) => table,
+    optionsFor: (options, table) => ({ ...options, table }),
+    checkServer: (options) =>
+      withConnection(options, (each) => each.query("do 1")),
+    share,
+  },
+);
+
+function share(
+  options: SinkOptions,
+  stage: StageContext,
+): Required<TargetDriver<SinkOptions>> {
+  return sharedConnections({
+    connections: joinDatabase(options),
+    lateCode: Code.DeadlineExceeded,
+    checkMs: mysqlSetupTimeoutMs,
+    check: (connection, own) => checkTable(connection, own, stage),
+    session: (connection, own, warnings) =>
+      new TableSession(connection, own, stage, warnings),
+  });
+}
+
+/** Tries the statements of the stage without a row, so the server itself checks the rights. */
+async function checkTable(
+  connection: Connection,
+  options: SinkOptions,
+  stage: StageContext,
+): Promise<readonly string[]> {
+  const table = await new TableKeeper(
+    options,
+    new CreatedTable(connection, options),
+    stage,
+  ).check();
+  const name = nameOf(options);
+  if (!table) {
+    await connection.query(
+      `prepare trial from ${
+        stringOf(`create table ${name} (n int)`)
+      }; drop prepare trial`,
+    );
+    return [];
+  }
+  const kept = table.onConflict === "update" ? table.requiredColumns : [];
+  const names = [
+    ...new Set([...table.columns, ...kept].map((each) => quoted(each.name))),
+  ];
+  if (table.columns.length > 0) {
+    await connection.query(
+      `insert into ${name} (${names}) select ${
+        names.map(() => "null")
+      } from dual where false ${conflictClause(table.columns, table)}`,
+    );
+  }
+  if (table.deletesRows) {
+    await connection.query(`delete from ${name} where false`);
+  }
+  return keyWarnings(options, table);
+}

@@ -1,0 +1,167 @@
+/** Writes each batch in one transaction. If the server refuses a row, the batch goes in halves until that row fails alone. */
+import { systemClock } from "../../../../base/clock.ts";
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type { BatchView } from "../../../../data/batch_view.ts";
+import type { SessionCall } from "../../../connection/session_writer.ts";
+import type { StageContext } from "../../../contract.ts";
+import type { FieldWarnings } from "../../../sql/field_warnings.ts";
+import type { Rows } from "../../../sql/rows.ts";
+import { TableChanged, TableKeeper } from "../../../sql/table_keeper.ts";
+import type { Connection } from "../connection.ts";
+import type { SinkOptions } from "../definition.ts";
+import { isServerError, isTemporary, serverOf, wordsOf } from "../faults.ts";
+import { mysqlScriptChars, mysqlSharedIdleMs } from "../limits.ts";
+import { CreatedTable } from "./created_table.ts";
+import { statementsOf } from "./statements.ts";
+import { type MySqlColumn, versionOf } from "./table.ts";
+
+/** Values, constraints, and the SIGNAL of a trigger. */
+const rowStates = /^(21|22|23|45)/;
+const rowNumbers = [1118, 1265, 1364, 1366, 1526, 3819];
+const missingGrants = [1044, 1142, 1143];
+
+export class TableSession {
+  readonly #keeper: TableKeeper<MySqlColumn>;
+  #packetBytes = 0;
+  /** The time at which the search for refused rows leaves the rest of the batch to the next call. */
+  #searchEndMs = 0;
+
+  constructor(
+    readonly connection: Connection,
+    readonly options: SinkOptions,
+    stage: StageContext,
+    readonly warnings: FieldWarnings,
+  ) {
+    this.#keeper = new TableKeeper(
+      options,
+      new CreatedTable(connection, options),
+      stage,
+    );
+  }
+
+  async write(batch: BatchView, call: SessionCall): Promise<void> {
+    this.#searchEndMs = systemClock.monotonicMs() + call.timeoutMs / 2;
+    this.#packetBytes ||= Number(
+      await this.connection.lists("select @@max_allowed_packet"),
+    );
+    let rows = await this.#keeper.rowsAsBefore(batch);
+    if (!rows || !await this.#writeAsBefore(rows, call)) {
+      rows = await this.#keeper.write(
+        batch,
+        call,
+        (rows, indexes) => this.#writeInHalves(rows, indexes, call),
+      );
+    }
+    if (rows) this.warnings.add(rows);
+  }
+
+  /** Guesses that the table is unchanged, and returns false if nothing was written. */
+  async #writeAsBefore(
+    rows: Rows<MySqlColumn>,
+    call: SessionCall,
+  ): Promise<boolean> {
+    try {
+      await this.#commit(rows, rows.accepted, call);
+    } catch (error) {
+      if (
+        error instanceof TableChanged ||
+        isServerError(error) && !isTemporary(error)
+      ) return false;
+      throw error;
+    }
+    for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
+    return true;
+  }
+
+  async #writeInHalves(
+    rows: Rows<MySqlColumn>,
+    indexes: readonly number[],
+    call: SessionCall,
+  ): Promise<void> {
+    try {
+      await this.#commit(rows, indexes, call);
+    } catch (error) {
+      if (
+        !isServerError(error) || isTemporary(error) ||
+        missingGrants.includes(error.errno)
+      ) throw error;
+      if (indexes.length <= 1 || !rowStates.test(error.sqlState)) {
+        await this.#requireVersion(rows, indexes);
+      }
+      if (
+        !rowStates.test(error.sqlState) && !rowNumbers.includes(error.errno)
+      ) {
+        // The stage finds out with other records whether a row is the cause.
+        throw new ConveyorError(
+          Code.Aborted,
+          `Cannot write to ${serverOf(this.options)}: ${wordsOf(error)}`,
+        );
+      }
+      if (indexes.length === 1) {
+        const reason = error.errno === 1690 && error.message.includes("exp(if(")
+          ? "another row has the same value in a second unique key"
+          : wordsOf(error);
+        return call.refuse(
+          indexes[0]!,
+          new ConveyorError(
+            Code.InvalidArgument,
+            `MySQL refused the row: ${reason}`,
+          ),
+        );
+      }
+      const half = indexes.length >> 1;
+      await this.#writeInHalves(rows, indexes.slice(0, half), call);
+      // A timeout could cut a COMMIT, and the rows of that transaction would be written again.
+      if (systemClock.monotonicMs() > this.#searchEndMs) {
+        throw new ConveyorError(Code.Unavailable, "The batch needs more time");
+      }
+      await this.#writeInHalves(rows, indexes.slice(half), call);
+    }
+  }
+
+  /** COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. */
+  async #commit(
+    rows: Rows<MySqlColumn>,
+    indexes: readonly number[],
+    { timeoutMs, checkLease, written }: SessionCall,
+  ): Promise<void> {
+    const { connection } = this;
+    const idleMs = Math.min(
+      timeoutMs,
+      checkLease ? mysqlSharedIdleMs : Infinity,
+    );
+    // The timeouts make the server release the locks of a sink that has lost its connection.
+    let script = `set wait_timeout = ${
+      Math.ceil(idleMs / 1_000)
+    }, innodb_lock_wait_timeout = ${Math.ceil(timeoutMs / 1_000)}; begin`;
+    try {
+      for (const statement of statementsOf(rows, indexes, this.#packetBytes)) {
+        if (script.length + statement.length > mysqlScriptChars) {
+          await connection.query(script);
+          script = statement;
+        } else script += `;${statement}`;
+      }
+      await connection.query(script);
+      // The transaction has the table's lock, so no change can follow the version.
+      await this.#requireVersion(rows, indexes);
+      await checkLease?.();
+    } catch (error) {
+      // If the connection is closed, the first error has the reason.
+      await connection.query("rollback; set wait_timeout = default").catch(
+        () => {},
+      );
+      throw error;
+    }
+    await connection.query("commit; set wait_timeout = default");
+    written(indexes.filter((i) => !rows.refusals.has(i)));
+  }
+
+  async #requireVersion(
+    { table }: Rows,
+    indexes: readonly number[],
+  ): Promise<void> {
+    if (await versionOf(this.connection, table.name) !== table.version) {
+      throw new TableChanged(indexes[0]);
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import {
+  mysqlSink,
+  mysqlSource,
+} from "../../../lib/connector/builtin/mysql/definition.ts";
+import { driver as source } from "../../../lib/connector/builtin/mysql/source.ts";
+import { driver } from "../../../lib/connector/builtin/mysql/sink.ts";
+import type { Reader } from "../../../lib/connector/contract.ts";
+import {
+  bytesOf,
+  openSink,
+  optionsOf,
+  Reading,
+  stageOf,
+  textOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
+
+for (const flavor of flavors) {
+  testOrSkip(
+    mysqlMissing(flavor),
+    `${flavor}: upserts, keys and values stay exact`,
+    async () => {
+      await using server = await MySqlServer.start(flavor);
+      const { url } = server;
+      const sinkOf = (options: object) =>
+        openSink(
+          driver,
+          optionsOf(mysqlSink, { url, on_conflict: "update", ...options }),
+        );
+      await server.query(
+        "create table users (id int primary key, mail varchar(4) not null unique, v int, n tinyint, at datetime)",
+      );
+      await using users = await sinkOf({
+        table: "users",
+        version: "v",
+        tombstones: "delete",
+      });
+      const results = await users.write([
+        '{"id":1,"mail":"a","v":2,"n":1,"at":"2026-01-01T01:00:00+02:00"}',
+        '{"id":2,"mail":"a","v":3,"n":2}',
+        '{"id":1,"mail":"old","v":1}',
+        '{"id":1,"v":3,"n":7}',
+        '{"id":3,"mail":"c","v":1,"n":999}',
+        '{"id":3,"mail":"c","v":1,"n":1.5}',
+        '{"id":3,"mail":"c     ","v":1}',
+        '{"id":4,"mail":"d","v":1}',
+        { key: bytesOf("4"), metadata: { "kafka.tombstone": "true" } },
+      ]);
+      assertMatch(
+        results.join("\n"),
+        /^ok\n.*second unique key\nok\nok\n.*Out of range.*\n.*an integer.*\n.*spaces.*\nok\nok$/,
+      );
+      assertEquals(
+        await server.client("select * from users"),
+        "1\ta\t3\t7\t2025-12-31 23:00:00\n",
+      );
+
+      await using made = await sinkOf({
+        table: "made",
+        create: true,
+        key: ["id"],
+      });
+      await made.write(
+        ["a", "A", "á", "a ", "a"].map((id) => JSON.stringify({ id, n: 1 })),
+      );
+      assertEquals(await server.count("made"), 4);
+
+      const options = optionsOf(mysqlSink, {
+        url,
+        table: "made",
+        create: true,
+        replace: true,
+      });
+      await driver.check!(options, stageOf());
+      const writer = await driver.open(options, stageOf());
+      await using replacing = await openSink({ open: () => writer }, options);
+      await replacing.write(['{"id":"z","n":1.5,"more":true}']);
+      assertEquals(await server.count("made"), 4);
+      assertEquals(await writer.swap!([await writer.draft!(1)]), true);
+      assertEquals(await server.client("select * from made"), "z\t1.5\t1\n");
+
+      await server.query(
+        "alter table users add f float default 1.2345678, add u bigint unsigned default 18446744073709551615",
+      );
+      const query = {
+        url,
+        query: "select * from users",
+        cursor: "at",
+        key: ["id"],
+      };
+      await source.check!(optionsOf(mysqlSource, query), stageOf());
+      await using reading = new Reading(
+        await source.open(optionsOf(mysqlSource, query), stageOf()) as Reader,
+      );
+      assertEquals(
+        textOf((await reading.take(1))[0]!.payload),
+        '{"id":1,"mail":"a","v":3,"n":7,"at":"2025-12-31T23:00:00","f":1.2345678,"u":18446744073709551615}',
+      );
+    },
+  );
+}
