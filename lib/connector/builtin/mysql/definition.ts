@@ -1,7 +1,16 @@
 /** Defines `mysql`. */
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import { nameOption } from "../../names/name_option.ts";
-import { group, required, since, text, type ValueOf } from "../../option.ts";
+import {
+  type Group,
+  group,
+  list,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../option.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
@@ -18,6 +27,10 @@ import {
 } from "../../sql/replace/options.ts";
 import { mysqlBatchBytes, mysqlBatchRecords } from "./limits.ts";
 import { placeOf, serverFacts, serverFields } from "./server_options.ts";
+import {
+  mysqlSource as changeSource,
+  type SourceOptions as ChangeOptions,
+} from "./source_definition.ts";
 
 const tableOptions = group(
   {
@@ -57,6 +70,7 @@ const lookupOptions = group({ ...serverFields, query: queryField });
 
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 export type QuerySourceOptions = ValueOf<typeof queryOptions>;
+export type SourceOptions = QuerySourceOptions | ChangeOptions;
 export type LookupOptions = ValueOf<typeof lookupOptions>;
 
 export const mysqlSink: Spec<SinkOptions> = {
@@ -72,12 +86,36 @@ export const mysqlSink: Spec<SinkOptions> = {
   }),
 };
 
-export const mysqlSource: Spec<QuerySourceOptions> = {
-  options: since(4, queryOptions),
+/** With a `query` the source reads its result, and else changes. */
+const sourceOptions: Group<SourceOptions> = {
+  type: {
+    ...changeSource.options.type,
+    fields: {
+      ...changeSource.options.type.fields,
+      tables: optional(
+        list(text()),
+        changeSource.options.type.fields["tables"]!.help,
+      ),
+      ...queryFields,
+    },
+  },
+  read: (value, path, faults) =>
+    ("query" in Object(value) ? queryOptions : changeSource.options).read(
+      value,
+      path,
+      faults,
+    ),
+};
+
+export const mysqlSource: Spec<SourceOptions> = {
+  options: since(4, sourceOptions),
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: (options) => ({ ...serverFacts(options), ...queryFacts(options) }),
-  words: queryWords,
+  facts: (options, stage) =>
+    "query" in options
+      ? { ...serverFacts(options), ...queryFacts(options) }
+      : changeSource.facts!(options, stage),
+  words: (cursor) => queryWords(cursor) ?? changeSource.words!(cursor),
 };
 
 export const mysqlLookup: Spec<LookupOptions> = {
@@ -89,7 +127,7 @@ export const mysqlLookup: Spec<LookupOptions> = {
 export const mysql: Connector = {
   name: "mysql",
   summary:
-    "Reads the result of a query from MySQL or MariaDB, writes rows, and looks them up.",
+    "Reads the changes of MySQL and MariaDB tables or the result of a query, writes rows, and looks them up.",
   libraries: ["mysql2"],
   source: mysqlSource,
   sink: mysqlSink,
