@@ -1,0 +1,41 @@
+import { assertEquals } from "@std/assert";
+import {
+  changedBy,
+  movesRows,
+  truncatedBy,
+} from "../../../../../../lib/connector/builtin/mysql/binlog/statement.ts";
+
+const of = (sql: string) =>
+  ({ kind: "statement", database: "shop", sql }) as const;
+
+Deno.test("truncatedBy() finds the table behind comments and quotes", () => {
+  assertEquals(truncatedBy(of("/* a */ TRUNCATE `table`")), {
+    schema: "shop",
+    name: "table",
+  });
+  assertEquals(truncatedBy(of("truncate table b . `x``y`")), {
+    schema: "b",
+    name: "x`y",
+  });
+  assertEquals(
+    truncatedBy(of("alter table t comment 'truncate t'")),
+    undefined,
+  );
+});
+
+Deno.test("changedBy() names only the target of an insert, and nothing for DDL", () => {
+  assertEquals(changedBy(of("replace into p.sums select * from orders")), [{
+    schema: "p",
+    name: "sums",
+  }]);
+  assertEquals(changedBy(of("create table t (n int)")), undefined);
+});
+
+Deno.test("movesRows() tells a swap or a lost partition from a new name of a column", () => {
+  const statements = [
+    "rename table t to old, u to t",
+    "alter table t truncate partition p",
+    "alter table t rename column a to b",
+  ];
+  assertEquals(statements.map(of).map(movesRows), [true, true, false]);
+});
