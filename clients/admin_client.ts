@@ -25,7 +25,6 @@ import {
   pipelineMessage,
   requireSupport,
 } from "./pipeline_init.ts";
-import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = adminService;
 
@@ -87,6 +86,7 @@ export class AdminClient extends Client {
     routers: string | readonly string[],
     options?: ConnectOptions,
   ): Promise<AdminClient> {
+    const { RouterChannel } = await import("./router_channel.ts");
     return new AdminClient(await RouterChannel.connect(routers, options));
   }
 

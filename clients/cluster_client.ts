@@ -10,7 +10,6 @@ import type {
 } from "../proto/messages/cluster.ts";
 import { clusterService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = clusterService;
 
@@ -48,6 +47,7 @@ export class ClusterClient extends Client {
     routers: string | readonly string[],
     options?: ConnectOptions,
   ): Promise<ClusterClient> {
+    const { RouterChannel } = await import("./router_channel.ts");
     return new ClusterClient(await RouterChannel.connect(routers, options));
   }
 

@@ -14,7 +14,6 @@ import type {
 import { lettersService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import { onlyItem } from "./only_item.ts";
-import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = lettersService;
 
@@ -67,6 +66,7 @@ export class DeadLetterClient extends Client {
     router: string,
     options?: ConnectOptions,
   ): Promise<DeadLetterClient> {
+    const { RouterChannel } = await import("./router_channel.ts");
     return new DeadLetterClient(await RouterChannel.connect(router, options));
   }
 

@@ -23,6 +23,7 @@ import {
   type FailedCall,
   metadataFromGrpc,
 } from "./runtime/status.ts";
+import { canceled } from "./canceled.ts";
 import type { Answer } from "./transport.ts";
 
 export interface Attempt {
@@ -185,18 +186,4 @@ export async function pauseCall(
 ): Promise<void> {
   await pause(ms, signal);
   if (signal.aborted) throw canceled(path, signal);
-}
-
-/** The error of a call that its caller canceled: the reason of the signal, if it is an error. */
-export function canceled(path: string, signal: AbortSignal): ConveyorError {
-  const { reason } = signal;
-  if (reason instanceof ConveyorError) return reason;
-  const text = reason instanceof Error ? reason.message : String(reason);
-  return new ConveyorError(
-    Code.Canceled,
-    `Cannot call "${path}": canceled: ${text}`,
-    {
-      cause: reason,
-    },
-  );
 }

@@ -19,21 +19,15 @@ import { isRefused, metadataToGrpc } from "./runtime/status.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Method } from "../../proto/service.ts";
 import { type Address, parseAddress } from "./address.ts";
-import {
-  type Attempt,
-  callStream,
-  callUnary,
-  canceled,
-  pauseCall,
-} from "./call.ts";
+import { type Attempt, callStream, callUnary, pauseCall } from "./call.ts";
 import { requireCallOptions } from "./call_options.ts";
+import { canceled } from "./canceled.ts";
+import { authorizationOf, type ConnectOptions } from "./channel_options.ts";
+import { Connection, liveConnection } from "./connection.ts";
 import {
-  authorizationOf,
-  type ConnectOptions,
   resolveConnectOptions,
   type ResolvedConnectOptions,
-} from "./channel_options.ts";
-import { Connection, liveConnection } from "./connection.ts";
+} from "./resolved_options.ts";
 import type { Answer, CallOptions, Transport } from "./transport.ts";
 
 export class Channel implements Transport {

@@ -2,7 +2,8 @@
  * Connections to service instances, one for each address. The first call makes a connection, and it
  * stays open until the instance is removed. After a failed connection, the next call tries again.
  */
-import { Channel } from "./channel.ts";
+import type { Channel } from "./channel.ts";
+import { connectChannel } from "./late_channel.ts";
 import {
   authorizationOf,
   type ConnectOptions,
@@ -168,7 +169,7 @@ export class ChannelPool implements AsyncDisposable {
 
   #dial(url: string, pings: Partial<typeof quickPings>): Connection {
     const connection: Connection = {
-      channel: Channel.connect(
+      channel: connectChannel(
         url,
         optionsFor(url, {
           signal: this.#closing.signal,

@@ -14,7 +14,7 @@ import { answerMomentMs, servicePingTimeoutMs } from "./limits.ts";
 import { grpc } from "./runtime/grpc.ts";
 import type { Address } from "./address.ts";
 import { callUnary } from "./call.ts";
-import type { ResolvedConnectOptions } from "./channel_options.ts";
+import type { ResolvedConnectOptions } from "./resolved_options.ts";
 
 /**
  * No server has this method, so any answer to it proves that the connection works. HTTP/2 pings are

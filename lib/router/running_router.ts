@@ -3,7 +3,7 @@
  * in the order in which records flow. The router takes nothing new, waits for records in flight,
  * commits offsets, leaves its cluster, and closes the disk.
  */
-import { Code, ConveyorError } from "../base/errors.ts";
+import { Code, ConveyorError, notAccepted } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
 import { FileBackups } from "../metadata/backup/file_backups.ts";
@@ -37,6 +37,13 @@ import {
 import { type StartedNode, startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
 import { StartedParts } from "./started_parts.ts";
+
+const noPort: Pick<RpcServer, "listen"> = {
+  listen: () =>
+    Promise.reject(
+      notAccepted("--data-dir", "this command needs a running router"),
+    ),
+};
 
 /** A running router. */
 export class RunningRouter {
@@ -112,8 +119,8 @@ export class RunningRouter {
     const [options, started] = [this.#options, this.#started];
     const membership = await membershipOf(options, signal);
     const store = await this.#openStore(membership);
-    const forPeers = this.#newServer();
-    const peers = new PeerServer(forPeers, options.raftAddr, fail);
+    const forPeers = options.local ? undefined : await this.#newServer();
+    const peers = new PeerServer(forPeers ?? noPort, options.raftAddr, fail);
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
     const node = await startNode(options, {
@@ -137,7 +144,7 @@ export class RunningRouter {
       own,
     );
 
-    services.addPeers(forPeers);
+    if (forPeers) services.addPeers(forPeers);
     const raft = await peers.start(isReachable(options));
     const readiness = this.#readiness = new Readiness(
       metadata,
@@ -155,7 +162,7 @@ export class RunningRouter {
     if (options.local) return services.addPublic(options.local.server);
     await records.placement?.start();
     started.add(records.counts).start();
-    const server = this.#newServer();
+    const server = await this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
     this.#addresses = { grpc, raft, http };
@@ -177,8 +184,9 @@ export class RunningRouter {
     );
   }
 
-  #newServer(): RpcServer {
-    const server = this.#options.guard.newServer();
+  async #newServer(): Promise<RpcServer> {
+    const { guardedServer } = await import("../net/access/guarded_server.ts");
+    const server = guardedServer(this.#options.guard);
     this.#started.add({ close: () => server.close(0) });
     return server;
   }

@@ -26,6 +26,7 @@ import {
   reflectionHandlers,
   reflectionServices,
 } from "../net/rpc/reflection.ts";
+import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import { Flow } from "../records/flow/flow.ts";
@@ -312,7 +313,7 @@ export class RunningSidecar {
     checkpoints: CheckpointClient,
     deadLetters: ClusterLetters,
   ): RpcServer {
-    const server = this.#options.guard.newServer().add(
+    const server = guardedServer(this.#options.guard).add(
       dataPlaneService,
       new DataPlaneHandler({
         flow: this.#flow,

@@ -5,7 +5,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { parseAddress } from "../../lib/net/address.ts";
-import { resolveConnectOptions } from "../../lib/net/channel_options.ts";
+import { resolveConnectOptions } from "../../lib/net/resolved_options.ts";
 import { grpc } from "../../lib/net/runtime/grpc.ts";
 import {
   echoedHeader,

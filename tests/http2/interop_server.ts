@@ -3,6 +3,7 @@
  * its port. With the argument `tls` it uses the test certificate.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { credentialsFor } from "../../lib/net/rpc/server_credentials.ts";
 import { resolveRpcServerOptions } from "../../lib/net/rpc/server_options.ts";
 import { grpc } from "../../lib/net/runtime/grpc.ts";
 import {
@@ -83,14 +84,14 @@ const handlers: TestHandlers = {
   },
 };
 
-const options = resolveRpcServerOptions(
+const credentials = credentialsFor(
   Deno.args[0] === "tls"
-    ? { tls: { cert: tlsFile("server.pem"), key: tlsFile("server.key") } }
-    : {},
+    ? { cert: tlsFile("server.pem"), key: tlsFile("server.key") }
+    : undefined,
 );
-const server = new grpc.Server(options.server);
+const server = new grpc.Server(resolveRpcServerOptions());
 server.addService(testService, handlers);
-server.bindAsync("127.0.0.1:0", options.credentials, (error, port) => {
+server.bindAsync("127.0.0.1:0", credentials, (error, port) => {
   if (error) throw error;
   Deno.stdout.writeSync(new TextEncoder().encode(`${port}\n`));
 });

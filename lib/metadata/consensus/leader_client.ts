@@ -11,7 +11,8 @@ import type { LeaseRef } from "../../../proto/messages/state.ts";
 import { clusterService } from "../../../proto/services.ts";
 import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
-import { Channel } from "../../net/channel.ts";
+import type { Channel } from "../../net/channel.ts";
+import { connectChannel } from "../../net/late_channel.ts";
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import { connectTimeoutMs } from "../../net/limits.ts";
 import { optionsFor } from "../../net/options_for.ts";
@@ -102,7 +103,7 @@ export class LeaderClient
     if (this.#channel === undefined || this.#address !== address) {
       void this.#drop();
       this.#address = address;
-      const channel = Channel.connect(
+      const channel = connectChannel(
         address,
         optionsFor(address, this.#options),
       );

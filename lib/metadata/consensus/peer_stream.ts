@@ -5,7 +5,8 @@
 import type { RaftFrame } from "../../../proto/messages/cluster.ts";
 import { raftService } from "../../../proto/services.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import { Channel } from "../../net/channel.ts";
+import type { Channel } from "../../net/channel.ts";
+import { openChannel } from "../../net/late_channel.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import type { PeerGate } from "./peer_gate.ts";
 import { helloFrame, messagesFrame, readFrame } from "./raft_frame.ts";
@@ -60,7 +61,7 @@ export class PeerStream {
     const { signal } = this.#ended;
     let channel: Channel | undefined;
     try {
-      channel = await Channel.open(url, connect);
+      channel = await openChannel(url, connect);
       const answers = channel.stream(
         exchange,
         this.#frames(admitted.promise),

@@ -11,7 +11,8 @@ import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { systemRandom } from "../../base/random.ts";
 import { backoffMs } from "../../base/retry.ts";
-import { Channel } from "../../net/channel.ts";
+import type { Channel } from "../../net/channel.ts";
+import { openChannel } from "../../net/late_channel.ts";
 import { snapshotAttempts, snapshotStallMs } from "../limits.ts";
 import type { Message } from "../raft/types.ts";
 import type { SnapshotManifest } from "../store/store.ts";
@@ -89,7 +90,7 @@ export class SnapshotSender {
     const start = Promise.withResolvers<number | undefined>();
     let channel: Channel | undefined;
     try {
-      channel = await Channel.open(this.#address.url, this.#address.connect);
+      channel = await openChannel(this.#address.url, this.#address.connect);
       const frames = this.#frames(start.promise, signal);
       const answers = channel.stream(sendSnapshot, frames, { signal });
       for await (const { chunks, complete } of answers) {

@@ -3,9 +3,10 @@
  * can last for days, so they are checked again when the tokens change.
  */
 import type { PeerCertificate } from "node:tls";
+import { Code } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { RareWarnings } from "../rare_warnings.ts";
-import { grpc } from "../runtime/grpc.ts";
+import type { grpc } from "../runtime/grpc.ts";
 import type { Access, Credentials } from "./access.ts";
 import { callerNames } from "./caller_names.ts";
 import { permittedAt } from "./method_roles.ts";
@@ -40,7 +41,7 @@ export class CallGate {
           const check = () => this.#refusalOf(method.path, call, metadata);
           const details = check();
           if (details !== undefined) {
-            const code = grpc.status.PERMISSION_DENIED;
+            const code = Code.PermissionDenied as number;
             return call.sendStatus({ code, details });
           }
           if (number !== undefined) {
@@ -48,7 +49,7 @@ export class CallGate {
               const details = check();
               if (details === undefined) return;
               // UNAVAILABLE makes the client call again. It may have a new token by now.
-              call.sendStatus({ code: grpc.status.UNAVAILABLE, details });
+              call.sendStatus({ code: Code.Unavailable as number, details });
               listener.onCancel();
             });
           }

@@ -10,7 +10,7 @@ import { type Metric, single } from "../../monitor/sample.ts";
 import { type ClientTlsOptions, requireToken } from "../channel_options.ts";
 import { expiryReminderMs } from "../limits.ts";
 import { type Dial, dialOf } from "../rpc/dial.ts";
-import { RpcServer } from "../rpc/server.ts";
+import type { RpcServer } from "../rpc/server.ts";
 import {
   requireServerTls,
   type RpcServerOptions,
@@ -81,9 +81,11 @@ export class Guard {
     );
   }
 
-  /** Creates a server that checks roles. The caller closes it. */
-  newServer(): RpcServer {
-    const server = new RpcServer(this.#grpc, report, this.#gate?.interceptor);
+  /** Gives `make` what a server needs, and renews the certificates of that server from now on. */
+  keep(
+    make: (options: RpcServerOptions, gate: CallGate | undefined) => RpcServer,
+  ): RpcServer {
+    const server = make(this.#grpc, this.#gate);
     this.#servers.push(server);
     return server;
   }
@@ -170,10 +172,6 @@ export class Guard {
     );
     warnOfExpiries(this.#expiries, systemClock.nowMs());
   }
-}
-
-function report(path: string, error: unknown): void {
-  log.error("Call failed", { path, error });
 }
 
 function requireStartedWith<T>(name: string, value: T | undefined): T {

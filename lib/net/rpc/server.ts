@@ -17,9 +17,8 @@ import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
 import { type FaultReport, handleCalls } from "./call.ts";
 import type { Handlers } from "./handler.ts";
 import { OpenCalls } from "./open_calls.ts";
+import { credentialsFor, renewCredentials } from "./server_credentials.ts";
 import {
-  renewCredentials,
-  type ResolvedRpcServerOptions,
   resolveRpcServerOptions,
   type RpcServerOptions,
   type ServerTlsOptions,
@@ -28,7 +27,7 @@ import {
 /** A gRPC server. Add services, then listen. */
 export class RpcServer implements AsyncDisposable {
   readonly #server: grpc.Server;
-  readonly #options: ResolvedRpcServerOptions;
+  readonly #credentials: grpc.ServerCredentials;
   readonly #report: FaultReport;
   readonly #open = new OpenCalls();
   #closing: Promise<void> | undefined;
@@ -39,10 +38,11 @@ export class RpcServer implements AsyncDisposable {
     report: FaultReport,
     gate?: grpc.ServerInterceptor,
   ) {
-    this.#options = resolveRpcServerOptions(options);
+    const limits = resolveRpcServerOptions(options);
+    this.#credentials = credentialsFor(options?.tls);
     this.#report = report;
     this.#server = new grpc.Server({
-      ...this.#options.server,
+      ...limits,
       interceptors: gate ? [gate] : [],
     });
     if (options?.tls !== undefined) logRefusedHandshakes(this.#server);
@@ -50,7 +50,7 @@ export class RpcServer implements AsyncDisposable {
 
   /** Uses `tls` for new connections. Open connections stay. */
   renewTls(tls: ServerTlsOptions): void {
-    renewCredentials(this.#options.credentials, tls);
+    renewCredentials(this.#credentials, tls);
   }
 
   /** Serves `service` with `handlers`. Methods without a handler answer Unimplemented. */
@@ -101,7 +101,7 @@ export class RpcServer implements AsyncDisposable {
     const port = await new Promise<number>((resolve, reject) => {
       this.#server.bindAsync(
         address,
-        this.#options.credentials,
+        this.#credentials,
         (error, bound) => {
           if (error === null) resolve(bound);
           else reject(bindError(option, address, error));

@@ -1,7 +1,6 @@
 /**
  * Resolves the options of a gRPC server: TLS, and limits that end hostile and unused connections.
  */
-import { Buffer } from "node:buffer";
 import {
   concurrentStreamsMax,
   connectionIdleMs,
@@ -15,7 +14,7 @@ import {
   timeOption,
 } from "../../base/options.ts";
 import { ownConnection } from "../runtime/own_connections.ts";
-import { grpc } from "../runtime/grpc.ts";
+import type { grpc } from "../runtime/grpc.ts";
 import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
 
 /** TLS of a server, as PEM text. */
@@ -44,16 +43,10 @@ export interface RpcServerOptions {
   readonly keepaliveTimeoutMs?: number;
 }
 
-/** The options in the form of grpc-js. */
-export interface ResolvedRpcServerOptions {
-  readonly credentials: grpc.ServerCredentials;
-  readonly server: grpc.ServerOptions;
-}
-
-/** Checks `options` and fills in the defaults. */
+/** Checks `options`, and returns its limits with their defaults in the form of grpc-js. */
 export function resolveRpcServerOptions(
   options: RpcServerOptions = {},
-): ResolvedRpcServerOptions {
+): grpc.ServerOptions {
   const bytesMax = integerOption(
     "messageBytesMax",
     options.messageBytesMax,
@@ -61,35 +54,33 @@ export function resolveRpcServerOptions(
     1,
     2 ** 31 - 1,
   );
+  if (options.tls !== undefined) requireServerTls(options.tls);
   return {
-    credentials: credentialsFor(options.tls),
-    server: {
-      ...ownConnection,
-      "grpc.max_receive_message_length": bytesMax,
-      "grpc.max_send_message_length": bytesMax,
-      "grpc.max_concurrent_streams": integerOption(
-        "concurrentStreamsMax",
-        options.concurrentStreamsMax,
-        concurrentStreamsMax,
-        1,
-        2 ** 31 - 1,
-      ),
-      "grpc.max_connection_idle_ms": timeOption(
-        "connectionIdleMs",
-        options.connectionIdleMs,
-        connectionIdleMs,
-      ),
-      "grpc.keepalive_time_ms": timeOption(
-        "keepaliveTimeMs",
-        options.keepaliveTimeMs,
-        keepaliveTimeMs,
-      ),
-      "grpc.keepalive_timeout_ms": timeOption(
-        "keepaliveTimeoutMs",
-        options.keepaliveTimeoutMs,
-        keepaliveTimeoutMs,
-      ),
-    },
+    ...ownConnection,
+    "grpc.max_receive_message_length": bytesMax,
+    "grpc.max_send_message_length": bytesMax,
+    "grpc.max_concurrent_streams": integerOption(
+      "concurrentStreamsMax",
+      options.concurrentStreamsMax,
+      concurrentStreamsMax,
+      1,
+      2 ** 31 - 1,
+    ),
+    "grpc.max_connection_idle_ms": timeOption(
+      "connectionIdleMs",
+      options.connectionIdleMs,
+      connectionIdleMs,
+    ),
+    "grpc.keepalive_time_ms": timeOption(
+      "keepaliveTimeMs",
+      options.keepaliveTimeMs,
+      keepaliveTimeMs,
+    ),
+    "grpc.keepalive_timeout_ms": timeOption(
+      "keepaliveTimeoutMs",
+      options.keepaliveTimeoutMs,
+      keepaliveTimeoutMs,
+    ),
   };
 }
 
@@ -99,29 +90,4 @@ export function requireServerTls(tls: ServerTlsOptions): ServerTlsOptions {
   requireKeyPair("tls", cert, key);
   if (clientCa !== undefined) requireCertificates("tls.clientCa", clientCa);
   return tls;
-}
-
-/** Makes the listeners that use `credentials` use `tls` for new connections. */
-export function renewCredentials(
-  credentials: grpc.ServerCredentials,
-  tls: ServerTlsOptions,
-): void {
-  // The method is protected, so it is called by its name as a string.
-  credentials["updateSecureContextOptions"](
-    credentialsFor(tls)._getSecureContextOptions(),
-  );
-}
-
-function credentialsFor(
-  tls: ServerTlsOptions | undefined,
-): grpc.ServerCredentials {
-  if (tls === undefined) return grpc.ServerCredentials.createInsecure();
-  const { cert, key, clientCa } = requireServerTls(tls);
-  // Root certificates are always set. Otherwise the runtime adds all its authorities to the chain
-  // that it sends, and handshakes fail.
-  return grpc.ServerCredentials.createSsl(
-    Buffer.from(clientCa ?? cert),
-    [{ cert_chain: Buffer.from(cert), private_key: Buffer.from(key) }],
-    clientCa !== undefined,
-  );
 }

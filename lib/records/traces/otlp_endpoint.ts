@@ -6,7 +6,8 @@ import {
   messageOf,
 } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import { Channel } from "../../net/channel.ts";
+import type { Channel } from "../../net/channel.ts";
+import { openChannel } from "../../net/late_channel.ts";
 import { rawCodec } from "../../../proto/service.ts";
 import type { ExportSettings } from "./export_settings.ts";
 
@@ -37,7 +38,7 @@ function overGrpc({ url, headers: metadata }: ExportSettings): OtlpEndpoint {
   let opened: Channel | undefined;
   return {
     send: async (request, signal) => {
-      opened ??= await Channel.open(url);
+      opened ??= await openChannel(url);
       await opened.unary(exportMethod, request, { metadata, signal })
         .catch((error) => {
           const { code, message } = asConveyorError(error);

@@ -1,9 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { parseAddress } from "../../../lib/net/address.ts";
-import {
-  quickPings,
-  resolveConnectOptions,
-} from "../../../lib/net/channel_options.ts";
+import { quickPings } from "../../../lib/net/channel_options.ts";
+import { resolveConnectOptions } from "../../../lib/net/resolved_options.ts";
 
 async function pingsOf(options: object): Promise<unknown[]> {
   const address = parseAddress("http://127.0.0.1:1");

@@ -1,6 +1,7 @@
 import { assertStringIncludes } from "@std/assert";
 import { Code } from "@conveyor/grpc";
 import { Guard } from "../../../../lib/net/access/guard.ts";
+import { guardedServer } from "../../../../lib/net/access/guarded_server.ts";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { backupService } from "../../../../proto/services.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
@@ -9,7 +10,7 @@ import { tokenOf, tokensFor } from "../../../fixtures/net/role_tokens.ts";
 Deno.test("CallGate ends an upload when its token is revoked", async () => {
   await using stack = new AsyncDisposableStack();
   const guard = new Guard({ access: { tokens: tokensFor() } });
-  const server = guard.newServer().add(backupService, {
+  const server = guardedServer(guard).add(backupService, {
     uploadSnapshot: async (chunks) => {
       for await (const _ of chunks) guard.renew({ tokens: "" });
       return { success: true };

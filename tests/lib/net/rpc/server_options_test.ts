@@ -9,7 +9,7 @@ import {
 import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 Deno.test("resolveRpcServerOptions() limits messages, calls and connections by default", () => {
-  assertEquals(resolveRpcServerOptions().server, {
+  assertEquals(resolveRpcServerOptions(), {
     "conveyor.own_connection": 1,
     "grpc.max_receive_message_length": 64 * 2 ** 20,
     "grpc.max_send_message_length": 64 * 2 ** 20,
