@@ -81,3 +81,5 @@ export const diffCellsMax = 4_000_000;
 export const serveAttempts = 3;
 /** Lines of the diff of one sink in a failed case. Further lines are only counted. */
 export const caseDiffLinesMax = 40;
+/** Wrong rows, and busy rows, that `verify` names without `--limit`. Further rows are only counted. */
+export const verifyRowsNamed = 1_000;

@@ -5,8 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { builtins } from "../lib/connector/builtin/connectors.ts";
 import { namesOf } from "../lib/connector/definition.ts";
-
-const root = new URL("../", import.meta.url);
+import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
 
 /**
  * The layers, from the top down. A file may import from its own layer and from those below, types
@@ -78,50 +77,6 @@ const reExporters = [
 ];
 const generated = /^proto\/(messages\/|descriptor_set\.ts$)/;
 const linesMax = 400;
-
-interface Import {
-  readonly target: string;
-  readonly typeOnly: boolean;
-  /** True for an `import()`. */
-  readonly isLate: boolean;
-}
-
-interface Source {
-  readonly path: string;
-  readonly text: string;
-  readonly imports: readonly Import[];
-}
-
-const sources: readonly Source[] = ["", "proto/", "lib/", "clients/"].flatMap(
-  (folder) => sourcesIn(folder, folder !== ""),
-);
-
-function sourcesIn(folder: string, deep: boolean): Source[] {
-  return [...Deno.readDirSync(new URL(folder || ".", root))].flatMap(
-    (entry) => {
-      const path = folder + entry.name;
-      if (path.startsWith("lib/offline")) return [];
-      if (entry.isDirectory) return deep ? sourcesIn(`${path}/`, true) : [];
-      if (!path.endsWith(".ts")) return [];
-      const text = Deno.readTextFileSync(new URL(path, root));
-      return [{ path, text, imports: importsOf(path, text) }];
-    },
-  );
-}
-
-function importsOf(path: string, text: string): Import[] {
-  const statements = text.matchAll(
-    /^(?:import|export)\s+(type\s+)?(?:[^;"']*?\sfrom\s+)?["']([^"']+)["']/gm,
-  );
-  const calls = text.matchAll(/(typeof )?\bimport\(\s*"([^"]+)"/g);
-  return [...statements, ...calls].map(([all, type, specifier]) => ({
-    typeOnly: type !== undefined,
-    isLate: all.includes("import("),
-    target: specifier!.startsWith(".")
-      ? new URL(specifier!, new URL(path, root)).href.slice(root.href.length)
-      : specifier!,
-  }));
-}
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */
 function layerOf(path: string): number {

@@ -30,3 +30,11 @@ export interface Command extends Subcommand {
   readonly needsDeno?: true;
   readonly run: (call: Call) => Promise<void>;
 }
+
+/** Runs the function `name` of a module that is loaded only for this call. */
+export function late<Name extends string>(
+  load: () => Promise<Record<NoInfer<Name>, (call: Call) => unknown>>,
+  name: Name,
+): Command["run"] {
+  return async (call) => void await (await load())[name](call);
+}

@@ -7,30 +7,11 @@ import {
   parseTokensFile,
   tokenLine,
 } from "../../../lib/net/access/tokens_file.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { appendText } from "../files.ts";
 import { requirePermissions } from "../require_permissions.ts";
 
-export const createToken: Command = {
-  name: "token create",
-  words: ["NAME"],
-  help: "print a new token, and add its hash to a tokens file",
-  flags: [{
-    name: "role",
-    value: "ROLE",
-    required: true,
-    choices: roles,
-    help: roles.join(", "),
-  }, {
-    name: "tokens-file",
-    value: "FILE",
-    required: true,
-    help: "the file that routers read; created if it is missing",
-  }],
-  run: create,
-};
-
-async function create(
+export async function create(
   { words: [name = ""], flags, read, say, note }: Call,
 ): Promise<void> {
   if (!/^[\p{L}\p{N}_.@/:-]{1,80}$/u.test(name)) {

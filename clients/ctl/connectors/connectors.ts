@@ -12,17 +12,13 @@ import {
 } from "../../../lib/connector/definition.ts";
 import { type Fields, unknownName } from "../../../lib/connector/option.ts";
 import type { Form } from "../../forms/write_form.ts";
-import type { Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { type Findings, rowsOf } from "../output.ts";
 import { optionHelp } from "./option_help.ts";
 
-export const connectorsCommand: Command = {
-  name: "connectors",
-  words: ["[NAME]"],
-  help: "list the connectors, or the options of one",
-  run: ({ words: [name], show }) =>
-    Promise.resolve(show(name === undefined ? overview() : optionsOf(name))),
-};
+export function describe({ words: [name], show }: Call): void {
+  show(name === undefined ? overview() : optionsOf(name));
+}
 
 function overview(): Findings {
   const forms = builtins.flatMap((connector) =>

@@ -26,9 +26,6 @@ interface Found extends Holder {
 /** How many routers have done the work. */
 export type Answered = "all" | "some" | "none";
 
-/** All routers of the cluster, or only the routers in `--router`. */
-export const scopes = ["cluster", "named"] as const;
-
 /** Calls `work` for each router. If a router fails, reports it and continues with the next. */
 export async function onEachHolder(
   call: Call,

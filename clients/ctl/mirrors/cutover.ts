@@ -9,27 +9,13 @@ import type {
   CutoverDifference,
   CutoverResult,
 } from "../../../proto/messages/router.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { printable } from "../output.ts";
 
 /** Pause between two lines of progress that differ only in their details. */
 const progressMs = 2_000;
 
-export const cutoverCommand: Command = {
-  name: "cutover",
-  words: ["ID"],
-  help: "make the target of a mirror the application's database",
-  flags: [
-    { name: "check", help: "only list what differs, with the statements" },
-    { name: "prepare", help: "only give the target the source's schema" },
-    { name: "partial", help: "go on without the data that is not mirrored" },
-    { name: "no-owner", help: "do not copy owners and grants" },
-    { name: "stage", value: "ID", help: "the mirror, if there are several" },
-  ],
-  run: cutover,
-};
-
-async function cutover(call: Call): Promise<void> {
+export async function cutover(call: Call): Promise<void> {
   const { session, flags, words: [pipelineId], note, show, fail } = call;
   const request = {
     pipelineId,

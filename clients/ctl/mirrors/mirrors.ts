@@ -2,21 +2,14 @@
 import { systemClock } from "../../../lib/base/clock.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import type { MirrorStatus } from "../../../proto/messages/router.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { printable, tableOf } from "../output.ts";
 import { sizeText } from "../status/lag_text.ts";
-
-export const recopyCommand: Command = {
-  name: "recopy",
-  words: ["ID", "[TABLE…]"],
-  help: "copy the tables of a mirror again, and remove rows that are gone",
-  run: recopy,
-};
 
 /** A source reports at least twice in this time while it runs. */
 const freshMs = 30_000;
 
-async function recopy({ session, words, say }: Call): Promise<void> {
+export async function recopy({ session, words, say }: Call): Promise<void> {
   const [id, ...names] = words.filter((word) => word !== undefined);
   await using admin = await session.admin();
   const tables = await admin.recopy(id!, names);

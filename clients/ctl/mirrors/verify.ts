@@ -6,43 +6,30 @@ import {
   ConveyorError,
 } from "../../../lib/base/errors.ts";
 import type { Form } from "../../forms/write_form.ts";
-import type { Call, Command } from "../command.ts";
+import { verifyRowsNamed } from "../../limits.ts";
+import type { Call } from "../command.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { type Column, rowsOf, tableOf } from "../output.ts";
 
-const namedByDefault = 1_000;
 /** Pause between two lines of progress. */
 const progressMs = 2_000;
 
-export const verifyCommand: Command = {
-  name: "verify",
-  words: ["ID"],
-  help: "compare every row of a mirror with its source, while writes go on",
-  flags: [
-    { name: "repair", help: "send the wrong rows again, and compare them" },
-    { name: "stage", value: "ID", help: "only this mirror" },
-    {
-      name: "limit",
-      value: "N",
-      help: `name at most N wrong and N busy rows (default: ${namedByDefault})`,
-    },
-  ],
-  run: (call) =>
-    verify(call).catch((error) => {
-      const { code } = asConveyorError(error);
-      if (code === Code.Canceled) {
-        throw new ConveyorError(
-          Code.Unavailable,
-          "Cannot finish the comparison: the router has stopped. Verify again",
-        );
-      }
-      if (code !== Code.Unimplemented) throw error;
+export function verify(call: Call): Promise<void> {
+  return verifyAndReport(call).catch((error) => {
+    const { code } = asConveyorError(error);
+    if (code === Code.Canceled) {
       throw new ConveyorError(
-        Code.FailedPrecondition,
-        "Cannot verify: the version of this router has no verify; update it",
+        Code.Unavailable,
+        "Cannot finish the comparison: the router has stopped. Verify again",
       );
-    }),
-};
+    }
+    if (code !== Code.Unimplemented) throw error;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      "Cannot verify: the version of this router has no verify; update it",
+    );
+  });
+}
 
 const counts = ["rows", "missing", "extra", "different", "busy"] as const;
 const rowColumns: readonly Column[] = [
@@ -58,10 +45,10 @@ const tableColumns: readonly Column[] = [
   ...counts.map((name): Column => [name.toUpperCase(), name]),
 ];
 
-async function verify(call: Call): Promise<void> {
+async function verifyAndReport(call: Call): Promise<void> {
   const { session, flags, words: [pipelineId], note, show, fail } = call;
   const repair = flags.isSet("repair"), stageId = flags.text("stage");
-  const limit = integerFlag(flags, "limit", 0) ?? namedByDefault;
+  const limit = integerFlag(flags, "limit", 0) ?? verifyRowsNamed;
   const tables: Form[] = [], wrongRows: Form[] = [], busyRows: Form[] = [];
   const left_out: Record<string, string> = {};
   const notMirrored = new Set<string>();

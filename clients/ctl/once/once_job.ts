@@ -12,6 +12,7 @@ import {
   cursorFaults,
   replayFaults,
 } from "../../../lib/plan/replace_checks.ts";
+import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_workers.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import {
@@ -28,7 +29,10 @@ import { endSignal, jobIn, store, waitOf } from "./local_job.ts";
 import { ProgressLine, reportRun } from "./once_report.ts";
 import { RunWarnings } from "./run_warnings.ts";
 
-export async function runOnce(call: Call): Promise<void> {
+export async function runOnce(
+  call: Call,
+  workers: ConnectorWorkers,
+): Promise<void> {
   const { flags, words: [path] } = call;
   const startMs = systemClock.monotonicMs();
   const replayed = flags.text("replay");
@@ -74,6 +78,7 @@ export async function runOnce(call: Call): Promise<void> {
       isTemporary: dataDir === undefined,
       reads: replayed === undefined ? config.id : undefined,
       expects: written.pipeline,
+      workers,
     }),
   );
   if (isBorrowing) {

@@ -4,12 +4,6 @@ import type { Flag, Flags } from "../../../lib/cli/flags.ts";
 import type { Call } from "../command.ts";
 import { type FilePipeline, loadPipelines } from "./pipeline_file.ts";
 
-export const pipelineFlag: Flag = {
-  name: "pipeline",
-  value: "ID",
-  help: "the pipeline, if the file has several",
-};
-
 export async function chosenPipeline(
   { words: [file], flags, read }: Call,
 ): Promise<FilePipeline> {

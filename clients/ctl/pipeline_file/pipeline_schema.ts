@@ -9,7 +9,7 @@ import {
   connectors,
 } from "../../../lib/connector/builtin/connectors.ts";
 import { fieldName, isRequired, valueNames } from "../../forms/form_names.ts";
-import type { Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import {
   connectorSchema,
   durationSchema,
@@ -19,12 +19,9 @@ import {
 } from "./connector_schema.ts";
 import { pipelineType } from "./pipeline_file.ts";
 
-export const schemaCommand: Command = {
-  name: "schema",
-  help: "print the JSON Schema of pipeline files, for editors",
-  run: ({ say }) =>
-    Promise.resolve(say(JSON.stringify(pipelineSchema(), null, 2))),
-};
+export function printSchema({ say }: Call): void {
+  say(JSON.stringify(pipelineSchema(), null, 2));
+}
 
 /** The schemas of messages, by name. */
 type Definitions = Record<string, JsonSchema>;

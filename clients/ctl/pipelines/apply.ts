@@ -12,7 +12,7 @@ import { keyWarnings } from "../../../lib/plan/key_collisions.ts";
 import { Plan } from "../../../lib/plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient, ChangePipelineOptions } from "../../admin_client.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
 import { dryRun } from "./dry_run.ts";
@@ -20,30 +20,6 @@ import { noteMissingServices } from "./missing_services.ts";
 import { isUnchanged, pipelineDiff } from "./pipeline_diff.ts";
 import { changeOptions } from "./pipelines.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
-
-export const applyCommand: Command = {
-  name: "apply",
-  words: ["[FILE…]"],
-  help: "create or update pipelines from files (YAML or JSON) and folders",
-  flags: [
-    {
-      name: "file",
-      short: "f",
-      value: "FILE",
-      repeated: true,
-      required: true,
-      help: "file or folder with pipelines; - for standard input",
-    },
-    {
-      name: "dry-run",
-      help: "only check the files and load their functions; needs no router",
-    },
-    { name: "diff", help: "only show what would change" },
-    { name: "prune", help: "remove all pipelines that are not in the files" },
-    { name: "yes", help: "prune without asking" },
-  ],
-  run: apply,
-};
 
 /** If any pipeline of any file is invalid, none is applied. */
 export async function apply(call: Call): Promise<void> {

@@ -5,24 +5,16 @@ import { changeText } from "../../../lib/metadata/state/history.ts";
 import { schema } from "../../../proto/schema.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
 import { writeForm } from "../../forms/write_form.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { render } from "../output.ts";
 import { pipelineType } from "../pipeline_file/pipeline_file.ts";
 import { changeOptions } from "./pipelines.ts";
 
 const lineType = schema.lookupType("conveyor.history.HistoryLine");
 
-export const historyCommands: readonly Command[] = [{
-  name: "history",
-  words: ["ID", "[VERSION]"],
-  help: "list who changed a pipeline and when, or print one version",
-  run: (call) => call.words[1] === undefined ? list(call) : printVersion(call),
-}, {
-  name: "rollback",
-  words: ["ID", "[VERSION]"],
-  help: "apply an earlier version of a pipeline (default: the previous one)",
-  run: rollback,
-}];
+export function history(call: Call): Promise<void> {
+  return call.words[1] === undefined ? list(call) : printVersion(call);
+}
 
 async function list({ session, words: [id], show }: Call): Promise<void> {
   await using history = await session.history();
@@ -50,7 +42,7 @@ async function printVersion({ session, words, flags }: Call): Promise<void> {
   print("stdout", render(output, { forms, table: () => [] }));
 }
 
-async function rollback(call: Call): Promise<void> {
+export async function rollback(call: Call): Promise<void> {
   const id = call.words[0]!;
   const version = versionOf(call.words[1]);
   await using history = await call.session.history();

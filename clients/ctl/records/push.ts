@@ -13,46 +13,16 @@ import { sourceIdLabel } from "../../../lib/metadata/state/pull_shares.ts";
 import type { ConnectorConfig } from "../../../proto/messages/router.ts";
 import { AckStatus } from "../../../proto/messages/source.ts";
 import { pushChunksInFlightMax } from "../../limits.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { LetterReasons, lettersText } from "../letters/letter_reasons.ts";
 import type { Session } from "../session.ts";
 import { partitionOf } from "../sources/offsets.ts";
 import { PushedLetters } from "./pushed_letters.ts";
-import {
-  inputFlags,
-  type InputRecord,
-  needsDeno,
-  readRecords,
-} from "./record_input.ts";
+import { type InputRecord, needsDeno, readRecords } from "./record_input.ts";
 import { sourceReading } from "./source_reading.ts";
 
-export const pushCommand: Command = {
-  name: "push",
-  words: ["SOURCE"],
-  help: "push each line of standard input or a file as a record",
-  flags: [
-    {
-      name: "file",
-      short: "f",
-      value: "FILE",
-      help: "file with records (default: standard input)",
-    },
-    ...inputFlags,
-    {
-      name: "partition",
-      value: "P",
-      help: "partition of the source (default: 0)",
-    },
-    {
-      name: "fail-on-dead-letters",
-      help: "exit with 1 if a record becomes a dead letter",
-    },
-  ],
-  run: push,
-};
-
 /** Stops reading at the first line that is rejected, or that `readRecords` refuses. */
-async function push(call: Call): Promise<void> {
+export async function push(call: Call): Promise<void> {
   const { words, flags, session, say, fail } = call;
   const id = { partition: partitionOf(flags) };
   const path = flags.text("file") ?? "-";

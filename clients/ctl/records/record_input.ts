@@ -12,7 +12,7 @@ import {
   standardInput,
 } from "../../../lib/base/platform.ts";
 import { unreadableType } from "../../../lib/base/unreadable_type.ts";
-import type { Flag, Flags } from "../../../lib/cli/flags.ts";
+import type { Flags } from "../../../lib/cli/flags.ts";
 import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { fieldNamed, fieldText } from "../../../lib/data/field.ts";
@@ -46,44 +46,6 @@ import type { Call } from "../command.ts";
 import { isRegularFile, openSeekable, readBytes } from "../files.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { shownFormat, type SourceReading } from "./source_reading.ts";
-
-export const inputFlags: readonly Flag[] = [
-  {
-    name: "format",
-    value: "FORMAT",
-    help: "json, jsonl, csv, tsv, text, avro, parquet, xlsx or whole",
-  },
-  { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
-  {
-    name: "delimiter",
-    value: "CHAR",
-    help: "delimiter of csv (default: by the header)",
-  },
-  { name: "skip-lines", value: "N", help: "ignore the first N lines" },
-  {
-    name: "columns",
-    value: "A,B",
-    help: "names for csv or tsv without a header",
-  },
-  {
-    name: "records-at",
-    value: "PATH",
-    help: "array of records inside a JSON document",
-  },
-  { name: "sheet", value: "NAME", help: "sheet of a workbook; * for all" },
-  { name: "type", value: "TYPE", help: "type of the records" },
-  {
-    name: "key",
-    value: "FIELD",
-    help: "key of each record: json.PATH or text",
-  },
-  {
-    name: "metadata",
-    value: "NAME=VALUE",
-    repeated: true,
-    help: "metadata of the records",
-  },
-];
 
 export interface InputRecord {
   readonly line: number;

@@ -7,11 +7,6 @@ import { writeTimestamp } from "../../../proto/time_text.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { escaped, printable } from "../output.ts";
 
-export const jsonFlag: Flag = {
-  name: "json",
-  help: "print one JSON object for each record",
-};
-
 /** `wholeBytes` is the size of a record that was cut. The line ends with a line feed. */
 export type RecordLine = (
   stage: string,

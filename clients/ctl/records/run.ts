@@ -6,42 +6,14 @@ import {
 } from "../../../lib/base/errors.ts";
 import { invariant } from "../../../lib/base/invariant.ts";
 import { print } from "../../../lib/base/platform.ts";
-import type { Call, Command } from "../command.ts";
-import {
-  chosen,
-  chosenPipeline,
-  pipelineFlag,
-} from "../pipeline_file/chosen_pipeline.ts";
-import { inputFlags, readRecords } from "./record_input.ts";
-import { jsonFlag, recordLine } from "./record_line.ts";
+import type { Call } from "../command.ts";
+import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
+import { readRecords } from "./record_input.ts";
+import { recordLine } from "./record_line.ts";
 import { sourceReading } from "./source_reading.ts";
 
-export const runCommand: Command = {
-  name: "run",
-  words: ["FILE"],
-  help: "try a pipeline's functions and conditions; opens no connector",
-  flags: [
-    {
-      name: "input",
-      short: "i",
-      value: "FILE",
-      help: "file with records (default: standard input)",
-    },
-    ...inputFlags,
-    pipelineFlag,
-    {
-      name: "source",
-      value: "STAGE",
-      help: "the source stage, if there are several",
-    },
-    jsonFlag,
-  ],
-  needsDeno: true,
-  run,
-};
-
 /** Prints the records that arrive at sinks. The sequence number of a record is its line. */
-async function run(call: Call): Promise<void> {
+export async function run(call: Call): Promise<void> {
   const { words: [file], flags, note } = call;
   const path = flags.text("input") ?? "-";
   if (file === "-" && path === "-") {

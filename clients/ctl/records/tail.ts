@@ -13,35 +13,21 @@ import {
   tailRecordsPerSecond,
   tailRecordsPerSecondMax,
 } from "../../../lib/records/limits.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { integerFlag } from "../integer_flag.ts";
-import { jsonFlag, recordLine } from "./record_line.ts";
+import { recordLine } from "./record_line.ts";
 
-export const tailCommand: Command = {
-  name: "tail",
-  words: ["STAGE"],
-  help: "print records as they leave STAGE, or PIPELINE/STAGE",
-  flags: [
-    jsonFlag,
-    {
-      name: "sample",
-      value: "N",
-      help:
-        `records a second from each router (default: ${tailRecordsPerSecond})`,
-    },
-    { name: "limit", value: "N", help: "end after N records" },
-  ],
-  run: (call) =>
-    tail(call).catch((error) => {
-      if (asConveyorError(error).code !== Code.Unimplemented) throw error;
-      throw new ConveyorError(
-        Code.FailedPrecondition,
-        "Cannot tail: the version of this router has no tail; update it",
-      );
-    }),
-};
+export function tail(call: Call): Promise<void> {
+  return printRecords(call).catch((error) => {
+    if (asConveyorError(error).code !== Code.Unimplemented) throw error;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      "Cannot tail: the version of this router has no tail; update it",
+    );
+  });
+}
 
-async function tail(call: Call): Promise<void> {
+async function printRecords(call: Call): Promise<void> {
   const { flags, session, note } = call;
   const lineOf = recordLine(flags);
   const recordsPerSecond = integerFlag(

@@ -2,7 +2,7 @@
 import type { StageGaps } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
-import type { Call, Command } from "../command.ts";
+import type { Call } from "../command.ts";
 import { type Column, printable, rowsOf } from "../output.ts";
 import { existing, found } from "../pipelines/pipelines.ts";
 
@@ -16,23 +16,9 @@ const columns: readonly Column[] = [
   ["WHAT IS MISSING", "what"],
 ];
 
-export const gapCommands: readonly Command[] = [
-  {
-    name: "gaps",
-    words: ["[ID]"],
-    help: "list the data that sources could not read and nobody has accepted",
-    run: list,
-  },
-  {
-    name: "gaps accept",
-    words: ["ID"],
-    help: "accept the gaps of a pipeline: a source that waits reads on",
-    flags: [{ name: "stage", value: "ID", help: "only of this stage" }],
-    run: accept,
-  },
-];
-
-async function list({ session, words: [id], show, note }: Call): Promise<void> {
+export async function list(
+  { session, words: [id], show, note }: Call,
+): Promise<void> {
   await using admin = await session.admin();
   const pipelines = id === undefined
     ? await admin.describePipelines()
@@ -54,7 +40,9 @@ async function list({ session, words: [id], show, note }: Call): Promise<void> {
   show({ forms, table: () => rowsOf(columns, forms) });
 }
 
-async function accept({ session, words, flags, say }: Call): Promise<void> {
+export async function accept(
+  { session, words, flags, say }: Call,
+): Promise<void> {
   const id = words[0]!;
   const stageId = flags.text("stage");
   await using admin = await session.admin();

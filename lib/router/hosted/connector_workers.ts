@@ -11,7 +11,6 @@ import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import { specOf } from "../../connector/builtin/connectors.ts";
 import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../../connector/host/link.ts";
 import {
@@ -57,6 +56,7 @@ export function groupOf({ name, role }: ConnectorRole): string {
 export class ConnectorWorkers {
   readonly #hosts: Grants["workerHosts"];
   readonly #workers: Set<ConnectorWorker> = new Set();
+  #spares: ConnectorWorker[] = [];
   /** A busy pipeline has several threads, so more Workers than this would wait for a core. */
   readonly #groupMax: number = Math.min(
     Math.ceil(navigator.hardwareConcurrency / 2),
@@ -83,25 +83,46 @@ export class ConnectorWorkers {
     const workersMax = oneWorker ? 1 : this.#groupMax;
     if (open[0]?.size === 0 || open.length >= workersMax) return open[0]!;
     requireOwnCode();
-    const worker: ConnectorWorker = new ConnectorWorker(
-      { name: group, youngMib: this.#youngMib, startsProcesses },
-      this.#hosts,
-      () => this.#workers.delete(worker),
-    );
-    this.#workers.add(worker);
+    const worker = this.#spares.shift() ?? this.#start(group, startsProcesses);
+    worker.group = group;
     return worker;
   }
 
+  /** Starts Workers that any group can take. They load their modules while the caller loads its own. */
+  startSpares(count: number): void {
+    // With hosts, the permissions of a Worker depend on its connector.
+    if (this.#hosts || missingCode().length > 0) return;
+    while (this.#spares.length < count) this.#spares.push(this.#start("spare"));
+  }
+
+  endSpares(): void {
+    for (const worker of this.#spares.splice(0)) worker.retire();
+  }
+
   /** Starts the Worker for a stage that comes later, so that it loads the driver meanwhile. */
-  prepare({ name, role }: ConnectorRole): void {
+  prepare({ name, role }: ConnectorRole, needs: WorkerNeeds): void {
     const connector = { name, role };
     if (missingCode().length > 0) return;
-    this.choose(groupOf(connector), specOf(connector)!).preload(connector);
+    this.choose(groupOf(connector), needs).preload(connector);
   }
 
   /** Ends each Worker as soon as it has no stage. */
   close(): void {
+    this.endSpares();
     for (const worker of this.#workers) worker.retire();
+  }
+
+  #start(name: string, startsProcesses?: boolean): ConnectorWorker {
+    const worker: ConnectorWorker = new ConnectorWorker(
+      { name, youngMib: this.#youngMib, startsProcesses },
+      this.#hosts,
+      () => {
+        this.#workers.delete(worker);
+        this.#spares = this.#spares.filter((each) => each !== worker);
+      },
+    );
+    this.#workers.add(worker);
+    return worker;
   }
 }
 

@@ -4,16 +4,17 @@
  */
 import { existsSync } from "node:fs";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import { busyWorkerYoungMib } from "../../connector/host/limits.ts";
+import { specOf } from "../../connector/builtin/connectors.ts";
 import { LockedError } from "../../metadata/store/file_lock.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
 import type { CompiledPipeline } from "../../records/pipeline/types.ts";
-import { ConnectorWorkers } from "../hosted/connector_workers.ts";
+import type { ConnectorWorkers } from "../hosted/connector_workers.ts";
 import type { RunningRouter } from "../running_router.ts";
 import type { StartedRecords } from "../start_records.ts";
+import { localWorkers } from "./local_workers.ts";
 
 /** Cursors say where a run goes on. No client asks for offsets, so their commits would only take time. */
 const settings = {
@@ -30,6 +31,8 @@ export interface LocalRouterOptions {
   readonly reads?: string | undefined;
   /** The pipeline that it will run. Its Workers start while the router does. @default none */
   readonly expects?: CompiledPipeline | undefined;
+  /** The router closes them. @default new ones */
+  readonly workers?: ConnectorWorkers;
 }
 
 export class LocalRouter implements AsyncDisposable {
@@ -55,9 +58,9 @@ export class LocalRouter implements AsyncDisposable {
 
   /** Rejects with Unavailable if another process uses the directory. */
   static async start(
-    { dataDir, creates = false, isTemporary = false, reads, expects }:
-      LocalRouterOptions,
+    options: LocalRouterOptions,
   ): Promise<LocalRouter> {
+    const { dataDir, creates = false, isTemporary = false, reads } = options;
     if (!creates && !existsSync(`${dataDir}/${storeFile(dataDir).file}`)) {
       const rule = 'must be the data directory of "once" or of a router';
       throw invalidArgument("--data-dir", rule, dataDir);
@@ -65,14 +68,13 @@ export class LocalRouter implements AsyncDisposable {
     const server = new Loopback(), failed = new AbortController();
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
-    const workers = new ConnectorWorkers(
-      { workerHosts: undefined },
-      busyWorkerYoungMib,
-    );
+    const { expects, workers = localWorkers() } = options;
     try {
       for (const { selector: { hosted } } of expects?.stages ?? []) {
-        if (hosted?.kind === "connector") workers.prepare(hosted);
+        if (hosted?.kind !== "connector") continue;
+        workers.prepare(hosted, specOf(hosted)!);
       }
+      workers.endSpares();
       // These modules take as long to load as those of a Worker.
       const [{ RunningRouter }, { resolveRouterOptions }] = await Promise.all([
         import("../running_router.ts"),

@@ -2,10 +2,8 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import {
-  inputFlags,
-  readRecords,
-} from "../../../clients/ctl/records/record_input.ts";
+import { inputFlags } from "../../../clients/ctl/commands/shared_flags.ts";
+import { readRecords } from "../../../clients/ctl/records/record_input.ts";
 import { sourceReading } from "../../../clients/ctl/records/source_reading.ts";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { readFlags } from "../../../lib/cli/flags.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import type { Call } from "../../../../clients/ctl/command.ts";
-import { connectorsCommand } from "../../../../clients/ctl/connectors/connectors.ts";
+import { describe } from "../../../../clients/ctl/connectors/connectors.ts";
 import { type Output, render } from "../../../../clients/ctl/output.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { builtins } from "../../../../lib/connector/builtin/connectors.ts";
@@ -17,7 +17,7 @@ function printed(name?: string, output: Output = "table"): string {
     words: [name],
     show: (found) => text = render(output, found),
   };
-  connectorsCommand.run(call as Call);
+  describe(call as Call);
   return text;
 }
 

@@ -1,0 +1,102 @@
+/** The commands that change and show pipelines, and those for the authors of their files. */
+import { type Command, late } from "../command.ts";
+
+export const pipelineCommands: readonly Command[] = [
+  {
+    name: "apply",
+    words: ["[FILE…]"],
+    help: "create or update pipelines from files (YAML or JSON) and folders",
+    flags: [
+      {
+        name: "file",
+        short: "f",
+        value: "FILE",
+        repeated: true,
+        required: true,
+        help: "file or folder with pipelines; - for standard input",
+      },
+      {
+        name: "dry-run",
+        help: "only check the files and load their functions; needs no router",
+      },
+      { name: "diff", help: "only show what would change" },
+      { name: "prune", help: "remove all pipelines that are not in the files" },
+      { name: "yes", help: "prune without asking" },
+    ],
+    run: late(() => import("../pipelines/apply.ts"), "apply"),
+  },
+  {
+    name: "list",
+    help: "list all pipelines",
+    run: late(() => import("../pipelines/pipelines.ts"), "list"),
+  },
+  {
+    name: "get",
+    words: ["ID"],
+    help: "print a pipeline as a file for apply",
+    output: "yaml",
+    run: late(() => import("../pipelines/pipelines.ts"), "get"),
+  },
+  {
+    name: "history",
+    words: ["ID", "[VERSION]"],
+    help: "list who changed a pipeline and when, or print one version",
+    run: late(() => import("../pipelines/history.ts"), "history"),
+  },
+  {
+    name: "rollback",
+    words: ["ID", "[VERSION]"],
+    help: "apply an earlier version of a pipeline (default: the previous one)",
+    run: late(() => import("../pipelines/history.ts"), "rollback"),
+  },
+  {
+    name: "delete",
+    words: ["ID"],
+    help: "delete a pipeline",
+    flags: [{
+      name: "force",
+      help: "even if it is enabled or has records in flight",
+    }],
+    run: late(() => import("../pipelines/pipelines.ts"), "remove"),
+  },
+  {
+    name: "enable",
+    words: ["ID"],
+    help: "enable a pipeline: it takes records",
+    run: late(() => import("../pipelines/pipelines.ts"), "enable"),
+  },
+  {
+    name: "disable",
+    words: ["ID"],
+    help: "disable a pipeline: it takes no new records",
+    flags: [{
+      name: "drain",
+      help: "wait until no router and no sidecar has records in flight",
+    }],
+    run: late(() => import("../pipelines/pipelines.ts"), "disable"),
+  },
+  {
+    name: "status",
+    words: ["[ID]"],
+    help: "show the stages of one pipeline, or of all, on each router",
+    flags: [{ name: "rate", help: "measure records/s for one second" }],
+    run: late(() => import("../status/status.ts"), "status"),
+  },
+];
+
+export const fileCommands: readonly Command[] = [
+  {
+    name: "connectors",
+    words: ["[NAME]"],
+    help: "list the connectors, or the options of one",
+    run: late(() => import("../connectors/connectors.ts"), "describe"),
+  },
+  {
+    name: "schema",
+    help: "print the JSON Schema of pipeline files, for editors",
+    run: late(
+      () => import("../pipeline_file/pipeline_schema.ts"),
+      "printSchema",
+    ),
+  },
+];

@@ -1,0 +1,113 @@
+/** The commands that move and follow records. */
+import { tailRecordsPerSecond } from "../../../lib/records/limits.ts";
+import { type Command, late } from "../command.ts";
+import {
+  fromSource,
+  inputFlags,
+  jsonFlag,
+  partition,
+  pipelineFlag,
+  wait,
+} from "./shared_flags.ts";
+
+export const recordCommands: readonly Command[] = [
+  {
+    name: "once",
+    words: ["FILE"],
+    help: "run a pipeline to the end of its input; needs no router",
+    flags: [
+      pipelineFlag,
+      wait,
+      {
+        name: "replay",
+        value: "FILE",
+        help: "send the refused records of an earlier run, and read no source",
+      },
+      fromSource,
+    ],
+    needsDeno: true,
+    run: late(() => import("../once/once.ts"), "once"),
+  },
+  {
+    name: "push",
+    words: ["SOURCE"],
+    help: "push each line of standard input or a file as a record",
+    flags: [
+      {
+        name: "file",
+        short: "f",
+        value: "FILE",
+        help: "file with records (default: standard input)",
+      },
+      ...inputFlags,
+      {
+        name: "partition",
+        value: "P",
+        help: "partition of the source (default: 0)",
+      },
+      {
+        name: "fail-on-dead-letters",
+        help: "exit with 1 if a record becomes a dead letter",
+      },
+    ],
+    run: late(() => import("../records/push.ts"), "push"),
+  },
+  {
+    name: "tail",
+    words: ["STAGE"],
+    help: "print records as they leave STAGE, or PIPELINE/STAGE",
+    flags: [
+      jsonFlag,
+      {
+        name: "sample",
+        value: "N",
+        help:
+          `records a second from each router (default: ${tailRecordsPerSecond})`,
+      },
+      { name: "limit", value: "N", help: "end after N records" },
+    ],
+    run: late(() => import("../records/tail.ts"), "tail"),
+  },
+  {
+    name: "run",
+    words: ["FILE"],
+    help: "try a pipeline's functions and conditions; opens no connector",
+    flags: [
+      {
+        name: "input",
+        short: "i",
+        value: "FILE",
+        help: "file with records (default: standard input)",
+      },
+      ...inputFlags,
+      pipelineFlag,
+      {
+        name: "source",
+        value: "STAGE",
+        help: "the source stage, if there are several",
+      },
+      jsonFlag,
+    ],
+    needsDeno: true,
+    run: late(() => import("../records/run.ts"), "run"),
+  },
+  {
+    name: "test",
+    words: ["[PATH…]"],
+    help: "run the cases in *.test.yaml on their pipelines; needs no server",
+    flags: [{
+      name: "case",
+      value: "TEXT",
+      help: "only the cases with this text in their name",
+    }],
+    needsDeno: true,
+    run: late(() => import("../cases/suite.ts"), "runSuite"),
+  },
+  {
+    name: "trace",
+    words: ["SOURCE", "NUMBER"],
+    help: "show where a record is: at a stage, a dead letter, or settled",
+    flags: [{ ...partition, help: "partition of the record (default: 0)" }],
+    run: late(() => import("../records/trace.ts"), "trace"),
+  },
+];

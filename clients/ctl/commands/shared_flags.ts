@@ -1,0 +1,68 @@
+/** The flags that several commands have. */
+import type { Flag } from "../../../lib/cli/flags.ts";
+
+export const inputFlags: readonly Flag[] = [
+  {
+    name: "format",
+    value: "FORMAT",
+    help: "json, jsonl, csv, tsv, text, avro, parquet, xlsx or whole",
+  },
+  { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
+  {
+    name: "delimiter",
+    value: "CHAR",
+    help: "delimiter of csv (default: by the header)",
+  },
+  { name: "skip-lines", value: "N", help: "ignore the first N lines" },
+  {
+    name: "columns",
+    value: "A,B",
+    help: "names for csv or tsv without a header",
+  },
+  {
+    name: "records-at",
+    value: "PATH",
+    help: "array of records inside a JSON document",
+  },
+  { name: "sheet", value: "NAME", help: "sheet of a workbook; * for all" },
+  { name: "type", value: "TYPE", help: "type of the records" },
+  {
+    name: "key",
+    value: "FIELD",
+    help: "key of each record: json.PATH or text",
+  },
+  {
+    name: "metadata",
+    value: "NAME=VALUE",
+    repeated: true,
+    help: "metadata of the records",
+  },
+];
+
+export const jsonFlag: Flag = {
+  name: "json",
+  help: "print one JSON object for each record",
+};
+
+export const pipelineFlag: Flag = {
+  name: "pipeline",
+  value: "ID",
+  help: "the pipeline, if the file has several",
+};
+
+export const partition: Flag = {
+  name: "partition",
+  value: "P",
+  help: "only this partition of the source",
+};
+
+export const wait: Flag = {
+  name: "wait",
+  value: "TIME",
+  help: "how long a server may stay away (default: 1m)",
+};
+
+export const fromSource: Flag = {
+  name: "from-source",
+  help: "send the source's record through all stages again",
+};

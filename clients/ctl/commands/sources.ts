@@ -1,0 +1,80 @@
+/** The commands for what sources read: gaps, mirrors and offsets. */
+import { verifyRowsNamed } from "../../limits.ts";
+import { type Command, late } from "../command.ts";
+import { partition } from "./shared_flags.ts";
+
+export const sourceCommands: readonly Command[] = [
+  {
+    name: "gaps",
+    words: ["[ID]"],
+    help: "list the data that sources could not read and nobody has accepted",
+    run: late(() => import("../sources/gaps.ts"), "list"),
+  },
+  {
+    name: "gaps accept",
+    words: ["ID"],
+    help: "accept the gaps of a pipeline: a source that waits reads on",
+    flags: [{ name: "stage", value: "ID", help: "only of this stage" }],
+    run: late(() => import("../sources/gaps.ts"), "accept"),
+  },
+  {
+    name: "recopy",
+    words: ["ID", "[TABLE…]"],
+    help: "copy the tables of a mirror again, and remove rows that are gone",
+    run: late(() => import("../mirrors/mirrors.ts"), "recopy"),
+  },
+  {
+    name: "verify",
+    words: ["ID"],
+    help: "compare every row of a mirror with its source, while writes go on",
+    flags: [
+      { name: "repair", help: "send the wrong rows again, and compare them" },
+      { name: "stage", value: "ID", help: "only this mirror" },
+      {
+        name: "limit",
+        value: "N",
+        help:
+          `name at most N wrong and N busy rows (default: ${verifyRowsNamed})`,
+      },
+    ],
+    run: late(() => import("../mirrors/verify.ts"), "verify"),
+  },
+  {
+    name: "cutover",
+    words: ["ID"],
+    help: "make the target of a mirror the application's database",
+    flags: [
+      { name: "check", help: "only list what differs, with the statements" },
+      { name: "prepare", help: "only give the target the source's schema" },
+      { name: "partial", help: "go on without the data that is not mirrored" },
+      { name: "no-owner", help: "do not copy owners and grants" },
+      { name: "stage", value: "ID", help: "the mirror, if there are several" },
+    ],
+    run: late(() => import("../mirrors/cutover.ts"), "cutover"),
+  },
+  {
+    name: "offsets",
+    words: ["SOURCE"],
+    help: "show where a source resumes, and what holds its offsets back",
+    run: late(() => import("../sources/offsets.ts"), "offsets"),
+  },
+  {
+    name: "offsets reset",
+    words: ["SOURCE"],
+    help: "reset the offsets of a source: its records are processed again",
+    flags: [partition, {
+      name: "to",
+      value: "N|earliest",
+      required: true,
+      help: "sequence number of the next record, or the beginning",
+    }, { name: "yes", help: "confirm that records will be delivered again" }],
+    run: late(() => import("../sources/offsets.ts"), "reset"),
+  },
+  {
+    name: "offsets skip",
+    words: ["SOURCE"],
+    help: "let offsets pass refused records that nobody sends again",
+    flags: [partition],
+    run: late(() => import("../sources/offsets.ts"), "skip"),
+  },
+];
