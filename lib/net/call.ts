@@ -4,7 +4,7 @@
  */
 import { pause } from "../base/pause.ts";
 import type { Buffer } from "node:buffer";
-import { Code, ConveyorError } from "../base/errors.ts";
+import type { ConveyorError } from "../base/errors.ts";
 import {
   type CallListener,
   startDirectCall,

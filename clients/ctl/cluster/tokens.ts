@@ -1,7 +1,7 @@
 /** The command that creates a token. It works on the tokens file, and needs no router. */
 import { existsSync } from "node:fs";
 import { invalidArgument } from "../../../lib/base/errors.ts";
-import { type Role, roles } from "../../../lib/net/access/roles.ts";
+import type { Role } from "../../../lib/net/access/roles.ts";
 import {
   newToken,
   parseTokensFile,

@@ -1,6 +1,6 @@
 /** Chooses the one pipeline of a file that `run` or `once` works on. */
 import { invalidArgument, quote } from "../../../lib/base/errors.ts";
-import type { Flag, Flags } from "../../../lib/cli/flags.ts";
+import type { Flags } from "../../../lib/cli/flags.ts";
 import type { Call } from "../command.ts";
 import { type FilePipeline, loadPipelines } from "./pipeline_file.ts";
 

@@ -1,7 +1,7 @@
 /** Formats a record as one line, for `tail` and `run`. */
 import { Buffer } from "node:buffer";
 import { invalidArgument } from "../../../lib/base/errors.ts";
-import type { Flag, Flags } from "../../../lib/cli/flags.ts";
+import type { Flags } from "../../../lib/cli/flags.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";

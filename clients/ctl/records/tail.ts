@@ -9,10 +9,7 @@ import {
 } from "../../../lib/base/errors.ts";
 import { nearest } from "../../../lib/base/nearest.ts";
 import { print } from "../../../lib/base/platform.ts";
-import {
-  tailRecordsPerSecond,
-  tailRecordsPerSecondMax,
-} from "../../../lib/records/limits.ts";
+import { tailRecordsPerSecondMax } from "../../../lib/records/limits.ts";
 import type { Call } from "../command.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { recordLine } from "./record_line.ts";
