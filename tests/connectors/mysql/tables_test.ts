@@ -78,7 +78,12 @@ for (const flavor of flavors) {
       await using replacing = await openSink({ open: () => writer }, options);
       await replacing.write(['{"id":"z","n":1.5,"more":true}']);
       assertEquals(await server.count("made"), 4);
+      await server.query(
+        "create table child as select id from made",
+        "alter table child add foreign key (id) references made (id) on delete cascade",
+      );
       assertEquals(await writer.swap!([await writer.draft!(1)]), true);
+      assertEquals(await server.count("child"), 4);
       assertEquals(await server.client("select * from made"), "z\t1.5\t1\n");
 
       await server.query(

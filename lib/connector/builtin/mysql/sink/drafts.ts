@@ -190,7 +190,9 @@ class MySqlDraft implements OpenDraft {
       await store.read();
     }
     const names = after.columns.map(({ name }) => quoted(name));
-    return `delete from ${target}; insert into ${target} (${names}) select ${names} from ${name}`;
+    // The check sees only some foreign keys. Another one must not cascade into its table.
+    return `set foreign_key_checks = 0; delete from ${target}; set foreign_key_checks = 1;
+      insert into ${target} (${names}) select ${names} from ${name}`;
   }
 
   async #beat(): Promise<void> {
