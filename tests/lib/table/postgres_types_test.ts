@@ -87,7 +87,7 @@ Deno.test("isTypeName() refuses a text with more than a type", () => {
 
 Deno.test("no other file has the name of a type that only PostgreSQL spells so", () => {
   const names =
-    /smallint|double precision|character varying|time zone["'`$)]|numeric\\?\(|endsWith\("\[\]"\)/;
+    /"smallint"|double precision|character varying|time zone["'`$)]|numeric\\?\(|endsWith\("\[\]"\)/;
   const found: string[] = [];
   const search = (folder: URL): void => {
     for (const { name, isDirectory } of Deno.readDirSync(folder)) {

@@ -3,6 +3,7 @@ import { inflateRawSync, inflateSync } from "node:zlib";
 import { messageOf } from "../../../../base/errors.ts";
 import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { writeJsonString } from "../../../../data/json_string.ts";
+import { decimalName, typeNames } from "../type_names.ts";
 import { bigEndian, Bytes, DamagedBinlog, littleEndian } from "./bytes.ts";
 import type { Charset } from "./charsets.ts";
 import { writeJson } from "./json_value.ts";
@@ -51,39 +52,42 @@ export function valueFormOf(
     case Type.LongLong:
       return integerForm(column);
     case Type.Year:
-      return form("smallint", (out, view, at) => {
+      return form(typeNames.short, (out, view, at) => {
         out.decimal(view.getUint8(at) && 1900 + view.getUint8(at));
       });
     case Type.Bit:
-      return form(length < 64 ? "bigint" : "numeric(20,0)", (out, view, at) => {
-        if (size < 7) out.decimal(bigEndian(view, at, size));
-        else {
-          const high = BigInt(bigEndian(view, at, size - 4)) << 32n;
-          out.text(`${high | BigInt(view.getUint32(at + size - 4))}`);
-        }
-      });
+      return form(
+        length < 64 ? typeNames.long : typeNames.ulong,
+        (out, view, at) => {
+          if (size < 7) out.decimal(bigEndian(view, at, size));
+          else {
+            const high = BigInt(bigEndian(view, at, size - 4)) << 32n;
+            out.text(`${high | BigInt(view.getUint32(at + size - 4))}`);
+          }
+        },
+      );
     case Type.Float:
-      return form("real", (out, view, at) => {
+      return form(typeNames.float, (out, view, at) => {
         out.text(floatText(view.getFloat32(at, true)));
       });
     case Type.Double:
-      return form("double precision", (out, view, at) => {
+      return form(typeNames.double, (out, view, at) => {
         out.text(doubleText(view.getFloat64(at, true)));
       });
     case Type.Decimal:
-      return form(`numeric(${length},${scale})`, (out, view, at) => {
+      return form(decimalName(length, scale), (out, view, at) => {
         writeDecimal(out, view, at, length, scale);
       });
     case Type.Date:
-      return form("date", writeDay);
+      return form(typeNames.date, writeDay);
     case Type.Datetime:
-      return form("timestamp without time zone", writeDatetime);
+      return form(typeNames.local, writeDatetime);
     case Type.Timestamp:
-      return form("timestamp with time zone", writeTimestamp);
+      return form(typeNames.instant, writeTimestamp);
     case Type.Time:
-      return form("interval", timeWriter(length));
+      return form(typeNames.interval, timeWriter(length));
     case Type.Json:
-      return form("jsonb", (out, view, at, end) => {
+      return form(typeNames.json, (out, view, at, end) => {
         writeJson(out, new Bytes(view, at, end));
       });
     case Type.Enum:
@@ -102,7 +106,11 @@ export function valueFormOf(
 
 function integerForm({ size, isUnsigned }: MapColumn): ValueForm {
   const bits = 8 * size + Number(isUnsigned), unused = 32 - 8 * size;
-  const type = bits <= 16 ? "smallint" : bits <= 32 ? "integer" : "bigint";
+  const type = bits <= 16
+    ? typeNames.short
+    : bits <= 32
+    ? typeNames.int
+    : typeNames.long;
   const signed = (out: ByteWriter, value: number): unknown =>
     value < 0 ? out.byte(char.minus).decimal(-value) : out.decimal(value);
   const write: WriteValue = size === 8
@@ -117,7 +125,7 @@ function integerForm({ size, isUnsigned }: MapColumn): ValueForm {
       const value = littleEndian(view, at, size);
       signed(out, isUnsigned ? value : value << unused >> unused);
     };
-  return { type: bits > 64 ? "numeric(20,0)" : type, write };
+  return { type: bits > 64 ? typeNames.ulong : type, write };
 }
 
 const writeDay: WriteValue = (out, view, at) => {
@@ -185,15 +193,17 @@ function timeWriter(digits: number): WriteValue {
 }
 
 function textForm(charset: Charset): ValueForm {
-  if (charset === "binary") return { type: "bytea", write: writeHex };
-  if (charset === "utf8") return { type: "text", write: writeJsonString };
+  if (charset === "binary") return { type: typeNames.bytes, write: writeHex };
+  if (charset === "utf8") {
+    return { type: typeNames.text, write: writeJsonString };
+  }
   const write: WriteValue = (out, view, start, end) => {
     scratch.length = 0;
     charset(scratch, view, start, end);
     writeJsonString(out, scratch.view, 0, scratch.length);
     if (scratch.length > 65_536) scratch.free();
   };
-  return { type: "text", write };
+  return { type: typeNames.text, write };
 }
 
 /** The number of an enum counts from 1, and 0 is the empty text. A set has a bit for each label. */
@@ -222,7 +232,7 @@ function choiceForm({ type, labels }: MapColumn, charset: Charset): ValueForm {
     }
     out.byte(char.quote);
   };
-  return { type: "text", write };
+  return { type: typeNames.text, write };
 }
 
 /** The binlog omits the last zeros of a `binary`. */
@@ -234,14 +244,14 @@ function binaryForm(size: number, declared: string | undefined): ValueForm {
   if (!print) {
     const write: WriteValue = (out, view, start, end) =>
       writeHex(out, view, start, end, size);
-    return { type: "bytea", write };
+    return { type: typeNames.bytes, write };
   }
   const write: WriteValue = (out, view, start, end) => {
     const bytes = new Uint8Array(size);
     bytes.set(new Bytes(view, start, end).take().subarray(0, size));
     out.text(`"${print(bytes)}"`);
   };
-  return { type: declared === "uuid" ? "uuid" : "inet", write };
+  return { type: declared === "uuid" ? typeNames.uuid : typeNames.inet, write };
 }
 
 export function uuidText(bytes: Uint8Array): string {

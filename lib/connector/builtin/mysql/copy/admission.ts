@@ -16,6 +16,7 @@ import {
 } from "../../../../mirror/copy/progress.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
+import { typeNames } from "../type_names.ts";
 import {
   type CopyState,
   idOf,
@@ -199,7 +200,7 @@ function numbered(
     name,
     number: order.indexOf(ids[n]!) + 1,
     // MySQL stores a boolean as a small integer.
-    kind: type === "smallint"
+    kind: type === typeNames.short
       ? "B"
       : /^(date|timestamp)/.test(type)
       ? "D"

@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Says for each type of the catalog how a copy selects it, and which type the changes of such a column have. */
+import { decimalName, typeNames } from "../type_names.ts";
 
 /** A row of `information_schema.columns`. */
 export interface ColumnRow {
@@ -34,33 +35,39 @@ export interface CatalogColumn extends ColumnRow {
 }
 
 const types: readonly (readonly [RegExp, string, Form])[] = [
-  [/^(tinyint|smallint(?!.*unsigned)|year)\b/, "smallint", "number"],
-  [/^(smallint|mediumint|int(?!.*unsigned))\b/, "integer", "number"],
-  [/^(bigint.*unsigned|bit\(64\))/, "numeric(20,0)", "number"],
-  [/^(int|bigint|bit)\b/, "bigint", "number"],
-  [/^decimal(\(\d+,\d+\))/, "numeric$1", "number"],
-  [/^float\b/, "real", "float"],
-  [/^double\b/, "double precision", "double"],
-  [/^date\b/, "date", "date"],
-  [/^datetime\b/, "timestamp without time zone", "datetime"],
-  [/^timestamp\b/, "timestamp with time zone", "timestamp"],
-  [/^time\b/, "interval", "time"],
-  [/^json\b/, "jsonb", "json"],
-  [/^enum\b/, "text", "enum"],
-  [/^set\b/, "text", "set"],
-  [/^((var)?char|\w*text)\b/, "text", "text"],
-  [/^((var)?binary|\w*blob|vector)\b/, "bytea", "bytes"],
-  [/^(geom\w+|(multi)?(point|linestring|polygon))\b/, "bytea", "bytes"],
-  [/^uuid\b/, "uuid", "uuid"],
-  [/^inet[46]\b/, "inet", "inet"],
+  [/^(tinyint|smallint(?!.*unsigned)|year)\b/, typeNames.short, "number"],
+  [/^(smallint|mediumint|int(?!.*unsigned))\b/, typeNames.int, "number"],
+  [/^(bigint.*unsigned|bit\(64\))/, typeNames.ulong, "number"],
+  [/^(int|bigint|bit)\b/, typeNames.long, "number"],
+  [/^float\b/, typeNames.float, "float"],
+  [/^double\b/, typeNames.double, "double"],
+  [/^date\b/, typeNames.date, "date"],
+  [/^datetime\b/, typeNames.local, "datetime"],
+  [/^timestamp\b/, typeNames.instant, "timestamp"],
+  [/^time\b/, typeNames.interval, "time"],
+  [/^json\b/, typeNames.json, "json"],
+  [/^enum\b/, typeNames.text, "enum"],
+  [/^set\b/, typeNames.text, "set"],
+  [/^((var)?char|\w*text)\b/, typeNames.text, "text"],
+  [/^((var)?binary|\w*blob|vector)\b/, typeNames.bytes, "bytes"],
+  [/^(geom\w+|(multi)?(point|linestring|polygon))\b/, typeNames.bytes, "bytes"],
+  [/^uuid\b/, typeNames.uuid, "uuid"],
+  [/^inet[46]\b/, typeNames.inet, "inet"],
 ];
 
 /** Undefined for an unknown type. */
 export function columnOf(row: ColumnRow): CatalogColumn | undefined {
-  for (const [pattern, type, form] of types) {
-    const [found] = pattern.exec(row.definition) ?? [];
-    if (found) return { ...row, type: found.replace(pattern, type), form };
+  const sizes = /^decimal\((\d+),(\d+)\)/.exec(row.definition);
+  if (sizes) {
+    return {
+      ...row,
+      type: decimalName(+sizes[1]!, +sizes[2]!),
+      form: "number",
+    };
   }
+  const [, type, form] =
+    types.find(([pattern]) => pattern.test(row.definition)) ?? [];
+  return form && { ...row, type: type!, form };
 }
 
 /** Arithmetic removes the zeros of ZEROFILL, makes bits a number, and shows all digits of a float. */
