@@ -17,10 +17,10 @@ import {
 import { ChangeCursor } from "./cursor.ts";
 import { idOf, nameKey } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
-import { keptRows, presentRows } from "./migrations/steps.ts";
+import { keepsUnnamedRows, keptRows, presentRows } from "./migrations/steps.ts";
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
-import { mirrorStop, TableWait } from "./stops.ts";
+import { mirrorStop, tableLabel, TableWait } from "./stops.ts";
 import type { MirrorTarget, TableCopy, TableWriter } from "./target.ts";
 
 type Writers = Map<SourceTable, TableWriter>;
@@ -165,22 +165,36 @@ export class MirrorEngine {
       case "copy":
         await copy.beginCopy?.(changes);
         return await this.session.history.beganCopy(changes.position);
-      case "copied": {
-        const { table } = changes;
-        const entry = await this.#migrator.descriptions.get(
-          idOf(table),
-          table.origin,
-        );
-        return await copy.sweep(
-          changes,
-          notice.since,
-          entry && keptRows(entry.description),
-          entry && presentRows(entry.description),
-        );
-      }
+      case "copied":
+        return await this.#sweep(changes, copy, notice.since);
       default:
         notice satisfies never;
     }
+  }
+
+  async #sweep(
+    changes: ChangeCursor,
+    copy: TableCopy,
+    since: string,
+  ): Promise<void> {
+    const { table } = changes, { descriptions } = this.#migrator;
+    const known = (await descriptions.get(idOf(table), table.origin))
+      ?.description;
+    if (!known) return await copy.sweep(changes, since);
+    if (this.target.setsRowsAside || !keepsUnnamedRows(known)) {
+      return await copy.sweep(
+        changes,
+        since,
+        keptRows(known),
+        presentRows(known),
+      );
+    }
+    this.session.stage.log.warn(
+      'Copy removes no row, because each may be of an old partition. "conveyor verify" names the rows that the source lacks',
+      { table: tableLabel(table) },
+    );
+    // A set without conditions has all rows.
+    await copy.sweep(changes, since, [[]]);
   }
 
   async #fit(

@@ -21,7 +21,7 @@ export interface MirrorTarget {
   labelOf(table: TableName): string;
   /** What to do if two tables have the same label. */
   readonly sharedWayOut: string;
-  /** True if a sweep sets the rows aside that may be of old partitions. Other targets delete them. */
+  /** True if a sweep sets the rows aside that may be of old partitions. At other targets, such rows stay in their table. */
   readonly setsRowsAside?: boolean;
   /** For `apply`. Throws if the server or the login cannot work. Returns warnings. */
   check(source: SourceTables | undefined): Promise<readonly string[] | void>;

@@ -143,10 +143,10 @@ export class Migrator {
       step.kind === "drop partition" && step.keepsRows && !step.partition.rows
     ) {
       log.warn(
-        "Rows of an old partition leave their table at its next copy, because no simple condition names them. " +
+        "No simple condition names the rows of an old partition. " +
           (this.#target.setsRowsAside
-            ? "The mirror then sets them aside"
-            : "To keep them, move them to another table of the target"),
+            ? "The next copy of their table sets them aside"
+            : "So from now on, a copy removes no row of their table"),
         { table: label, partition: step.partition.name },
       );
     }

@@ -223,18 +223,24 @@ export function descriptionOf(
   };
 }
 
-/** The rows that a sweep must spare. */
+/** The rows of old partitions that simple conditions name. */
 export function keptRows({ kept }: Description): RowSet[] {
   return kept.flatMap(({ rows }) => rows ? [rows] : []);
 }
 
+/** True if any row may be of an old partition. */
+export function keepsUnnamedRows({ kept }: Description): boolean {
+  return kept.some(({ rows }) => !rows);
+}
+
 /** The rows of an archive that surely belong to no old partition. */
 export function presentRows(
-  { kept, partitions, isArchive }: Description,
+  description: Description,
 ): RowSet[] | undefined {
+  const { partitions, isArchive } = description;
   if (!isArchive) return undefined;
   // A later partition can cover the rows of an old one.
-  return kept.some(({ rows }) => !rows)
+  return keepsUnnamedRows(description)
     ? []
     : partitions.flatMap(({ rows, by }) => rows && !by ? [rows] : []);
 }

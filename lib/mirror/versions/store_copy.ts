@@ -135,6 +135,7 @@ export class StoreCopy implements TableCopy, StoreTable {
     const parent = this.#parent, { store, marks, session } = parent;
     if (!this.source) await this.#fit(table, this.#claim!);
     parent.reach(position, true);
+    if (kept.some((rows) => rows.length === 0)) return;
     const version = this.versionAt(since);
     // The rows of a partition from before a new key are in the table that was set aside.
     const oldOutside = kept.filter((rows) =>

@@ -16,7 +16,11 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
     create table days (at timestamptz primary key) partition by range (at);
     create table old_days partition of days for values from (minvalue) to ('2026-01-01 00:00Z');
     create table new_days partition of days for values from ('2026-01-01 00:00Z') to (maxvalue);
-    insert into days values ('2025-12-31 23:59:59.5Z'), ('2026-01-01 00:00Z')`);
+    insert into days values ('2025-12-31 23:59:59.5Z'), ('2026-01-01 00:00Z');
+    create table words (word text primary key, n text) partition by range (word);
+    create table words_a partition of words for values from ('a') to ('m');
+    create table words_rest partition of words default;
+    insert into words values ('ant', '1'), ('yak', '2')`);
   await mirror.apply(target.connector, { source: { old_partitions: "keep" } });
   await mirror.assertSound();
 
@@ -47,5 +51,19 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
       file.values("select at from public_days order by at"),
       [["2025-12-31T23:59:59.5Z"], ["2026-01-01T00:00:00Z"]],
     );
+  });
+
+  await t.step("a copy spares kept rows that no condition names", async () => {
+    const words = () =>
+      `${file.values("select word, n from public_words order by word")}`;
+    await sql`drop table words_a`;
+    await until(async () =>
+      (await router.ctl("verify", "shop")).stdout.includes("words_a")
+    );
+    await sql`alter table words alter n type int using n::int + 1`;
+    await until(() => words().endsWith("yak,3"));
+    // It waits for the end of the copy.
+    await router.ctl("verify", "shop");
+    assertEquals(words(), "ant,1,yak,3");
   });
 });

@@ -121,7 +121,7 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
       }
       assertMatch(
         await copy.check(),
-        /"part" is dropped or detached, its rows stay only until/,
+        /"part" is dropped or detached, a copy of table public.parts cannot tell/,
       );
       await copy.equals("Links", 'select a, b from "Links"');
       await copy.equals("parts");

@@ -65,8 +65,8 @@ export async function checkCopy(
       warnings.push(
         `If partition ${
           quote(vague.name)
-        } is dropped or detached, its rows leave table ${name} at the next copy. ` +
-          "A PostgreSQL target then sets them aside, and other targets delete them",
+        } is dropped or detached, a copy of table ${name} cannot tell its rows from deleted ones. ` +
+          "A PostgreSQL target then sets both aside, and other targets keep both",
       );
     }
   }
