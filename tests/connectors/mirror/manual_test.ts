@@ -1,15 +1,11 @@
 /** Runs the page "Mirror a database" with users who are no superusers, and the commands of a mirror. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { parse } from "yaml";
+import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
-
-function blocksOf(page: string, language: string): string[] {
-  return Deno.readTextFileSync(new URL(`../../../${page}`, import.meta.url))
-    .split(`\`\`\`${language}\n`).slice(1).map((rest) => rest.split("```")[0]!);
-}
 
 testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
   await using server = await PostgresServer.start();
