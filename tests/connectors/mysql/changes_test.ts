@@ -441,6 +441,14 @@ for (const flavor of flavors) {
             (await check({ cascades: "ignore" })).join(),
             /^After a crash/,
           );
+          for (const filter of ["ignore-db=shop", "do-db=other"]) {
+            await server.restart(`--binlog-${filter}`);
+            await assertRejects(
+              () => check({ cascades: "ignore" }),
+              Error,
+              `start it without --binlog-${filter.split("=")[0]}`,
+            );
+          }
         },
       );
     },

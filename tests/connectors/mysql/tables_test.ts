@@ -45,12 +45,13 @@ for (const flavor of flavors) {
         '{"id":3,"mail":"c","v":1,"n":999}',
         '{"id":3,"mail":"c","v":1,"n":1.5}',
         '{"id":3,"mail":"c     ","v":1}',
+        '{"id":3,"mail":"cccc\\n","v":1}',
         '{"id":4,"mail":"d","v":1}',
         { key: bytesOf("4"), metadata: { "kafka.tombstone": "true" } },
       ]);
       assertMatch(
         results.join("\n"),
-        /^ok\n.*second unique key\nok\nok\n.*Out of range.*\n.*an integer.*\n.*spaces.*\nok\nok$/,
+        /^ok\n.*second unique key\nok\nok\n.*Out of range.*\n.*an integer.*\n.*spaces.*\n.*spaces.*\nok\nok$/,
       );
       assertEquals(
         await server.client("select * from users"),

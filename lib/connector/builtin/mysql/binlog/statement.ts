@@ -48,6 +48,13 @@ export function movesRows(statement: Statement): boolean {
     .test(`${words.join(" ")} `);
 }
 
+/** True if the statement makes a foreign key that changes rows by itself. */
+export function addsCascade(statement: Statement): boolean {
+  const words = wordsOf(statement).map(({ keyword }) => keyword).toArray();
+  return /^(CREATE|ALTER) .* ON (DELETE|UPDATE) (CASCADE|SET NULL)/
+    .test(words.join(" "));
+}
+
 function targetOf(statement: Statement): TableName | undefined {
   const word = wordsOf(statement).drop(1)
     .find(({ keyword }) => !modifier.test(keyword));

@@ -16,6 +16,7 @@ import type { BinlogEvent, Statement } from "../binlog/events.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Rows } from "../binlog/rows.ts";
 import {
+  addsCascade,
   changedBy,
   movesRows,
   namesIn,
@@ -293,7 +294,17 @@ export class ChangeStream implements Disposable {
   #statement(statement: Statement): Pause | void {
     const open = this.#transactions.open!, { log } = this.#stage;
     const truncated = truncatedBy(statement), changed = changedBy(statement);
-    if (this.#observer && !changed?.some(this.#selection)) {
+    if (changed && !changed.some(this.#selection)) return;
+    if (
+      !this.#options.cascades && addsCascade(statement) &&
+      namesIn(statement).some(this.#selection)
+    ) {
+      log.warn(
+        'A new foreign key deletes or updates rows, and the server may not log these changes. "apply" names the table',
+        { verb: verbOf(statement), gtid: open.gtid },
+      );
+    }
+    if (this.#observer && !changed) {
       this.#observer.statement(statement, open);
       return this.describeAgain();
     }
@@ -301,7 +312,7 @@ export class ChangeStream implements Disposable {
       if (++open.rows <= open.skips || !this.#selection(truncated)) return;
       return this.#records.truncate(open, truncated);
     }
-    if (changed?.some(this.#selection)) {
+    if (changed) {
       const what = `A change was logged as the statement ${
         verbOf(statement)
       }, because the binlog_format of its session was not ROW`;

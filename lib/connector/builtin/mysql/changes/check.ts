@@ -5,6 +5,7 @@ import { type Connection, quoted } from "../connection.ts";
 import { isServerError, misfit } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { selectionOf } from "./selection.ts";
+import { binlogStatusOf } from "./server_log.ts";
 
 type Variables = ReadonlyMap<string, string>;
 
@@ -38,6 +39,7 @@ export async function checkSource(
     warnings.push(words);
   }
   const selected = tables.filter(await selectionOf(db, options));
+  await requireLogged(db, selected);
   const versioned = selected.filter(({ type }) => type !== "BASE TABLE");
   if (versioned.length > 0) {
     throw misfit(
@@ -71,6 +73,27 @@ export async function checkSource(
   return warnings;
 }
 
+/** A server can be started with filters that keep databases out of its binlog. */
+async function requireLogged(
+  db: Connection,
+  tables: readonly TableName[],
+): Promise<void> {
+  const [, , only, ignored] = await binlogStatusOf(db);
+  const unlogged = tables.filter(({ schema }) =>
+    only === ""
+      ? ignored.split(",").includes(schema)
+      : !only.split(",").includes(schema)
+  );
+  if (unlogged.length === 0) return;
+  throw misfit(
+    `The server does not log the changes of ${
+      namesOf(unlogged)
+    }: start it without ${
+      only === "" ? "--binlog-ignore-db" : "--binlog-do-db"
+    }`,
+  );
+}
+
 /** Throws FailedPrecondition with all settings and rights that are missing. */
 async function checkServer(db: Connection): Promise<Variables> {
   const variables = new Map(
@@ -82,7 +105,7 @@ async function checkServer(db: Connection): Promise<Variables> {
   if (!isRead) faults.push("the server must be started with --log-bin");
   if (
     variables.get("log_slave_updates") === "OFF" &&
-    variables.get("read_only") === "ON"
+    (variables.get("read_only") === "ON" || variables.get("gtid_slave_pos"))
   ) {
     faults.push("a replica must be started with --log-slave-updates");
   }

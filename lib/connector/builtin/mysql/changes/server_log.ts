@@ -2,6 +2,7 @@
 import type { Distance } from "../../../lag.ts";
 import { type Gtid, GtidSet } from "../binlog/gtid_set.ts";
 import type { Connection } from "../connection.ts";
+import { isServerError } from "../faults.ts";
 import { cursorIn } from "./cursor.ts";
 
 export interface ServerLog {
@@ -31,6 +32,26 @@ export async function serverLogOf(db: Connection): Promise<ServerLog> {
     purged: GtidSet.parse(purged),
     lasts: state.split(",").flatMap((each) => GtidSet.parse(each).lasts),
   };
+}
+
+const syntaxError = 1064;
+
+/** The lists of databases are empty without such a filter. */
+type BinlogStatus = [
+  file: string,
+  offset: string,
+  only: string,
+  ignored: string,
+];
+
+export async function binlogStatusOf(db: Connection): Promise<BinlogStatus> {
+  const [row] = await db.lists<BinlogStatus>("show master status")
+    .catch((error) => {
+      // MySQL 8.4 knows only the new name.
+      if (!isServerError(error) || error.errno !== syntaxError) throw error;
+      return db.lists<BinlogStatus>("show binary log status");
+    });
+  return row!;
 }
 
 export async function executedOf(db: Connection): Promise<GtidSet> {

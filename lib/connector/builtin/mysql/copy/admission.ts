@@ -16,7 +16,6 @@ import {
 } from "../../../../mirror/copy/progress.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
-import { typeNames } from "../type_names.ts";
 import {
   type CopyState,
   idOf,
@@ -199,12 +198,8 @@ function numbered(
   const streamed = columns.map(({ name, type }, n) => ({
     name,
     number: order.indexOf(ids[n]!) + 1,
-    // MySQL stores a boolean as a small integer.
-    kind: type === typeNames.short
-      ? "B"
-      : /^(date|timestamp)/.test(type)
-      ? "D"
-      : "S",
+    // No column counts as a flag, since even a `tinyint(1)` can hold a value.
+    kind: /^(date|timestamp)/.test(type) ? "D" : "S",
   }));
   return { id, schema, name, last: order.length, streamed, order };
 }

@@ -1,6 +1,7 @@
 /** Two reads take the place of a marker, because the source never writes. Both connect queries with the binlog. */
 import { pause } from "../../../../base/pause.ts";
 import { GtidSet } from "../binlog/gtid_set.ts";
+import { binlogStatusOf } from "../changes/server_log.ts";
 import type { Connection } from "../connection.ts";
 import { mysqlCommitWaitSeconds, mysqlSnapshotPollMs } from "../limits.ts";
 
@@ -41,8 +42,8 @@ export class Visibility {
     const db = this.#db;
     if (!db.isMariaDb) return await awaitExecuted(db, gtids);
     if (this.#awaited?.gtids !== `${gtids}`) {
-      const [end] = await db.lists<[string, string]>("show master status");
-      this.#awaited = { gtids: `${gtids}`, place: placeOf(...end!) };
+      const [file, offset] = await binlogStatusOf(db);
+      this.#awaited = { gtids: `${gtids}`, place: placeOf(file, offset) };
     }
     for (
       let ms = 0;

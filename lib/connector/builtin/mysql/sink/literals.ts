@@ -26,11 +26,10 @@ export function literalFor(name: string, type: string): Literal {
     };
   if (/^(tiny|small|medium|big)?int$|^bit$/.test(base!)) {
     return checked(
-      "an integer",
+      base === "bit" ? "an integer of 0 or more" : "an integer",
       (text) =>
-        /^(true|false)$/i.test(text)
-          ? text
-          : /^[+-]?\d+(\.0*)?$/.test(text) && text,
+        /^(true|false)$/i.test(text) ? text : /^[+-]?\d+(\.0*)?$/.test(text) &&
+          !(base === "bit" && +text < 0) && text,
     );
   }
   if (/^(decimal|float|double)$/.test(base!)) {
@@ -80,13 +79,19 @@ export function literalFor(name: string, type: string): Literal {
       return (base !== "binary" || hex.length === 2 * +size) && `x'${hex}'`;
     });
   }
-  // The server cuts the spaces at the end of a long text, and a CHAR keeps none.
-  const chars = base === "char" ? 0 : +size || textChars[base!] || Infinity;
+  // The server cuts the white space at the end of a long text, and a CHAR keeps no space there.
+  const isCut = (text: string): boolean =>
+    base === "char" && text.endsWith(" ") ||
+    /[ \t-\r]$/.test(text) &&
+      (+size
+        ? [...text].length > +size
+        : new TextEncoder().encode(text).length >
+          (textBytes[base!] ?? Infinity));
   const slow = checked(
     "a text that fits with the spaces at its end, and has no half of a surrogate pair",
     (text) =>
       text.isWellFormed() &&
-      !(text.endsWith(" ") && [...text].length > chars) &&
+      !isCut(text) &&
       stringOf(text),
   );
   // A JSON string without escapes is a string of SQL too.
@@ -96,7 +101,7 @@ export function literalFor(name: string, type: string): Literal {
       : slow(json);
 }
 
-const textChars: Record<string, number> = { tinytext: 255, text: 65_535 };
+const textBytes: Record<string, number> = { tinytext: 255, text: 65_535 };
 
 function textOf(json: string): string {
   return json[0] === '"' ? JSON.parse(json) : json;

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import {
+  addsCascade,
   changedBy,
   movesRows,
   truncatedBy,
@@ -38,4 +39,17 @@ Deno.test("movesRows() tells a swap or a lost partition from a new name of a col
     "alter table t rename column a to b",
   ];
   assertEquals(statements.map(of).map(movesRows), [true, true, false]);
+});
+
+Deno.test("addsCascade() finds a foreign key that changes rows, but not in a text", () => {
+  const key = "alter table c add foreign key (p) references p (id)";
+  assertEquals(
+    [
+      `${key} on delete cascade`,
+      `${key} ON UPDATE SET NULL`,
+      `${key} on delete restrict`,
+      "create table c (n int comment 'on delete cascade')",
+    ].map((sql) => addsCascade(of(sql))),
+    [true, true, false, false],
+  );
 });

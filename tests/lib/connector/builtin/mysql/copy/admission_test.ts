@@ -40,3 +40,11 @@ Deno.test("a table of exclude waits if it gets a new name", () => {
   );
   assertEquals(source.step("open id"), ["shop.open"]);
 });
+
+Deno.test("a table waits for a new small integer that may take an excluded value", () => {
+  const source = guarded().run("alter table users add password_new smallint");
+  assertEquals(
+    source.step("users id name password password_new:smallint"),
+    ["shop.users"],
+  );
+});

@@ -16,14 +16,16 @@ import { firstState } from "../../../../../../lib/mirror/copy/progress.ts";
 export const column = (definition: string, name = "k") =>
   columnOf({ name, definition, charset: "latin1", collation: "latin1_bin" })!;
 
-/** The first word names the table, and the second its key. */
+/** The first word names the table, and the second its key. A column is a text, or `name:type`. */
 export function shape(words: string): Shape {
   const [name, ...columns] = words.split(" ");
   return {
     schema: "shop",
     name: name!,
     key: [columns[0]!],
-    columns: columns.map((name) => ({ name, type: "text" })),
+    columns: columns.map((word) => word.split(":")).map((
+      [name, type = "text"],
+    ) => ({ name: name!, type })),
   };
 }
 
