@@ -2,7 +2,7 @@
 /**
  * Runs `deno task test [WHAT] [ARGS]`. WHAT is one of these, and ARGS go to `deno test`:
  *
- * - nothing for the quick suite, `--long` or `--connectors` for another suite
+ * - nothing for the quick suite, `--long`, `--connectors` or `--extra` for another suite
  * - the name of a connector, whose servers are installed first
  * - folders below `tests/`, which run in the same parts as in their suite
  * - files, which `deno test` gets as they are
@@ -26,7 +26,12 @@ import {
 const denoTest = ["test", "-A", "--quiet", "--no-check"];
 
 /** A slow file runs a whole cluster, and some of them check how long it takes to recover. */
-const partsAtOnce: Record<Suite, number> = { quick: 6, connectors: 3, long: 2 };
+const partsAtOnce: Record<Suite, number> = {
+  quick: 6,
+  connectors: 3,
+  long: 2,
+  extra: 2,
+};
 
 /** The examples in comments and in the manual. */
 const examples: Run = {
@@ -73,6 +78,7 @@ function run(args: readonly string[]): Promise<number> {
   if (what === undefined) return runFiles(filesOf("quick"), [], examples);
   if (what === "--long") return runFiles(filesOf("long"), rest);
   if (what === "--connectors") return runFiles(filesOf("connectors"), rest);
+  if (what === "--extra") return runFiles(filesOf("extra"), rest);
   if (testsOfConnector(what).length > 0) return runConnector(what, rest);
 
   const flagsAt = args.findIndex((arg) => arg.startsWith("-"));

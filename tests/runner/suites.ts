@@ -1,10 +1,11 @@
 /**
  * Says to which suite each test file belongs. A file that needs a server of `.ci/servers` is in
- * `connectors`, a file of `slowFiles` is in `long`, and all others are in `quick`.
+ * `connectors`, a file of `slowFiles` is in `long`, and all others are in `quick`. A file of
+ * `extraFiles` is in none of these.
  */
 import { neededServers } from "./needed_servers.ts";
 
-export type Suite = "quick" | "long" | "connectors";
+export type Suite = "quick" | "long" | "connectors" | "extra";
 
 /** The files without a server that are too slow for the quick suite. Each run prints its slowest files. */
 export const slowFiles: readonly string[] = [
@@ -79,7 +80,15 @@ export const slowFiles: readonly string[] = [
   "releases/third_data",
 ].map((name) => `tests/${name}_test.ts`);
 
+/** The files that the gate has no time for. `.ci/run long` runs them. */
+export const extraFiles: readonly string[] = [
+  "connectors/loads/tools",
+  "connectors/mirror/verify",
+  "contract/new_connectors",
+].map((name) => `tests/${name}_test.ts`);
+
 export function suiteOf(file: string): Suite {
+  if (extraFiles.includes(file)) return "extra";
   if (neededServers(file).length > 0) return "connectors";
   return slowFiles.includes(file) ? "long" : "quick";
 }

@@ -2,10 +2,16 @@ import { assert, assertEquals } from "@std/assert";
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
 import { neededServers } from "./needed_servers.ts";
 import { partsOf } from "./parts.ts";
-import { slowFiles, suiteOf, testsIn, testsOfConnector } from "./suites.ts";
+import {
+  extraFiles,
+  slowFiles,
+  suiteOf,
+  testsIn,
+  testsOfConnector,
+} from "./suites.ts";
 
 const all = testsIn("tests");
-const withServers = all.filter((file) => suiteOf(file) === "connectors");
+const withServers = all.filter((file) => neededServers(file).length > 0);
 
 Deno.test("a file with a server has no test that could run without one", () => {
   // The tests in these folders share their trials or their installed package with tests that need a server.
@@ -31,6 +37,13 @@ Deno.test("each slow file exists, and needs no server", () => {
   assertEquals(
     all.filter((file) => suiteOf(file) === "long"),
     slowFiles.toSorted(),
+  );
+});
+
+Deno.test("each extra file exists", () => {
+  assertEquals(
+    all.filter((file) => suiteOf(file) === "extra"),
+    extraFiles.toSorted(),
   );
 });
 
