@@ -22,7 +22,6 @@ export const slowFiles: readonly string[] = [
   "connectors/replace/once",
   "contract/connectors/file",
   "integration/certificates",
-  "integration/cluster_letters",
   "integration/cluster_removal",
   "integration/compile",
   "integration/control_kills",
@@ -83,8 +82,11 @@ export const slowFiles: readonly string[] = [
 /** The files that the gate has no time for. `.ci/run long` runs them. */
 export const extraFiles: readonly string[] = [
   "connectors/loads/tools",
+  "connectors/mirror/failover",
+  "connectors/mirror/stores",
   "connectors/mirror/verify",
   "contract/new_connectors",
+  "integration/cluster_letters",
 ].map((name) => `tests/${name}_test.ts`);
 
 export function suiteOf(file: string): Suite {
