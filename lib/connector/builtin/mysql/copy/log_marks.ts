@@ -6,8 +6,8 @@ import type { Connection } from "../connection.ts";
 import { mysqlCommitWaitSeconds, mysqlSnapshotPollMs } from "../limits.ts";
 
 /**
- * Covers each commit that a query has seen until now. With `committing`, it also covers those that are in the
- * binlog, and that queries do not see yet.
+ * Covers each commit that a query has seen until now. With `committing`, it also covers the commits in the
+ * binlog that queries do not see yet.
  */
 export async function logEnd(
   db: Connection,

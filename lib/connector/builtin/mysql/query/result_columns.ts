@@ -18,7 +18,7 @@ export interface ResultColumn {
   json(value: Buffer): string;
 }
 
-/** A user's query runs in the server's modes, except those that refuse to compare a zero date. */
+/** A user's query runs in the server's modes, but may compare a zero date. */
 export const queryMode =
   "regexp_replace(@@global.sql_mode, 'TRADITIONAL|NO_ZERO_(IN_)?DATE', '')";
 
