@@ -3,6 +3,7 @@
  * each file.
  */
 import { assert, assertEquals } from "@std/assert";
+import { referencePages } from "./fixtures/manual/reference_pages.ts";
 import { builtins } from "../lib/connector/builtin/connectors.ts";
 import { namesOf } from "../lib/connector/definition.ts";
 import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
@@ -351,6 +352,12 @@ Deno.test("architecture every file and heading that the manual names exists", ()
     }
   }
   assertEquals(missing, []);
+});
+
+Deno.test("architecture the manual has the commands and the limits of the code", async () => {
+  for (const [page, text] of await referencePages()) {
+    assertEquals(Deno.readTextFileSync(page), text, "run: deno task options");
+  }
 });
 
 function isThere(file: URL): boolean {

@@ -37,7 +37,7 @@ export function helpText(usage: string, settings: readonly Setting[]): string {
 }
 
 /** Values and default of a setting: "(1 to 9 ms; default: 5)". */
-function valuesOf({ rule, fallback }: Setting): string {
+export function valuesOf({ rule, fallback }: Setting): string {
   const values: string[] = [];
   if (rule.kind === "choice") values.push(rule.choices.join(", "));
   if (rule.kind === "integer") {
@@ -84,7 +84,7 @@ export function subcommandHelp(
   ].join("\n");
 }
 
-function flagText({ name, short, value }: Flag): string {
+export function flagText({ name, short, value }: Flag): string {
   return `${short ? `-${short}, ` : ""}--${name}${value ? ` ${value}` : ""}`;
 }
 
