@@ -1,8 +1,8 @@
 /**
- * Conveyor: a gRPC router for data pipelines, as a library. This module has clients for transforms,
- * sinks and lookups in any language, and for the router itself. Clients of the router take one
- * address or those of a cluster. `@conveyor/grpc/connector` turns TypeScript functions into
- * services.
+ * Conveyor as a library. `runOnce` runs a pipeline to the end of its input, and `RouterServer` keeps
+ * pipelines running. This module also has clients for the router, and for transforms, sinks and
+ * lookups in any language. Clients of the router take one address or those of a cluster.
+ * `@conveyor/grpc/connector` turns TypeScript functions into services.
  *
  * @example Transform a batch of records
  * ```ts
@@ -55,11 +55,26 @@ export type { RecordOutcome } from "./clients/push_ledger.ts";
 export { AckStatus } from "./proto/messages/source.ts";
 export { AdminClient } from "./clients/admin_client.ts";
 export type {
-  ChangePipelineOptions,
   GetPipelineOptions,
   PipelineDescription,
 } from "./clients/admin_client.ts";
-export type { PipelineInit } from "./clients/pipeline_init.ts";
+export type {
+  Applied,
+  ChangePipelineOptions,
+  PipelineInit,
+} from "./clients/pipeline_init.ts";
+export type {
+  Pipeline,
+  PipelineCondition,
+  PipelineConnector,
+  PipelineStage,
+} from "./clients/forms/pipeline.ts";
+export { runOnce } from "./clients/run_once.ts";
+export type {
+  OnceProgress,
+  OnceResult,
+  RunOnceOptions,
+} from "./clients/run_once.ts";
 export { RegistryClient } from "./clients/registry_client.ts";
 export type { DeregisterOptions } from "./clients/registry_client.ts";
 export { CoordinatorClient } from "./clients/coordinator_client.ts";

@@ -20,7 +20,10 @@ import {
   traceService,
 } from "../proto/services.ts";
 import { Client } from "./client.ts";
+import type { Pipeline } from "./forms/pipeline.ts";
 import {
+  type Applied,
+  type ChangePipelineOptions,
   type PipelineInit,
   pipelineMessage,
   requireSupport,
@@ -34,12 +37,6 @@ export interface PipelineDescription {
   readonly config: PipelineConfig;
   /** Its version, and the status of its stages on the router that answered. */
   readonly status: PipelineStatus;
-}
-
-/** Options of the calls that create, update, enable or delete a pipeline. */
-export interface ChangePipelineOptions extends CallOptions {
-  /** Called with each warning of a connector, such as a server that is down. @default ignored */
-  readonly onWarning?: (warning: string) => void;
 }
 
 /** Options of `AdminClient.pipeline`. */
@@ -61,18 +58,15 @@ export interface GetPipelineOptions extends CallOptions {
  *
  * @example
  * ```ts
- * import { AdminClient, StageType } from "@conveyor/grpc";
+ * import { AdminClient } from "@conveyor/grpc";
  *
- * async function passOn(url: string): Promise<string> {
+ * async function passOn(url: string): Promise<void> {
  *   await using admin = await AdminClient.connect(url);
- *   return await admin.createPipeline({
+ *   await admin.apply({
  *     id: "orders",
  *     enabled: true,
- *     stages: [
- *       { id: "in", stageType: StageType.Source, serviceSelector: { serviceName: "shop" } },
- *       { id: "out", stageType: StageType.Sink, serviceSelector: { serviceName: "archive" } },
- *     ],
- *     edges: [{ fromStage: "in", toStage: "out" }],
+ *     stages: [{ id: "in", source: "shop" }, { id: "out", connector: "log" }],
+ *     edges: ["in -> out"],
  *   });
  * }
  * ```
@@ -88,6 +82,21 @@ export class AdminClient extends Client {
   ): Promise<AdminClient> {
     const { RouterChannel } = await import("./router_channel.ts");
     return new AdminClient(await RouterChannel.connect(routers, options));
+  }
+
+  /**
+   * Creates or replaces a pipeline, as `conveyor apply` does. It takes the values of a pipeline file,
+   * or its text. The other methods take the message that routers store.
+   */
+  async apply(
+    pipeline: Pipeline | string,
+    options: ChangePipelineOptions = {},
+  ): Promise<Applied> {
+    const { loadGiven } = await import("./ctl/pipeline_file/pipeline_file.ts");
+    const { applied } = await import("./ctl/pipelines/applied.ts");
+    // Connectors ask their servers during a change, so the call waits for one router.
+    const patient = { timeoutMs: callTimeoutMs, ...options };
+    return await applied(this, await loadGiven(pipeline), patient);
   }
 
   /** Adds a pipeline and resolves with its id. If `config` has no id, the router makes one. */

@@ -6,7 +6,7 @@ import type {
   HistoryLine,
 } from "../proto/messages/history.ts";
 import { adminService, historyService } from "../proto/services.ts";
-import type { ChangePipelineOptions } from "./admin_client.ts";
+import type { ChangePipelineOptions } from "./pipeline_init.ts";
 import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
 

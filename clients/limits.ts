@@ -83,3 +83,6 @@ export const serveAttempts = 3;
 export const caseDiffLinesMax = 40;
 /** Wrong rows, and busy rows, that `verify` names without `--limit`. Further rows are only counted. */
 export const verifyRowsNamed = 1_000;
+
+/** How long a server may stay away by default. Then `once` stops. */
+export const onceWaitMs = 60_000;

@@ -1,5 +1,6 @@
 /** A pipeline as a program writes it, and its message for the router. */
 import { Code, ConveyorError } from "../lib/base/errors.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Edge,
@@ -16,6 +17,15 @@ export type PipelineInit = Omit<MessageInit<PipelineConfig>, "edges"> & {
   /** Connections between stages. */
   readonly edges?: readonly (MessageInit<Edge> | string)[] | undefined;
 };
+
+/** Options of the calls that create, update, enable or delete a pipeline. */
+export interface ChangePipelineOptions extends CallOptions {
+  /** Called with each warning of a connector, such as a server that is down. @default ignored */
+  readonly onWarning?: (warning: string) => void;
+}
+
+/** What `apply` has done with a pipeline. */
+export type Applied = "created" | "updated" | "unchanged";
 
 /** Throws if the pipeline has an unknown field, which the encoder would drop. */
 export function pipelineMessage(

@@ -14,7 +14,16 @@ import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
  */
 const layers: readonly (readonly string[])[] = [
   ["lib/pack/"],
-  ["mod.ts", "server.ts", "clients/ctl/", "lib/sidecar/main.ts"],
+  [
+    "mod.ts",
+    "server.ts",
+    "clients/ctl/",
+    "lib/sidecar/main.ts",
+    // These exports take a pipeline in the form of a file, and load the code of the commands for it.
+    "clients/admin_client.ts",
+    "clients/run_once.ts",
+    "lib/router/router_server.ts",
+  ],
   ["lib/cli/"],
   ["lib/sidecar/"],
   ["lib/router/"],
@@ -76,7 +85,8 @@ const reExporters = [
   "lib/net/runtime/grpc.ts",
   "lib/connector/connector.ts",
 ];
-const generated = /^proto\/(messages\/|descriptor_set\.ts$)/;
+const generated =
+  /^proto\/(messages\/|descriptor_set\.ts$)|^clients\/forms\/pipeline\.ts$/;
 const linesMax = 400;
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */

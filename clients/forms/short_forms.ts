@@ -77,6 +77,12 @@ function functionFields(
       ? faults.add(path, `must be code, or { file: ${form} }`, form)
       : { code: form };
   }
+  if (typeof form === "function") {
+    return faults.addDescription(
+      path,
+      "must be code as text, or { file: PATH }, because it runs in a process of its own",
+    );
+  }
   if (!isMapping(form) || !Object.hasOwn(form, "file")) return form;
   const { file, ...rest } = form;
   if (typeof file !== "string" || Object.hasOwn(rest, "code")) {

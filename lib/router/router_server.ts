@@ -2,6 +2,9 @@
  * The router as a library: options in, a running router out. lib/router/running_router.ts has its
  * parts and their order.
  */
+import type { Pipeline } from "../../clients/forms/pipeline.ts";
+import type { Applied } from "../../clients/pipeline_init.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
 import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
 import {
@@ -67,6 +70,34 @@ export class RouterServer implements AsyncDisposable {
       // Other errors of the start are consequences of this one.
       throw this.#failure ?? error;
     }
+  }
+
+  /**
+   * Creates or replaces a pipeline, as `conveyor serve FILE` does. It takes the values of a pipeline
+   * file, or its text. The router must have started. Warnings go to its log.
+   */
+  async apply(pipeline: Pipeline | string): Promise<Applied> {
+    const { signal } = this.#stopping;
+    if (!this.#starting || signal.aborted) {
+      const reason = signal.aborted
+        ? "is closed"
+        : "has not started; call start() first";
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot apply a pipeline: the router ${reason}`,
+      );
+    }
+    const [{ parts }, { loadGiven }, { applyInside }] = await Promise.all([
+      this.#starting,
+      import("../../clients/ctl/pipeline_file/pipeline_file.ts"),
+      import("../../clients/ctl/serve/apply_inside.ts"),
+    ]);
+    const loaded = await loadGiven(
+      pipeline,
+      (each) => parts.grants.requireReference(each),
+    );
+    const context = { signal, metadata: {}, peer: "", caller: "RouterServer" };
+    return await applyInside(parts, loaded, context);
   }
 
   /** Starts the router and resolves when it has closed. Rejects if the router stopped by itself. */

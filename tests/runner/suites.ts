@@ -40,6 +40,7 @@ export const slowFiles: readonly string[] = [
   "integration/grow",
   "integration/killed_server",
   "integration/late_writes",
+  "integration/library",
   "integration/manual",
   "integration/met_stray",
   "integration/mutated_calls",

@@ -4,9 +4,9 @@ import type { Plan } from "../../../lib/plan/plan.ts";
 import { hostedPlans } from "../../../lib/plan/stored_plan.ts";
 import { OnceRun } from "../../../lib/router/local/once_run.ts";
 import type { Call } from "../command.ts";
-import { endSignal, jobIn, store, waitOf } from "../once/local_job.ts";
+import { endSignal, requireEnd, store, waitOf } from "../once/local_job.ts";
 import { findingsOf } from "../once/run_findings.ts";
-import { chosen } from "../pipeline_file/chosen_pipeline.ts";
+import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import { LocalLetters } from "./local_letters.ts";
 
 /** Runs `replay` as `once` runs a pipeline: it ends if a server stays away, and the sinks finish their work. */
@@ -16,12 +16,15 @@ export async function replayLocally(
 ): Promise<void> {
   const { flags, session, note } = call;
   const waitMs = waitOf(flags), path = flags.text("file");
-  const file = path === undefined ? undefined : await jobIn(call, path);
+  const file = path === undefined
+    ? undefined
+    : await chosenPipeline({ ...call, words: [path] });
+  if (file) requireEnd(file);
   await using stack = new AsyncDisposableStack();
   const signal = endSignal(call, stack);
   const router = await session.local(), { records } = router;
   const warn = (text: string): void => note(`Warning: ${text}`);
-  if (file) await store(call, router, file, warn);
+  if (file) await store(router, file, session.patient, warn);
   const options = { waitMs, signal, progress: () => {} };
   const runs = new Map<Plan, OnceRun>();
   for (const plan of hostedPlans(records.state.pipelines.list())) {

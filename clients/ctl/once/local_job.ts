@@ -1,48 +1,45 @@
 /** What `once` and a replay on a data directory share: their flags, their signals, and the stored pipeline. */
 import process from "node:process";
-import {
-  asConveyorError,
-  Code,
-  invalidArgument,
-} from "../../../lib/base/errors.ts";
-import { configureLog } from "../../../lib/base/log.ts";
+import { invalidArgument } from "../../../lib/base/errors.ts";
 import { onEndSignal } from "../../../lib/base/platform.ts";
 import { msOf } from "../../../lib/base/wire_time.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
+import type { CallOptions } from "../../../lib/net/transport.ts";
 import { endlessFaults } from "../../../lib/plan/once_checks.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import { storedPlan } from "../../../lib/plan/stored_plan.ts";
+import { ownRunKey } from "../../../lib/router/handlers/audit.ts";
 import type { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import { durationRule, readDuration } from "../../../proto/time_text.ts";
 import { AdminClient } from "../../admin_client.ts";
+import { onceWaitMs } from "../../limits.ts";
 import type { Call } from "../command.ts";
-import { chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
-import { applied } from "../pipelines/apply.ts";
+import { applied } from "../pipelines/applied.ts";
 
-/** The pipeline of a file. Throws InvalidArgument if it cannot run once. */
-export async function jobIn(call: Call, path: string): Promise<FilePipeline> {
-  const file = await chosenPipeline({ ...call, words: [path] });
-  const endless = endlessFaults(file.plan);
-  if (endless.length > 0) throw file.refusal(endless);
-  return file;
+/** Throws InvalidArgument if the pipeline cannot run once. */
+export function requireEnd({ plan, refusal }: FilePipeline): void {
+  const endless = endlessFaults(plan);
+  if (endless.length > 0) throw refusal(endless);
 }
 
 /** Stores the pipeline, whatever its `enabled` says. Each run gets the warnings of `apply`, not only the first. */
 export async function store(
-  { session }: Call,
   { transport, records }: LocalRouter,
   { config, refusal }: Pick<FilePipeline, "config" | "refusal">,
+  options: CallOptions,
   onWarning: (warning: string) => void,
 ): Promise<Plan> {
   const warnings = new Set<string>();
-  // The user has only run a file, so the audit line of this change would be noise.
-  configureLog({ level: "WARN" });
   try {
     const outcome = await applied(
       new AdminClient(transport),
-      { ...config, enabled: true },
-      { ...session.patient, onWarning: (warning) => warnings.add(warning) },
+      { config: { ...config, enabled: true }, refusal },
+      {
+        ...options,
+        metadata: { [ownRunKey]: "true" },
+        onWarning: (warning) => warnings.add(warning),
+      },
     );
     const plan = storedPlan(records.state.pipelines.get(config.id)!);
     // The run itself reports a stage that cannot work.
@@ -51,18 +48,14 @@ export async function store(
     for (const warning of found ? found.warnings : []) warnings.add(warning);
     await records.supervisor.caughtUp();
     return plan;
-  } catch (thrown) {
-    const { code, details } = asConveyorError(thrown);
-    const isTold = code === Code.InvalidArgument && details.length > 0;
-    throw isTold ? refusal(details) : thrown;
   } finally {
-    configureLog();
     for (const warning of warnings) onWarning(warning);
   }
 }
 
 export function waitOf(flags: Flags): number {
-  const text = flags.text("wait") ?? "1m";
+  const text = flags.text("wait");
+  if (text === undefined) return onceWaitMs;
   const waitMs = msOf(readDuration(text)) ?? -1;
   if (waitMs >= 0) return waitMs;
   throw invalidArgument("--wait", durationRule, text);

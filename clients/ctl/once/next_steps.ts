@@ -58,8 +58,11 @@ export function gapSteps({ plan, flags }: Run): readonly string[] {
 }
 
 /** The way out of a gap names a command for a router. */
-export function onDirectory({ flags }: Run, wayOut: string): string {
-  const place = flagWords("data-dir", flags.text("data-dir"));
+export function onDirectory(
+  dataDir: string | undefined,
+  wayOut: string,
+): string {
+  const place = flagWords("data-dir", dataDir);
   return wayOut.replace(
     /conveyor recopy [^"]+$/,
     (command) => [command, ...place].join(" "),

@@ -9,8 +9,8 @@ export async function once(call: Call): Promise<void> {
   const workers = localWorkers();
   try {
     workers.startSpares(usualWorkers);
-    const { runOnce } = await import("./once_job.ts");
-    await runOnce(call, workers);
+    const { onceCommand } = await import("./once_command.ts");
+    await onceCommand(call, workers);
   } finally {
     workers.close();
   }

@@ -1,12 +1,8 @@
-/** The steps of `once`. Only Deno can import this file. */
+/** The steps of `once` and `runOnce`. Only Deno can import this file. */
 import { systemClock } from "../../../lib/base/clock.ts";
-import {
-  Code,
-  ConveyorError,
-  messageOf,
-  notAccepted,
-} from "../../../lib/base/errors.ts";
+import { Code, ConveyorError, messageOf } from "../../../lib/base/errors.ts";
 import { timestampOf } from "../../../lib/base/wire_time.ts";
+import type { CallOptions } from "../../../lib/net/transport.ts";
 import { removalFaults } from "../../../lib/plan/once_checks.ts";
 import {
   cursorFaults,
@@ -23,25 +19,37 @@ import { ReplacedTables } from "../../../lib/router/local/replaced_tables.ts";
 import { ReplayStatus } from "../../../proto/messages/dead_letters.ts";
 import { AdminClient } from "../../admin_client.ts";
 import { DeadLetterClient } from "../../dead_letter_client.ts";
-import type { Call } from "../command.ts";
+import type { RunOnceOptions } from "../../run_once.ts";
 import { LocalLetters } from "../letters/local_letters.ts";
-import { endSignal, jobIn, store, waitOf } from "./local_job.ts";
-import { ProgressLine, reportRun } from "./once_report.ts";
+import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
+import { requireEnd, store } from "./local_job.ts";
+import { type Outcome, outcomeOf } from "./outcome.ts";
 import { RunWarnings } from "./run_warnings.ts";
 
-export async function runOnce(
-  call: Call,
-  workers: ConnectorWorkers,
-): Promise<void> {
-  const { flags, words: [path] } = call;
+export interface Job
+  extends
+    OnceOptions,
+    Pick<RunOnceOptions, "dataDir" | "replay" | "fromSource"> {
+  readonly workers: ConnectorWorkers;
+  /** For the call that stores the pipeline. */
+  readonly storing: CallOptions;
+  readonly onWarning: (warning: string) => void;
+  /** Gets the names of all that a killed process would leave behind. */
+  readonly borrowed?: string[];
+}
+
+/** `stack` cleans up, so that the caller can report first. */
+export async function runJob(
+  pipeline: FilePipeline,
+  options: Job,
+  stack: AsyncDisposableStack,
+): Promise<Outcome> {
   const startMs = systemClock.monotonicMs();
-  const replayed = flags.text("replay");
-  if (flags.isSet("from-source") && replayed === undefined) {
-    throw notAccepted("--from-source", "it needs --replay");
-  }
-  const waitMs = waitOf(flags);
-  const { plan: written, refusal } = await jobIn(call, path!);
-  const tables = new ReplacedTables(written), givenDir = flags.text("data-dir");
+  const { dataDir: givenDir, replay: replayed, borrowed = [] } = options;
+  const { waitMs, workers, storing } = options;
+  const { plan: written, refusal } = pipeline;
+  requireEnd(pipeline);
+  const tables = new ReplacedTables(written);
   const partial = replayed !== undefined
     ? replayFaults(written)
     : givenDir !== undefined
@@ -57,20 +65,12 @@ export async function runOnce(
   const buffer = isBorrowing || dataDir ? written.config.buffer : undefined;
   const config = { ...written.config, buffer };
 
-  await using stack = new AsyncDisposableStack();
-  const line = stack.use(new ProgressLine());
-  const warnings = stack.use(new RunWarnings(call.note));
+  const warnings = stack.use(new RunWarnings(options.onWarning));
   if (dataDir !== givenDir) {
     warnings.add(
       'Ignoring --data-dir: a run with "replace" reads all its input, and keeps no state',
     );
   }
-  const borrowed: string[] = [];
-  const options: OnceOptions = {
-    waitMs,
-    signal: endSignal(call, stack, borrowed),
-    progress: (...now) => line.show(...now),
-  };
   const router = stack.use(
     await LocalRouter.start({
       dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
@@ -87,7 +87,7 @@ export async function runOnce(
     borrowed.push(...places.names);
     stack.defer(async () => (await places.remove()).forEach(warnings.add));
   }
-  const plan = await store(call, router, { config, refusal }, warnings.add);
+  const plan = await store(router, { config, refusal }, storing, warnings.add);
   const run = new OnceRun(router, plan.running.pipeline!, options);
   const letters = new LocalLetters(router.records, plan);
   const sinceMs = systemClock.nowMs();
@@ -101,7 +101,7 @@ export async function runOnce(
     );
   }
   const working = file
-    ? run.watch(replay(call, router, config.id, sinceMs, warnings))
+    ? run.watch(replay(options, router, config.id, sinceMs, warnings))
     : run.read();
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
@@ -114,10 +114,11 @@ export async function runOnce(
       await tables.replace(router.records, options);
     })
     .then(() => undefined, (error) => error);
-  line.clear();
   router.failed.throwIfAborted();
-  await reportRun(call, {
+  return await outcomeOf({
     plan,
+    dataDir,
+    readsAll: isBorrowing,
     counts: { ...run.counts, ...file && { read: file.loaded } },
     stages: run.reports,
     elapsedMs: systemClock.monotonicMs() - startMs,
@@ -131,7 +132,7 @@ export async function runOnce(
 
 /** Replays the dead letters that were loaded from `sinceMs` on. The report lists the letters that stay. */
 async function replay(
-  { flags }: Call,
+  { fromSource = false }: Job,
   { transport, records }: LocalRouter,
   pipelineId: string,
   sinceMs: number,
@@ -141,7 +142,7 @@ async function replay(
   records.flow.endLingering();
   const results = new DeadLetterClient(transport).replay(
     { pipelineId, failedFrom: timestampOf(sinceMs) },
-    { fromSource: flags.isSet("from-source") },
+    { fromSource },
   );
   for await (const { status, errorMessage } of results) {
     if (status === ReplayStatus.Refused) warnings.add(errorMessage);

@@ -1,14 +1,14 @@
-/** The warnings of a run, with those of its log. They go to standard error at once, and into `-o json`. */
+/** The warnings of a run, with those of its log. They are reported at once, and again in its result. */
 import { onWarning } from "../../../lib/base/log.ts";
 import { runWarningsMax } from "../../limits.ts";
 
 export class RunWarnings implements Disposable {
-  readonly #note: (line: string) => void;
+  readonly #warn: (text: string) => void;
   readonly #texts = new Set<string>();
   readonly [Symbol.dispose]: () => void = onWarning((text) => this.#keep(text));
 
-  constructor(note: (line: string) => void) {
-    this.#note = note;
+  constructor(warn: (text: string) => void) {
+    this.#warn = warn;
   }
 
   get list(): readonly string[] {
@@ -16,7 +16,7 @@ export class RunWarnings implements Disposable {
   }
 
   readonly add = (text: string): void => {
-    if (!this.#texts.has(text)) this.#note(`Warning: ${text}`);
+    if (!this.#texts.has(text)) this.#warn(text);
     this.#keep(text);
   };
 

@@ -13,9 +13,11 @@ import {
   visit,
 } from "yaml";
 import {
+  asConveyorError,
   Code,
   ConveyorError,
   type FieldViolation,
+  invalidArgument,
   messageOf,
 } from "../../../lib/base/errors.ts";
 import {
@@ -29,6 +31,7 @@ import type {
 } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
+import type { Pipeline } from "../../forms/pipeline.ts";
 import { optionsText } from "../../forms/short_forms.ts";
 import { writeForm } from "../../forms/write_form.ts";
 import { FormNodes } from "./form_nodes.ts";
@@ -56,32 +59,73 @@ export async function loadPipelines(
 ): Promise<FilePipeline[]> {
   const loaded: FilePipeline[] = [];
   for (const pipeline of readPipelines(file, text, requireGrant)) {
-    const stages = [...pipeline.config.stages];
-    const faults: FieldViolation[] = [];
-    for (const [at, stage] of stages.entries()) {
-      if (!stage.function || !needsBundle(stage.function.code)) continue;
-      const { bundleFunction } = await import(
-        "../../../lib/cli/function_bundle.ts"
-      );
-      try {
-        const code = await bundleFunction(
-          dirname(file),
-          pipeline.functionFiles[at],
-          stage.function.code,
-        );
-        stages[at] = { ...stage, function: { ...stage.function, code } };
-      } catch (error) {
-        // Such code has always worked without a bundler. If a name is a value, loading it fails.
-        if (mayImportOnlyTypes(stage.function.code)) continue;
-        const description = `cannot be bundled: ${messageOf(error)}`;
-        faults.push({ field: `stages[${at}].function`, description });
-      }
-    }
-    if (faults.length > 0) throw pipeline.refusal(faults);
-    const plan = pipeline.plan.withStages(stages);
-    loaded.push({ ...pipeline, plan, config: plan.config });
+    loaded.push(await withBundles(file, pipeline));
   }
   return loaded;
+}
+
+/** The one pipeline that a program gives, as values or as text. Its paths start at the current folder. */
+export async function loadGiven(
+  given: Pipeline | string,
+  requireGrant?: RequireGrant,
+): Promise<FilePipeline> {
+  const file = "text";
+  if (typeof given !== "string") {
+    const read = readPipeline(file, noText, given, requireGrant);
+    if (read instanceof ConveyorError) throw read;
+    return await withBundles(file, read);
+  }
+  if (/^\S+\.(ya?ml|json)$/.test(given)) {
+    throw invalidArgument(
+      "pipeline",
+      "must be the text of a file, not its path",
+      given,
+    );
+  }
+  const found = await loadPipelines(file, given, requireGrant);
+  if (found.length === 1) return found[0]!;
+  throw invalidArgument("pipeline", "must contain one pipeline", found.length);
+}
+
+/** A router's error, with the lines of its faults if it names any. */
+export function withLines(
+  { refusal }: Pick<FilePipeline, "refusal">,
+  thrown: unknown,
+): ConveyorError {
+  const error = asConveyorError(thrown), { code, details } = error;
+  return code === Code.InvalidArgument && details.length > 0
+    ? refusal(details)
+    : error;
+}
+
+async function withBundles(
+  file: string,
+  pipeline: FilePipeline,
+): Promise<FilePipeline> {
+  const stages = [...pipeline.config.stages];
+  const faults: FieldViolation[] = [];
+  for (const [at, stage] of stages.entries()) {
+    if (!stage.function || !needsBundle(stage.function.code)) continue;
+    const { bundleFunction } = await import(
+      "../../../lib/cli/function_bundle.ts"
+    );
+    try {
+      const code = await bundleFunction(
+        dirname(file),
+        pipeline.functionFiles[at],
+        stage.function.code,
+      );
+      stages[at] = { ...stage, function: { ...stage.function, code } };
+    } catch (error) {
+      // Such code has always worked without a bundler. If a name is a value, loading it fails.
+      if (mayImportOnlyTypes(stage.function.code)) continue;
+      const description = `cannot be bundled: ${messageOf(error)}`;
+      faults.push({ field: `stages[${at}].function`, description });
+    }
+  }
+  if (faults.length > 0) throw pipeline.refusal(faults);
+  const plan = pipeline.plan.withStages(stages);
+  return { ...pipeline, plan, config: plan.config };
 }
 
 /** Reads all pipelines in a file's text, in order. InvalidArgument lists every fault. */
@@ -106,7 +150,16 @@ export function readPipelines(
   }) as Document.Parsed[];
   const pipelines = documents.flatMap((document) =>
     rootsOf(file, lines, document).map(({ nodes, form }) =>
-      readPipeline(file, lines, nodes, form, requireGrant)
+      readPipeline(
+        file,
+        {
+          placeOf: (field) =>
+            `${file}:${lines.linePos(nodes.offsetOf(field)).line}: `,
+          sourceOf: (field) => nodes.sourceOf(field),
+        },
+        form,
+        requireGrant,
+      )
     )
   );
   const refused = pipelines.filter((each) => each instanceof ConveyorError);
@@ -220,10 +273,17 @@ function formOf(file: string, document: Document.Parsed): unknown {
   }
 }
 
+/** Where a field stands in the text of its pipeline, and how it is written there. */
+interface Written {
+  readonly placeOf: (field: string) => string;
+  readonly sourceOf: (field: string) => string | undefined;
+}
+
+const noText: Written = { placeOf: () => "", sourceOf: () => undefined };
+
 function readPipeline(
   file: string,
-  lines: LineCounter,
-  nodes: FormNodes,
+  { placeOf, sourceOf }: Written,
   form: unknown,
   requireGrant: RequireGrant | undefined,
 ): FilePipeline | ConveyorError {
@@ -232,10 +292,9 @@ function readPipeline(
     ? `pipeline "${id}"`
     : "a pipeline";
   const refusal: FilePipeline["refusal"] = (faults) => {
-    const told = faults.map(({ field, description }) => {
-      const { line } = lines.linePos(nodes.offsetOf(field));
-      return `\n  ${file}:${line}: ${`${field} ${description}`.trimStart()}`;
-    });
+    const told = faults.map(({ field, description }) =>
+      `\n  ${placeOf(field)}${`${field} ${description}`.trimStart()}`
+    );
     return new ConveyorError(
       Code.InvalidArgument,
       `Cannot accept ${what}:${told.join("")}`,
@@ -245,7 +304,7 @@ function readPipeline(
   const read = readForm<PipelineConfig>(
     pipelineType,
     form,
-    (path) => nodes.sourceOf(path),
+    sourceOf,
     file,
     requireGrant,
   );

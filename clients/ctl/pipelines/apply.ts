@@ -7,17 +7,15 @@ import {
 } from "../../../lib/base/errors.ts";
 import { denoVersion } from "../../../lib/base/platform.ts";
 import { hasDeno, runInDeno } from "../../../lib/cli/deno_launcher.ts";
-import { hostedCount } from "../../../lib/metadata/state/pipeline_outline.ts";
-import { keyWarnings } from "../../../lib/plan/key_collisions.ts";
-import { Plan } from "../../../lib/plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
-import type { AdminClient, ChangePipelineOptions } from "../../admin_client.ts";
+import type { AdminClient } from "../../admin_client.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import { applied, plansOnce } from "./applied.ts";
 import { dryRun } from "./dry_run.ts";
 import { noteMissingServices } from "./missing_services.ts";
-import { isUnchanged, pipelineDiff } from "./pipeline_diff.ts";
+import { pipelineDiff } from "./pipeline_diff.ts";
 import { changeOptions } from "./pipelines.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
 
@@ -76,10 +74,15 @@ async function applyAll(
 ): Promise<readonly PipelineConfig[]> {
   const accepted: PipelineConfig[] = [];
   const plans = plansOnce(admin);
-  for (const { config, refusal } of pipelines) {
-    const { id, enabled } = config;
+  for (const pipeline of pipelines) {
+    const { config } = pipeline, { id, enabled } = config;
     try {
-      const outcome = await applied(admin, config, changeOptions(call), plans);
+      const outcome = await applied(
+        admin,
+        pipeline,
+        changeOptions(call),
+        plans,
+      );
       call.say(
         `pipeline "${id}" ${outcome}${enabled ? "" : ", and is disabled"}`,
       );
@@ -88,39 +91,8 @@ async function applyAll(
       const error = asConveyorError(thrown);
       // Without a router, the other pipelines would fail in the same way.
       if (error.code === Code.Unavailable) throw error;
-      const told = error.code === Code.InvalidArgument &&
-        error.details.length > 0;
-      call.fail(told ? refusal(error.details) : error);
+      call.fail(error);
     }
   }
   return accepted;
-}
-
-type StoredPlans = () => Promise<readonly Plan[]>;
-
-/** Lists the pipelines of the cluster at the first call only, because one `apply` can have thousands. */
-function plansOnce(admin: AdminClient): StoredPlans {
-  let plans: readonly Plan[] | undefined;
-  return async () =>
-    plans ??= (await admin.listPipelines(true)).map((each) => new Plan(each));
-}
-
-export async function applied(
-  admin: AdminClient,
-  config: PipelineConfig,
-  options: ChangePipelineOptions,
-  plans: StoredPlans = plansOnce(admin),
-): Promise<"created" | "updated" | "unchanged"> {
-  const stored = (await admin.getPipeline(config.id))?.config;
-  if (stored && isUnchanged(stored, config)) {
-    const all = hostedCount(stored) > 0 ? await plans() : [];
-    const plan = new Plan(stored);
-    for (const warning of [...plan.warnings, ...keyWarnings(plan, all)]) {
-      options.onWarning?.(warning);
-    }
-    return "unchanged";
-  }
-  return await admin.putPipeline(config, options) === 1n
-    ? "created"
-    : "updated";
 }

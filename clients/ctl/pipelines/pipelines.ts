@@ -7,11 +7,11 @@ import {
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type {
   AdminClient,
-  ChangePipelineOptions,
   GetPipelineOptions,
   PipelineDescription,
 } from "../../admin_client.ts";
 import { writeForm } from "../../forms/write_form.ts";
+import type { ChangePipelineOptions } from "../../pipeline_init.ts";
 import type { Call } from "../command.ts";
 import { pipelineType, saysAll } from "../pipeline_file/pipeline_file.ts";
 

@@ -2,24 +2,14 @@
  * Applies the files of `serve` to its router. A wrong file changes nothing, and does not stop a router
  * that has pipelines: after a crash they must run again, whatever the folder has by then.
  */
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-} from "../../../lib/base/errors.ts";
+import { asConveyorError, ConveyorError } from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
 import type { CallContext } from "../../../lib/net/rpc/handler.ts";
-import { configOf } from "../../../lib/plan/stored_plan.ts";
-import {
-  type RouterParts,
-  routerParts,
-} from "../../../lib/router/router_parts.ts";
+import { routerParts } from "../../../lib/router/router_parts.ts";
 import type { RouterServer } from "../../../lib/router/router_server.ts";
-import type { PipelineConfig } from "../../../proto/messages/router.ts";
-import { serveAttempts } from "../../limits.ts";
 import { readText } from "../files.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
-import { isUnchanged } from "../pipelines/pipeline_diff.ts";
+import { applyInside } from "./apply_inside.ts";
 
 const hasHangup = Deno.build.os !== "windows";
 
@@ -92,13 +82,10 @@ export class ServedFiles {
         readText,
         (each) => parts.grants.requireReference(each),
       );
-      for (const { config, refusal } of pipelines) {
-        await this.#store(parts, config).catch((thrown) => {
-          const error = asConveyorError(thrown);
-          const hasPlaces = error.code === Code.InvalidArgument &&
-            error.details.length > 0;
-          errors.push(hasPlaces ? refusal(error.details) : error);
-        });
+      for (const pipeline of pipelines) {
+        await applyInside(parts, pipeline, this.#context).catch((error) =>
+          errors.push(asConveyorError(error))
+        );
       }
       const ids = new Set(pipelines.map(({ config }) => config.id));
       const others = parts.replicated.state.pipelines.list()
@@ -115,35 +102,5 @@ export class ServedFiles {
       errors.push(asConveyorError(error));
     }
     return errors;
-  }
-
-  /** All routers of a cluster can get SIGHUP at once. The expected version lets only one of them write. */
-  async #store(
-    { admin, replicated }: RouterParts,
-    config: PipelineConfig,
-  ): Promise<void> {
-    const [context, pipelineId] = [this.#context, config.id];
-    const request = { pipelineId, config, restoredVersion: 0n };
-    for (let attempt = 1;; attempt++) {
-      const { pipelines } = await replicated.upToDate(context.signal);
-      const stored = pipelines.get(pipelineId);
-      if (stored && isUnchanged(configOf(stored), config)) return;
-      const { success, error = "", warnings = [] } = stored
-        ? await admin.updatePipeline(
-          { ...request, expectedVersion: BigInt(stored.version) },
-          context,
-        )
-        : await admin.createPipeline(request, context);
-      for (const warning of warnings) {
-        log.warn("Pipeline applied with a warning", {
-          pipeline: pipelineId,
-          warning,
-        });
-      }
-      if (success) return;
-      if (attempt === serveAttempts) {
-        throw new ConveyorError(Code.FailedPrecondition, error);
-      }
-    }
   }
 }

@@ -58,6 +58,8 @@ const service: Service<TransformServiceMethods> = encodableResults(
 export interface TransformContext {
   /** Settings of the pipeline's stage. */
   readonly config: { readonly [name: string]: string };
+  /** The values of the `secrets` of a `function` stage. Absent if it has none, and in a service. */
+  readonly secrets?: { readonly [name: string]: string };
   /** Aborts when the caller no longer waits for the result. */
   readonly signal: AbortSignal;
 }

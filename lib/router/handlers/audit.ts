@@ -3,14 +3,18 @@ import { log, type LogFields } from "../../base/log.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { authorCharsMax } from "../limits.ts";
 
+/** Marks the calls by which `once` stores its own pipeline. They get no line. A call through a port always gets one. */
+export const ownRunKey = "conveyor-own-run";
+
 type Caller = Pick<CallContext, "peer" | "caller">;
 
 /** Logs a change that has happened. `action` is the command of `ctl` for it: "offsets reset". */
 export function audit(
-  context: Caller,
+  context: Caller & Partial<Pick<CallContext, "metadata">>,
   action: string,
   fields: LogFields,
 ): void {
+  if (context.peer === "loopback" && context.metadata?.[ownRunKey]) return;
   log.info("Audit", { action, ...fields, by: authorOf(context) });
 }
 

@@ -28,8 +28,17 @@ Deno.test("conveyor reads its command line, and once starts its Workers, without
 
 Deno.test("once runs its router without grpc-js", () => {
   const loaded = loadedBy(
-    "clients/ctl/once/once_job.ts",
+    "clients/ctl/once/once_command.ts",
     "lib/router/running_router.ts",
   );
   assertEquals(loaded.filter((path) => path.startsWith("@grpc/")), []);
+});
+
+Deno.test("the library loads the reader of pipeline files and the steps of once only for a call", () => {
+  assertEquals(
+    loadedBy("mod.ts").filter((path) =>
+      /^clients\/ctl\/|^yaml$|forms\/pipeline/.test(path)
+    ),
+    [],
+  );
 });

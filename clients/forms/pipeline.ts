@@ -1,0 +1,1874 @@
+// deno-fmt-ignore-file
+// Written by "deno task options". Do not edit.
+
+/** A pipeline, with the names and values of a pipeline file. */
+export type Pipeline = {
+  /** Id of the pipeline, unique in the cluster. Empty in CreatePipeline: the router makes one. */
+  id: string;
+  /** Name for people. */
+  name?: string | undefined;
+  /** Description for people. */
+  description?: string | undefined;
+  /** The stages, with at least one source and one sink. */
+  stages?: ReadonlyArray<PipelineStage> | undefined;
+  /** Connections between stages. */
+  edges?: ReadonlyArray<{
+    /** Id of the first stage. If to_stage is empty, this can be a chain of stages: "a -> b -> c". */
+    from_stage?: string | undefined;
+    /** Id of the next stage. */
+    to_stage?: string | undefined;
+    /** Records that follow the edge; absent: all. */
+    condition?: PipelineCondition | undefined;
+  } | string> | undefined;
+  /** Whether the pipeline takes records. */
+  enabled?: boolean | undefined;
+  /** Data that tools store with the pipeline. The router does not use it. */
+  metadata?: { [name: string]: string } | undefined;
+  /** Storage of dead letters; absent: the built-in store with default limits. */
+  dead_letter?: {
+    /** Name of a sink service that stores them; empty: the built-in store. */
+    sink_service?: string | undefined;
+    /** Largest number of dead letters of the pipeline in the built-in store; 0: the router's default. */
+    max_records?: number | `\${${string}}` | undefined;
+    /** How long dead letters are kept; absent: the router's default. */
+    max_age?: string | undefined;
+    /** A sink connector that stores them, each as one JSON object; absent: none. */
+    connector?: PipelineConnector | undefined;
+  } | undefined;
+  /** What to do with a record that matches no edge and no rule. */
+  unrouted?: "filter" | "dead_letter" | undefined;
+  /** A durable buffer between the sources and the other stages; absent: records are in memory only. */
+  buffer?: {
+    /** Keeps the records of a pipeline in a NATS JetStream stream. */
+    jetstream?: {
+      /** The `host:port` of each server. The connector dials no others. */
+      servers: ReadonlyArray<string>;
+      /** The user to log in as. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** A login by token. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      token?: string | undefined;
+      /** The text of a `.creds` file: `"${file:/run/secrets/nats.creds}"`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      credentials?: string | undefined;
+      /** Requires TLS. `{}` is enough. Default: if the server offers it. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** A name that no other pipeline, cluster or program uses. */
+      stream: string;
+      /** Partitions for each source stage. The routers share them. @default 4 */
+      partitions?: number | `\${${string}}` | undefined;
+      /** Copies of the stream. The default applies only when the stream is created. Default: 3 with three or more `servers`, else 1. */
+      replicas?: number | `\${${string}}` | undefined;
+      /** The size of the stream. An update can raise it, but not lower it. @default 1073741824 */
+      max_bytes?: number | `\${${string}}` | undefined;
+      /** URLs of the monitoring ports. Unless they show `sync_interval: always`, `apply` and the log warn. */
+      monitoring?: ReadonlyArray<string> | undefined;
+      /** Adds the metadata `conveyor.source_id`, `conveyor.partition` and `conveyor.sequence`. @default false */
+      id_metadata?: boolean | undefined;
+      /** Sources wait, and the stages empty the stream. @default false */
+      drain?: boolean | undefined;
+      /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+      on_gap?: "stop" | "continue" | undefined;
+    } | undefined;
+  } | undefined;
+};
+
+/** A stage of a `Pipeline`. */
+export type PipelineStage = {
+  /** Id of the stage, unique in its pipeline. Never empty. */
+  id?: string | undefined;
+  /** Name for people. */
+  name?: string | undefined;
+  /** Type of the stage. */
+  stage_type?: "source" | "transform" | "sink" | "lookup" | undefined;
+  /** Selects the services that process its records. */
+  service_selector?: {
+    /** Name of the service. For a source stage, this is also the source_id of sources that push without being registered. */
+    service_name?: string | undefined;
+    /** Only members of this group; empty: no restriction. */
+    group_id?: string | undefined;
+    /** Only services with all of these labels. A sink stage with the label "conveyor/delivery" = "pull" selects no service: consumers pull its records. */
+    labels?: { [name: string]: string } | undefined;
+    /** How calls are balanced between instances. */
+    load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | undefined;
+  } | undefined;
+  /** Rules that replace its edges. If the conditions of several rules hold, the one with the highest priority is used. */
+  routing_rules?: ReadonlyArray<{
+    /** Name for people. */
+    name?: string | undefined;
+    /** When the rule applies; absent: always. */
+    condition?: PipelineCondition | undefined;
+    /** Stages that get the record. Each needs an edge from this stage. */
+    target_stages?: ReadonlyArray<string> | undefined;
+    /** Rules with a higher priority are checked first, and equal ones in the order of the list. */
+    priority?: number | `\${${string}}` | undefined;
+  }> | undefined;
+  /** Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane. */
+  parallelism?: number | `\${${string}}` | undefined;
+  /** Settings for a transform, sent as transform_config. */
+  config?: { [name: string]: string } | undefined;
+  /** Settings of a lookup stage. */
+  lookup?: {
+    /** Metadata fields of the record that form the key, in this order. */
+    key_fields?: ReadonlyArray<string> | undefined;
+    /** Prefix for the names of the data found, when it is added to the metadata. */
+    output_prefix?: string | undefined;
+    /** What to do with records for which no data is found. */
+    on_miss?: "pass_through" | "drop" | "error" | undefined;
+    /** How long answers are cached; absent or 0: not at all. */
+    cache_ttl?: string | undefined;
+    /** Largest number of cached answers; 0: none. The least recently used one is removed first. */
+    cache_entries?: number | `\${${string}}` | undefined;
+  } | string | undefined;
+  /** How failed records are retried; absent: the router's default. */
+  retry?: {
+    /** Number of attempts, the first included, before a record becomes a dead letter; 0: the default. Attempts that fail because of the service, and not of the record, do not count. */
+    max_attempts?: number | `\${${string}}` | undefined;
+    /** Pause before the second attempt; absent: the default. */
+    initial_backoff?: string | undefined;
+    /** Longest pause; absent: the default. */
+    max_backoff?: string | undefined;
+    /** Factor between pauses, at least 1; jitter is added. 0: the default. */
+    multiplier?: number | `\${${string}}` | undefined;
+    /** Timeout of one attempt; absent: the default. */
+    attempt_timeout?: string | undefined;
+  } | undefined;
+  /** How records are batched into requests; absent: the router's default. */
+  batch?: {
+    /** Number of records. 0: a batch is sent when 500 records wait, and takes up to 2000 that already wait. */
+    max_records?: number | `\${${string}}` | undefined;
+    /** Bytes of serialized records; 0: 1 MiB. */
+    max_bytes?: number | `\${${string}}` | undefined;
+    /** How long a record may wait for others; absent: an idle lane sends at once. */
+    linger?: string | undefined;
+  } | undefined;
+  /** What to do with records while the service is not available. */
+  on_unavailable?: "block" | "dead_letter" | "drop" | undefined;
+  /** Largest number of records that wait before the stage; 0: the router's default. When it is reached, earlier stages wait. */
+  queue_records?: number | `\${${string}}` | undefined;
+  /** Whether a sink extends each idempotency key by the stages that the record has passed. Absent: as in the previous version of the stage; the router sets it for a new stage whose keys would collide. */
+  own_keys?: boolean | undefined;
+  /** Node ids of the routers that run its connector or function. Empty: all routers, or for a stage with local files the routers that have them. */
+  routers?: ReadonlyArray<number | `\${${string}}`> | undefined;
+  /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
+  connector?: PipelineConnector | undefined;
+  /** A transform that the router hosts, or a source if it has "every". */
+  function?: {
+    /** A TypeScript or JavaScript module whose default export is the function. */
+    code?: string | undefined;
+    /** Longest time for one record; absent: 5 s. */
+    timeout?: string | undefined;
+    /** Largest memory of the function in MiB; 0: 256. */
+    memory_mib?: number | `\${${string}}` | undefined;
+    /** The servers that the function can reach, as "host:port", or as "host" for port 443. */
+    hosts?: ReadonlyArray<string> | undefined;
+    /** Records that a function with hosts processes at the same time; 0: one. */
+    concurrency?: number | `\${${string}}` | undefined;
+    /** Requests a second that each router sends for the function; 0: no limit. */
+    rate?: number | `\${${string}}` | undefined;
+    /** Makes the function a source, which is polled at this interval. */
+    every?: string | undefined;
+    /** Texts with ${env:NAME} or ${file:PATH}, by name. The hosting router resolves them, and the function gets them as context.secrets. */
+    secrets?: { [name: string]: string } | undefined;
+    file?: string | undefined;
+  } | string | undefined;
+  /** A transform that drops duplicates. */
+  dedupe?: {
+    /** The fields that form the key, such as "json.id". Files can write one field without a list. */
+    key: ReadonlyArray<string> | string;
+    /** How long a key is remembered after its first record was settled. Required. */
+    within: string;
+    /** Largest number of keys; 0: 1,000,000. When it is reached, the oldest key is forgotten. */
+    max_keys?: number | `\${${string}}` | undefined;
+  } | undefined;
+  /** Name of a source. */
+  source?: string | undefined;
+  /** Name of a transform service. */
+  transform?: string | undefined;
+  /** Name of a lookup service. */
+  lookup_service?: string | undefined;
+  /** Name of a sink service. */
+  sink?: string | undefined;
+};
+
+/** The condition of an edge or of a routing rule. */
+export type PipelineCondition = {
+  /** True for every record. The text is ignored. */
+  always?: string | undefined;
+  /** True for this record type; "*" matches any characters. */
+  record_type?: string | undefined;
+  /** Tests an entry of the record's metadata. */
+  metadata_match?: {
+    /** Name of the entry. Records without it do not match. */
+    key?: string | undefined;
+    /** Pattern for the value: a text in which "*" matches any characters, or "re:" and an RE2 expression. The expression may match a part of the value; "^" and "$" anchor it to the ends. */
+    pattern: string;
+  } | undefined;
+  /** True if this CEL expression over `record` is true. If it does not compile, the pipeline is refused. If it fails on a record, it counts as false. A record has: type, source_id (string), partition, sequence (uint: 3u), key (bytes), metadata (map of strings), event_time (timestamp) and, if it is JSON, payload: record.payload.delay / 60 > 5. Arithmetic with JSON numbers uses doubles; comparisons of integers are exact. */
+  expression?: string | undefined;
+  /** True if all of these conditions are true. */
+  and?: {
+    /** The conditions; an empty list is true. */
+    conditions?: ReadonlyArray<PipelineCondition> | undefined;
+  } | undefined;
+  /** True if one of these conditions is true. */
+  or?: {
+    /** The conditions; an empty list is false. */
+    conditions?: ReadonlyArray<PipelineCondition> | undefined;
+  } | undefined;
+  /** True if this condition is false. */
+  not?: {
+    /** The condition. Required. */
+    condition?: PipelineCondition | undefined;
+  } | undefined;
+};
+
+/** One connector with its options, or only its name. */
+export type PipelineConnector = {
+  /** Inserts rows into a ClickHouse table. */
+  clickhouse?: {
+    /** The URL of the HTTP port. */
+    url: string;
+    /** Further headers of each request. */
+    headers?: { [name: string]: string } | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The user for basic authentication. */
+    username?: string | undefined;
+    /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** Compresses the body of each request, and sets `Content-Encoding`. */
+    compression?: "gzip" | "zstd" | undefined;
+    /** The database of the table. @default "default" */
+    database?: string | undefined;
+    /** An existing table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}_{{table}}`. */
+    table?: string | undefined;
+    /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
+    mirror?: boolean | undefined;
+    /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
+    replace_rows?: boolean | undefined;
+    /** Lets a mirror create columns of text for `numeric` without a precision, and for each key that is no integer or UUID. @default false */
+    keep_text?: boolean | undefined;
+    /** The value of each column: `{ total: json.order.total, at: event_time, body: text }`. Default: the fields of the payload. */
+    columns?: { [name: string]: string } | undefined;
+    /** A `String` column that gets the idempotency key. */
+    id_column?: string | undefined;
+    /** What happens to a field without a column. Default: `dead_letter`. */
+    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** Settings of the queries: `{ insert_quorum: 2 }`. */
+    settings?: { [name: string]: string | number | boolean } | undefined;
+  } | undefined;
+  /** Stores documents in Elasticsearch or OpenSearch. */
+  elasticsearch?: {
+    /** The URL of a node or a load balancer. */
+    url: string;
+    /** Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`. */
+    headers?: { [name: string]: string } | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The user for basic authentication. */
+    username?: string | undefined;
+    /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** Compresses the body of each request, and sets `Content-Encoding`. */
+    compression?: "gzip" | undefined;
+    /** An index, alias or data stream. It can have [placeholders](../connectors.md#placeholders): `logs-{{date}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    index?: string | undefined;
+    /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
+    mirror?: boolean | undefined;
+    /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
+    replace_rows?: boolean | undefined;
+    /** The document's id, such as `json.id`, `key` or `metadata.order`. Default: a digest of the idempotency key. */
+    id?: string | undefined;
+    /** What to do if the id exists. A data stream needs `nothing`. Default: `replace` with `id`, else `nothing`. */
+    on_conflict?: "nothing" | "replace" | undefined;
+    /** An ingest pipeline. */
+    pipeline?: string | undefined;
+    /** With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`. @default "dead_letter" */
+    tombstones?: "dead_letter" | "delete" | undefined;
+    /** What happens to a record that a data stream does not index, but keeps in its failure store. @default "dead_letter" */
+    failure_store?: "dead_letter" | "warn" | undefined;
+  } | undefined;
+  /** Stores documents in Elasticsearch or OpenSearch. */
+  opensearch?: {
+    /** The URL of a node or a load balancer. */
+    url: string;
+    /** Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`. */
+    headers?: { [name: string]: string } | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The user for basic authentication. */
+    username?: string | undefined;
+    /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** Compresses the body of each request, and sets `Content-Encoding`. */
+    compression?: "gzip" | undefined;
+    /** An index, alias or data stream. It can have [placeholders](../connectors.md#placeholders): `logs-{{date}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    index?: string | undefined;
+    /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
+    mirror?: boolean | undefined;
+    /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
+    replace_rows?: boolean | undefined;
+    /** The document's id, such as `json.id`, `key` or `metadata.order`. Default: a digest of the idempotency key. */
+    id?: string | undefined;
+    /** What to do if the id exists. A data stream needs `nothing`. Default: `replace` with `id`, else `nothing`. */
+    on_conflict?: "nothing" | "replace" | undefined;
+    /** An ingest pipeline. */
+    pipeline?: string | undefined;
+    /** With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`. @default "dead_letter" */
+    tombstones?: "dead_letter" | "delete" | undefined;
+    /** What happens to a record that a data stream does not index, but keeps in its failure store. @default "dead_letter" */
+    failure_store?: "dead_letter" | "warn" | undefined;
+  } | undefined;
+  /** Follows files or reads them once, and writes files. */
+  file?: {
+    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. */
+    path: string;
+    /** Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path. */
+    exclude?: ReadonlyArray<string> | undefined;
+    /** `true` waits for new lines and files. `false` reads what is new when the stage starts, and nothing later. @default false */
+    follow?: boolean | undefined;
+    /** `end` skips the lines that exist at the first start. Later files are read from their beginning. @default "beginning" */
+    start?: "beginning" | "end" | undefined;
+    /** A last line without a line end is taken after this time without a change, such as `5s`. Default: when the file looks finished. */
+    last_line_after?: string | undefined;
+    /** Joins the lines of an event, such as a stack trace, into one record. */
+    multiline?: {
+      /** An RE2 expression for the lines that begin an event, such as `^\d{4}-`. */
+      first_line?: string | undefined;
+      /** In its place: an expression for the lines that continue an event, such as `^\s`. */
+      next_line?: string | undefined;
+      /** An event ends after this time without a further line. @default "2s" */
+      timeout?: string | undefined;
+    } | undefined;
+    /** Removes a file when all its records are settled. Default: files stay. */
+    when_done?: {
+      /** `true` deletes the file. @default false */
+      delete?: boolean | undefined;
+      /** In its place: a folder on the same file system that gets the file. */
+      move_to?: string | undefined;
+      /** The file must not have changed for this time. @default "5s" */
+      after?: string | undefined;
+    } | undefined;
+    /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
+    folder_columns?: boolean | undefined;
+    /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
+    all_files?: boolean | undefined;
+    /** `container` reads the logs of container runtimes. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
+    format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "container" | undefined;
+    /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
+    encoding?: string | undefined;
+    /** Lines to skip at the start, such as a title above the header. @default 0 */
+    skip_lines?: number | `\${${string}}` | undefined;
+    /** Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs. Default: by the header. */
+    delimiter?: string | undefined;
+    /** How a quoted CSV field spells a quote: `""`, or also `\"` as in Spark. Default: by the rows. */
+    quote_escape?: "quote" | "backslash" | undefined;
+    /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
+    records_at?: string | undefined;
+    /** Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    types?: { [name: string]: {
+      /** The type of the column. @default "infer" */
+      type?: string | undefined;
+      /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
+      format?: string | undefined;
+      /** Numbers look like `1,5`. Default: `false`. */
+      decimal_comma?: boolean | undefined;
+      /** The comma, point, space or apostrophe between groups of three digits. */
+      thousands?: string | undefined;
+      /** The texts that mean NULL, such as `[NA]`. */
+      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
+      keep_empty?: boolean | undefined;
+    } | string } | string | undefined;
+    /** The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    sheet?: string | undefined;
+    /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
+    members?: ReadonlyArray<string> | undefined;
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: if the pipeline has had them so. */
+    avro_base64?: boolean | undefined;
+    /** The type of all records. Default: empty. */
+    record_type?: string | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have [placeholders](../connectors.md#placeholders). */
+    folder?: string | undefined;
+    /** Each batch is appended to this file, which may be rotated. It can be [one Parquet file](parquet.md#one-file). */
+    path?: string | undefined;
+    /** The format of the files. Default: `jsonl`, or by the name in `path`. */
+    format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
+    /** Compresses each new file, or the pages of `parquet`. Only these can have `snappy`. Default: none; `zstd` for `parquet`. */
+    compression?: "gzip" | "zstd" | "snappy" | undefined;
+    /** The same as `compression: gzip`. @default false */
+    gzip?: boolean | undefined;
+    /** `utf-8-bom` adds the byte order mark that Excel needs. @default "utf-8" */
+    encoding?: "utf-8" | "utf-8-bom" | undefined;
+    /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
+    delimiter?: string | undefined;
+    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
+    escape_formulas?: boolean | undefined;
+    /** The Avro schema of the rows. Required for `avro`. Default: inferred for `parquet`. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** For `parquet`: a registry that has the schema. */
+      registry?: {
+        /** The URL of a registry with Confluent's interface. */
+        url: string;
+        /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+        headers?: { [name: string]: string } | undefined;
+        /** Certificates for a URL with `https://`. */
+        tls?: {
+          /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+          ca?: string | undefined;
+          /** The client's certificate, as PEM text. */
+          cert?: string | undefined;
+          /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+          key?: string | undefined;
+        } | undefined;
+        /** The user for basic authentication. */
+        username?: string | undefined;
+        /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        password?: string | undefined;
+      } | undefined;
+      /** The subject in `registry`, such as `orders-value`. */
+      subject?: string | undefined;
+      /** For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes. Default: false. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+    } | undefined;
+    /** [Folders as Hive names them](parquet.md#partitions), such as `[date, json.country]`. */
+    partition_by?: ReadonlyArray<string> | undefined;
+    /** For `parquet`: [replaces small files by large ones](parquet.md#large-files). */
+    merge?: {
+      /** Files are merged when they have this size together. @default 67108864 */
+      bytes?: number | `\${${string}}` | undefined;
+      /** They are also merged when the first has this age. @default "15m" */
+      after?: string | undefined;
+    } | undefined;
+    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    infer_types?: boolean | undefined;
+    /** For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder). Default: in a new folder, up to 1 GiB. */
+    rewrite?: boolean | undefined;
+    /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
+    keep_partition_fields?: boolean | undefined;
+  } | undefined;
+  /** Makes records from a template. */
+  generate?: {
+    /** Records a second. @default 1 */
+    rate?: number | `\${${string}}` | undefined;
+    /** Records in all, over restarts and updates. Default: no end. */
+    count?: number | `\${${string}}` | undefined;
+    /** The payload, with `{{n}}`, `{{time}}`, `{{uuid}}` and `{{random}}` (0 to 999). @default "{\"n\":{{n}},\"time\":\"{{time}}\"}" */
+    template?: string | undefined;
+    /** The key, with the placeholders of `template`. */
+    key?: string | undefined;
+    /** The type of all records. Default: empty. */
+    record_type?: string | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | undefined;
+  /** Receives webhooks, and sends requests to a URL. */
+  http?: {
+    /** The `host:port`. Each router of a cluster listens on it. */
+    listen: string;
+    /** Requests need `Authorization: Bearer TOKEN`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    token?: string | undefined;
+    /** Turns TLS on. */
+    tls?: {
+      /** The server's certificate, as PEM text. */
+      cert: string;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key: string;
+    } | undefined;
+    /** The largest request body, compressed and decompressed. @default 4194304 */
+    max_bytes?: number | `\${${string}}` | undefined;
+    /** The only path that is accepted. Default: any. */
+    path?: string | undefined;
+    /** Requests need a signature of their body. */
+    signature?: {
+      /** The kind of signature. `standard` is Standard Webhooks. @default "hmac" */
+      scheme?: "hmac" | "stripe" | "slack" | "standard" | undefined;
+      /** The header with the signature, for `hmac`. */
+      header?: string | undefined;
+      /** The key, as the other side shows it. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      secret: string;
+      /** Further keys, while a key is replaced. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      other_secrets?: ReadonlyArray<string> | undefined;
+      /** How far the signed time may be from the router's clock. Default: `5m`. */
+      max_age?: string | undefined;
+    } | undefined;
+    /** Requests with the same value of this header and the same path get the same idempotency keys. @default "Idempotency-Key" */
+    id_header?: string | undefined;
+    /** A request with a known id is a repeat only if its body is the same too. Default: `false` for the id of a [signed event](#signatures), else `true`. */
+    id_with_body?: boolean | undefined;
+    /** Headers to copy into the metadata, in lower case. */
+    keep_headers?: ReadonlyArray<string> | undefined;
+    /** Fields of the query to copy into the metadata. Default: all that do not look secret. */
+    keep_query?: ReadonlyArray<string> | undefined;
+    /** With `raw`, the body is one record. With `json`, each value or element of an array is one. Default: by `Content-Type`. */
+    format?: "raw" | "json" | "form" | "jsonl" | "csv" | "tsv" | "text" | undefined;
+    /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
+    encoding?: string | undefined;
+    /** Lines to skip at the start, such as a title above the header. @default 0 */
+    skip_lines?: number | `\${${string}}` | undefined;
+    /** Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs. Default: by the header. */
+    delimiter?: string | undefined;
+    /** How a quoted CSV field spells a quote: `""`, or also `\"` as in Spark. Default: by the rows. */
+    quote_escape?: "quote" | "backslash" | undefined;
+    /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
+    records_at?: string | undefined;
+    /** Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    types?: { [name: string]: {
+      /** The type of the column. @default "infer" */
+      type?: string | undefined;
+      /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
+      format?: string | undefined;
+      /** Numbers look like `1,5`. Default: `false`. */
+      decimal_comma?: boolean | undefined;
+      /** The comma, point, space or apostrophe between groups of three digits. */
+      thousands?: string | undefined;
+      /** The texts that mean NULL, such as `[NA]`. */
+      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
+      keep_empty?: boolean | undefined;
+    } | string } | string | undefined;
+    /** The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    sheet?: string | undefined;
+    /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
+    members?: ReadonlyArray<string> | undefined;
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: if the pipeline has had them so. */
+    avro_base64?: boolean | undefined;
+    /** The type of all records. Default: empty. */
+    record_type?: string | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+  } | {
+    /** The URL that gets the requests. */
+    url: string;
+    /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set. */
+    headers?: { [name: string]: string } | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** `apply` sends `GET` with the sink's login to this path of the same server, and needs a status of success. */
+    check_path?: string | undefined;
+    /** The user for basic authentication. */
+    username?: string | undefined;
+    /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** Logs in with tokens for OAuth client credentials. */
+    oauth?: {
+      /** The URL that issues the tokens. */
+      token_url: string;
+      /** The id of the client. */
+      client_id: string;
+      /** The secret of the client. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      client_secret: string;
+      /** The scopes to ask for, with spaces between them. */
+      scope?: string | undefined;
+      /** Further fields of the request for a token, such as `audience`. */
+      parameters?: { [name: string]: string } | undefined;
+      /** Where the request for a token has the id and the secret. @default "header" */
+      credentials_in?: "header" | "body" | undefined;
+      /** Certificates for a `token_url` with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+    } | undefined;
+    /** Signs each request. */
+    signature?: {
+      /** The kind of signature. `standard` is Standard Webhooks. */
+      scheme: "hmac" | "stripe" | "slack" | "standard";
+      /** The header with the signature, for `hmac`. */
+      header?: string | undefined;
+      /** The key, as the other side shows it. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      secret: string;
+      /** Further keys, while a key is replaced. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      other_secrets?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** Compresses the body of each request, and sets `Content-Encoding`. */
+    compression?: "gzip" | "zstd" | undefined;
+    /** The method of the requests. @default "POST" */
+    method?: "POST" | "PUT" | "PATCH" | undefined;
+    /** `raw` makes a request for each payload, and the others for each batch. `json` is an array. @default "raw" */
+    format?: "raw" | "json" | "jsonl" | "csv" | "tsv" | "text" | undefined;
+    /** Further statuses that make a dead letter at once, without a test of other records. */
+    dead_letter_statuses?: ReadonlyArray<number | `\${${string}}`> | undefined;
+    /** `raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`. @default 1 */
+    concurrency?: number | `\${${string}}` | undefined;
+    /** `utf-8-bom` adds the byte order mark that Excel needs. @default "utf-8" */
+    encoding?: "utf-8" | "utf-8-bom" | undefined;
+    /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
+    delimiter?: string | undefined;
+    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
+    escape_formulas?: boolean | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+  } | undefined;
+  /** Reads and writes Kafka topics. */
+  kafka?: {
+    /** The `host:port` of brokers. One of them must answer. */
+    brokers: ReadonlyArray<string>;
+    /** Turns TLS on. `{}` is enough. Default: no TLS. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** A login with a password. Default: no login. */
+    sasl?: {
+      /** The mechanism of the login. */
+      mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
+      /** The user to log in as. */
+      username: string;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password: string;
+    } | undefined;
+    /** Logs in with tokens for OAuth client credentials. */
+    oauth?: {
+      /** The URL that issues the tokens. */
+      token_url: string;
+      /** The id of the client. */
+      client_id: string;
+      /** The secret of the client. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      client_secret: string;
+      /** The scopes to ask for, with spaces between them. */
+      scope?: string | undefined;
+      /** Further fields of the request for a token, such as `audience`. */
+      parameters?: { [name: string]: string } | undefined;
+      /** Where the request for a token has the id and the secret. @default "header" */
+      credentials_in?: "header" | "body" | undefined;
+      /** Certificates for a `token_url` with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+    } | undefined;
+    /** What the broker gets with each token, such as `logicalCluster`. */
+    oauth_extensions?: { [name: string]: string } | undefined;
+    /** Logs in to Amazon MSK with keys or a role. */
+    msk_iam?: {
+      /** The region of the cluster. */
+      region: string;
+      /** The id of the access key. */
+      access_key_id?: string | undefined;
+      /** The secret of the access key. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      secret_access_key?: string | undefined;
+      /** For temporary keys, which are not renewed. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      session_token?: string | undefined;
+      /** In place of keys: a role for an OpenID Connect token. */
+      web_identity?: {
+        /** The role to assume. */
+        role_arn: string;
+        /** The file with the identity token. */
+        token_file: string;
+        /** The URL of the token service. Default: Amazon's, by `region`. */
+        sts_url?: string | undefined;
+      } | undefined;
+      /** In place of keys: the role of an ECS task or an EKS pod. */
+      container_credentials?: {
+        /** The endpoint that has the credentials. */
+        url: string;
+        /** The header `Authorization`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        token?: string | undefined;
+        /** A file with `token`. */
+        token_file?: string | undefined;
+      } | undefined;
+    } | undefined;
+    /** The name of the topic. Default: required without `topics`. */
+    topic?: string | undefined;
+    /** In place of `topic`: names and patterns. `*` stands for any text. */
+    topics?: ReadonlyArray<string> | undefined;
+    /** Names and patterns that `topics` leaves out. */
+    exclude?: ReadonlyArray<string> | undefined;
+    /** A consumer group. A partition without a cursor starts at its offset, and the source commits to it. */
+    group?: string | undefined;
+    /** A partition without a cursor starts at this time: `"2026-01-31T08:00:00Z"`. Default: the oldest message. */
+    since?: string | undefined;
+    /** `skip` drops messages without a value. @default "keep" */
+    tombstones?: "keep" | "skip" | undefined;
+    /** The type of all records. Default: empty. */
+    record_type?: string | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+    /** Keys have a schema too. It has the options of `value_schema`, and `{}` is enough with a registry. Default: keys are bytes. */
+    key_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** The `host:port` of brokers. One of them must answer. */
+    brokers: ReadonlyArray<string>;
+    /** Turns TLS on. `{}` is enough. Default: no TLS. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** A login with a password. Default: no login. */
+    sasl?: {
+      /** The mechanism of the login. */
+      mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
+      /** The user to log in as. */
+      username: string;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password: string;
+    } | undefined;
+    /** Logs in with tokens for OAuth client credentials. */
+    oauth?: {
+      /** The URL that issues the tokens. */
+      token_url: string;
+      /** The id of the client. */
+      client_id: string;
+      /** The secret of the client. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      client_secret: string;
+      /** The scopes to ask for, with spaces between them. */
+      scope?: string | undefined;
+      /** Further fields of the request for a token, such as `audience`. */
+      parameters?: { [name: string]: string } | undefined;
+      /** Where the request for a token has the id and the secret. @default "header" */
+      credentials_in?: "header" | "body" | undefined;
+      /** Certificates for a `token_url` with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+    } | undefined;
+    /** What the broker gets with each token, such as `logicalCluster`. */
+    oauth_extensions?: { [name: string]: string } | undefined;
+    /** Logs in to Amazon MSK with keys or a role. */
+    msk_iam?: {
+      /** The region of the cluster. */
+      region: string;
+      /** The id of the access key. */
+      access_key_id?: string | undefined;
+      /** The secret of the access key. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      secret_access_key?: string | undefined;
+      /** For temporary keys, which are not renewed. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      session_token?: string | undefined;
+      /** In place of keys: a role for an OpenID Connect token. */
+      web_identity?: {
+        /** The role to assume. */
+        role_arn: string;
+        /** The file with the identity token. */
+        token_file: string;
+        /** The URL of the token service. Default: Amazon's, by `region`. */
+        sts_url?: string | undefined;
+      } | undefined;
+      /** In place of keys: the role of an ECS task or an EKS pod. */
+      container_credentials?: {
+        /** The endpoint that has the credentials. */
+        url: string;
+        /** The header `Authorization`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        token?: string | undefined;
+        /** A file with `token`. */
+        token_file?: string | undefined;
+      } | undefined;
+    } | undefined;
+    /** The topic. It can have [placeholders](../connectors.md#placeholders): `shop.{{json.kind}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    topic?: string | undefined;
+    /** The key of the message, such as `json.customer`. Default: the record's key. */
+    key?: string | undefined;
+    /** Records without a key stay `together` and in order, or go to all partitions in turn. @default "together" */
+    keyless?: "together" | "spread" | undefined;
+    /** The time of the message: `event_time`, `now`, or a part of the record such as `json.created_at`. @default "event_time" */
+    timestamp?: string | undefined;
+    /** With `tombstone`, a record that is a delete loses its value. @default "message" */
+    deletes?: "message" | "tombstone" | undefined;
+    /** The compression of the messages. The source reads all of these. @default "none" */
+    compression?: "none" | "gzip" | "snappy" | "lz4" | "zstd" | undefined;
+    /** The name of a header for the idempotency key, in hex. */
+    idempotency_header?: string | undefined;
+    /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
+    mirror?: boolean | undefined;
+    /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
+    replace_rows?: boolean | undefined;
+    /** What a mirror's messages have around the row. @default "none" */
+    envelope?: "none" | "debezium" | "debezium_with_schema" | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+    /** Keys have a schema too. It has the options of `value_schema`, and `{}` is enough with a registry. Default: keys are bytes. */
+    key_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+  } | undefined;
+  /** Writes records to the router's log. */
+  log?: {
+    /** The level of the log lines. @default "info" */
+    level?: "debug" | "info" | "warn" | "error" | undefined;
+    /** A longer key or payload is cut. @default 1000 */
+    max_bytes?: number | `\${${string}}` | undefined;
+  } | undefined;
+  /** Reads the changes of MySQL and MariaDB tables or the result of a query, writes rows, and looks them up. */
+  mysql?: {
+    /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
+    url: string;
+    /** Requires TLS and verifies the server. `{}` is enough. Default: by the URL's `ssl-mode`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    max_connections?: number | `\${${string}}` | undefined;
+    /** The tables whose changes are read. `*` stands for any text. A name without a database is in that of the URL. */
+    tables?: ReadonlyArray<string> | undefined;
+    /** Tables that `tables` does not stand for. */
+    exclude?: ReadonlyArray<string> | undefined;
+    /** Accepts tables whose rows a foreign key deletes or updates. The source misses those changes. Default: `apply` refuses such a table. */
+    cascades?: "ignore" | undefined;
+    /** Also copies the rows that the tables have, for a [mirror](#as-the-source-of-a-mirror). @default false */
+    existing_rows?: boolean | undefined;
+    /** Columns that no record has, as `table.column` or `database.table.column`. It needs `existing_rows`. */
+    exclude_columns?: ReadonlyArray<string> | undefined;
+    /** New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). */
+    include_columns?: ReadonlyArray<string> | undefined;
+    /** A `select`. Each row of its result becomes a record. */
+    query?: string | undefined;
+    /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
+    cursor?: string | undefined;
+    /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
+    key?: ReadonlyArray<string> | undefined;
+    /** How often a router runs the query. Default: `10s` with `cursor`, else only once. */
+    every?: string | undefined;
+    /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
+    overlap?: string | number | boolean | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
+    url: string;
+    /** Requires TLS and verifies the server. `{}` is enough. Default: by the URL's `ssl-mode`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    max_connections?: number | `\${${string}}` | undefined;
+    /** The table, or `database.table`. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. */
+    table: string;
+    /** Creates a missing table, and adds a column for each new field. @default false */
+    create?: boolean | undefined;
+    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    infer_types?: boolean | undefined;
+    /** The value of each column. Default: the payload's fields, by name. */
+    columns?: { [name: string]: string } | undefined;
+    /** If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter. @default "error" */
+    on_conflict?: "error" | "nothing" | "update" | undefined;
+    /** The columns of the unique key for `on_conflict`, and the primary key for `create`. Default: by the table's unique keys. */
+    key?: ReadonlyArray<string> | undefined;
+    /** A column whose value grows with each change. `update` then keeps a row that is newer than the record. */
+    version?: string | undefined;
+    /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
+    tombstones?: "dead_letter" | "delete" | undefined;
+    /** What happens to a field without a column. @default "warn" */
+    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    replace?: boolean | undefined;
+  } | {
+    /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
+    url: string;
+    /** Requires TLS and verifies the server. `{}` is enough. Default: by the URL's `ssl-mode`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    max_connections?: number | `\${${string}}` | undefined;
+    /** A `select` that finds at most one row. `$1`, `$2`, … are the values of `lookup.key_fields`. */
+    query: string;
+  } | undefined;
+  /** Reads a NATS JetStream stream, and publishes to a subject. */
+  nats?: {
+    /** The `host:port` of each server. The connector dials no others. */
+    servers: ReadonlyArray<string>;
+    /** The user to log in as. */
+    username?: string | undefined;
+    /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** A login by token. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    token?: string | undefined;
+    /** The text of a `.creds` file: `"${file:/run/secrets/nats.creds}"`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    credentials?: string | undefined;
+    /** Requires TLS. `{}` is enough. Default: if the server offers it. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The stream. Its retention must be `limits`. */
+    stream: string;
+    /** The type of all records. Default: the subject. */
+    record_type?: string | undefined;
+    /** Reads only these subjects. `*` and `>` are wildcards. @default ">" */
+    subject?: string | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** The `host:port` of each server. The connector dials no others. */
+    servers: ReadonlyArray<string>;
+    /** The user to log in as. */
+    username?: string | undefined;
+    /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** A login by token. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    token?: string | undefined;
+    /** The text of a `.creds` file: `"${file:/run/secrets/nats.creds}"`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    credentials?: string | undefined;
+    /** Requires TLS. `{}` is enough. Default: if the server offers it. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The subject of the messages, which can have [placeholders](../connectors.md#placeholders). A stream must have it. */
+    subject: string;
+    /** Follows `subject` after a dot: `type`, `json.country`. */
+    subject_suffix?: string | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+  } | undefined;
+  /** Receives and sends OpenTelemetry logs, metrics and traces. */
+  otlp?: {
+    /** The `host:port`. Each router of a cluster listens on it. With `--connector-hosts`, use an IP address. */
+    listen: string;
+    /** Requests need `Authorization: Bearer TOKEN`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    token?: string | undefined;
+    /** Turns TLS on. */
+    tls?: {
+      /** The server's certificate, as PEM text. */
+      cert: string;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key: string;
+    } | undefined;
+    /** The largest request body, compressed and decompressed. @default 20971520 */
+    max_bytes?: number | `\${${string}}` | undefined;
+    /** `http` takes protobuf and JSON at `/v1/traces`, `/v1/metrics` and `/v1/logs`. @default "grpc" */
+    protocol?: "grpc" | "http" | undefined;
+    /** Makes one JSON record of each span, log record and data point. @default false */
+    split?: boolean | undefined;
+  } | {
+    /** The server. Over HTTP, the sink adds a path such as `/v1/logs`. */
+    url: string;
+    /** The transport and the encoding. @default "grpc" */
+    protocol?: "grpc" | "http/protobuf" | "http/json" | undefined;
+    /** Compresses each request. */
+    compression?: "gzip" | "zstd" | undefined;
+    /** Headers of each request, such as `authorization`. */
+    headers?: { [name: string]: string } | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The signal of records whose type names none. */
+    signal?: "traces" | "metrics" | "logs" | undefined;
+    /** Requests at a time. With more than one, they have no order. @default 1 */
+    concurrency?: number | `\${${string}}` | undefined;
+  } | undefined;
+  /** Reads the changes of PostgreSQL tables or the result of a query, writes rows, and looks them up. */
+  postgres?: {
+    /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
+    url: string;
+    /** Requires TLS and verifies the server. `{}` is enough. Default: by the URL's `sslmode`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    max_connections?: number | `\${${string}}` | undefined;
+    /** The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database. */
+    tables?: ReadonlyArray<string> | undefined;
+    /** Tables that the patterns in `tables` do not stand for. */
+    exclude?: ReadonlyArray<string> | undefined;
+    /** Also copies the rows that the tables have, for a [mirror](../mirror.md). @default false */
+    existing_rows?: boolean | undefined;
+    /** Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`. */
+    exclude_columns?: ReadonlyArray<string> | undefined;
+    /** New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). */
+    include_columns?: ReadonlyArray<string> | undefined;
+    /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`; `copy` if d4ace07 began the mirror. */
+    renames?: "follow" | "copy" | undefined;
+    /** With `copy`, each new column makes the source send all rows of its table again. Default: `fill`. */
+    new_columns?: "fill" | "copy" | undefined;
+    /** What a mirror does with the rows of a partition that is dropped or detached. Default: `remove`; `keep` if d4ace07 began the mirror. */
+    old_partitions?: "remove" | "keep" | undefined;
+    /** An existing publication, which must be older than the slot. Set either `tables` or `publication`. */
+    publication?: string | undefined;
+    /** The name of the replication slot. Set it if two clusters run the same pipeline on one server. Default: `conveyor_PIPELINE_STAGE_…`. */
+    slot?: string | undefined;
+    /** A `select`. Each row of its result becomes a record. */
+    query?: string | undefined;
+    /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
+    cursor?: string | undefined;
+    /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
+    key?: ReadonlyArray<string> | undefined;
+    /** How often a router runs the query. Default: `10s` with `cursor`, else only once. */
+    every?: string | undefined;
+    /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
+    overlap?: string | number | boolean | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
+    url: string;
+    /** Requires TLS and verifies the server. `{}` is enough. Default: by the URL's `sslmode`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    max_connections?: number | `\${${string}}` | undefined;
+    /** The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    table?: string | undefined;
+    /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
+    mirror?: boolean | undefined;
+    /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
+    replace_rows?: boolean | undefined;
+    /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
+    on_misfit?: "continue" | "stop" | undefined;
+    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`; `keep` for a table that d4ace07 copied. */
+    dropped_rules?: "drop" | "keep" | undefined;
+    /** Creates a missing table, and adds a column for each new field. @default false */
+    create?: boolean | undefined;
+    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    infer_types?: boolean | undefined;
+    /** The value of each column. Default: the payload's fields, by name. */
+    columns?: { [name: string]: string } | undefined;
+    /** If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter. @default "error" */
+    on_conflict?: "error" | "nothing" | "update" | undefined;
+    /** The columns of the unique key for `on_conflict`, and the primary key for `create`. Default: by the table's unique keys. */
+    key?: ReadonlyArray<string> | undefined;
+    /** A column whose value grows with each change. `update` then keeps a row that is newer than the record. */
+    version?: string | undefined;
+    /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
+    tombstones?: "dead_letter" | "delete" | undefined;
+    /** What happens to a field without a column. @default "warn" */
+    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    replace?: boolean | undefined;
+  } | {
+    /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
+    url: string;
+    /** Requires TLS and verifies the server. `{}` is enough. Default: by the URL's `sslmode`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    max_connections?: number | `\${${string}}` | undefined;
+    /** A `select` that finds at most one row. `$1`, `$2`, … are the values of `lookup.key_fields`. */
+    query: string;
+  } | undefined;
+  /** Reads and writes a Redis stream. */
+  redis?: {
+    /** `redis://user:password@host:port/database`, or `rediss://` for TLS. */
+    url: string;
+    /** Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down. */
+    nodes?: ReadonlyArray<string> | undefined;
+    /** `url` and `nodes` name [Sentinels](#sentinel). Its login is theirs. */
+    sentinel?: {
+      /** The name under which the Sentinels know the primary. */
+      master: string;
+      /** The user to log in as. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+    } | undefined;
+    /** The user to log in as. Default: from `url`. */
+    username?: string | undefined;
+    /** The password of the user. Default: from `url`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** Turns TLS on. `{}` is enough. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The key of the stream. */
+    stream: string;
+    /** The type of a record whose entry sets none. Default: empty. */
+    record_type?: string | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** `redis://user:password@host:port/database`, or `rediss://` for TLS. */
+    url: string;
+    /** Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down. */
+    nodes?: ReadonlyArray<string> | undefined;
+    /** `url` and `nodes` name [Sentinels](#sentinel). Its login is theirs. */
+    sentinel?: {
+      /** The name under which the Sentinels know the primary. */
+      master: string;
+      /** The user to log in as. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+    } | undefined;
+    /** The user to log in as. Default: from `url`. */
+    username?: string | undefined;
+    /** The password of the user. Default: from `url`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
+    /** Turns TLS on. `{}` is enough. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The key of the stream. */
+    stream: string;
+    /** The fields of an entry. Missing parts are left out. Default: the whole record. */
+    fields?: { [name: string]: string } | undefined;
+    /** The entry's id: `json.number`, `metadata.redis.id`. Default: chosen by Redis. */
+    id?: string | undefined;
+    /** Deletes the oldest entries above this length, read or not. Default: no limit. */
+    max_length?: number | `\${${string}}` | undefined;
+    /** How many of the latest idempotency keys Redis keeps. 0 keeps none. Default: 200000, or fewer in a small Redis. */
+    remembered_keys?: number | `\${${string}}` | undefined;
+    /** How many replicas must have a record before it is settled. Default: all that are online in a cluster or for Sentinel, otherwise 0. */
+    replicas?: number | `\${${string}}` | undefined;
+    /** Values have Confluent's framing, with the id of their schema. */
+    registry?: {
+      /** The URL of a registry with Confluent's interface. */
+      url: string;
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      headers?: { [name: string]: string } | undefined;
+      /** Certificates for a URL with `https://`. */
+      tls?: {
+        /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+        ca?: string | undefined;
+        /** The client's certificate, as PEM text. */
+        cert?: string | undefined;
+        /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        key?: string | undefined;
+      } | undefined;
+      /** The user for basic authentication. */
+      username?: string | undefined;
+      /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      password?: string | undefined;
+      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      ignore_rules?: ReadonlyArray<string> | undefined;
+    } | undefined;
+    /** The schema of the values. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** The language of `file` or `text`. Default: `protobuf` for `.proto`, `json` for `.json`, else `avro`. */
+      type?: "avro" | "protobuf" | "json" | undefined;
+      /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
+      message?: string | undefined;
+      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      subject?: string | undefined;
+      /** The version of the subject. Default: the latest. */
+      version?: number | `\${${string}}` | undefined;
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+      /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
+      unpack?: boolean | undefined;
+    } | undefined;
+  } | undefined;
+  /** Reads and writes objects in Amazon S3 or a compatible server. */
+  s3?: {
+    /** The name of the bucket. */
+    bucket: string;
+    /** The URL of another server. The bucket is added as a path. Default: Amazon's, by `region`. */
+    endpoint?: string | undefined;
+    /** The region of the bucket. @default "us-east-1" */
+    region?: string | undefined;
+    /** The id of the access key. */
+    access_key_id?: string | undefined;
+    /** The secret of the access key. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    secret_access_key?: string | undefined;
+    /** For temporary keys, which are not renewed. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    session_token?: string | undefined;
+    /** In place of keys: a role for an OpenID Connect token. */
+    web_identity?: {
+      /** The role to assume. */
+      role_arn: string;
+      /** The file with the identity token. */
+      token_file: string;
+      /** The URL of the token service. Default: Amazon's, by `region`. */
+      sts_url?: string | undefined;
+    } | undefined;
+    /** In place of keys: the role of an ECS task or an EKS pod. */
+    container_credentials?: {
+      /** The endpoint that has the credentials. */
+      url: string;
+      /** The header `Authorization`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      token?: string | undefined;
+      /** A file with `token`. */
+      token_file?: string | undefined;
+    } | undefined;
+    /** Your own key for all objects (SSE-C): 32 bytes as Base64. It needs `https://`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    customer_key?: string | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** Only keys that begin with this text are read. */
+    prefix?: string | undefined;
+    /** Only keys that end with this text are read. */
+    suffix?: string | undefined;
+    /** The pause between listings. @default "10s" */
+    poll?: string | undefined;
+    /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
+    folder_columns?: boolean | undefined;
+    /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
+    all_files?: boolean | undefined;
+    /** The format of the files. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
+    format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | undefined;
+    /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
+    encoding?: string | undefined;
+    /** Lines to skip at the start, such as a title above the header. @default 0 */
+    skip_lines?: number | `\${${string}}` | undefined;
+    /** Comma, semicolon, tab, bar and Excel's `sep=` are detected. With `columns` the default is a comma. `tsv` has tabs. Default: by the header. */
+    delimiter?: string | undefined;
+    /** How a quoted CSV field spells a quote: `""`, or also `\"` as in Spark. Default: by the rows. */
+    quote_escape?: "quote" | "backslash" | undefined;
+    /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
+    records_at?: string | undefined;
+    /** Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    types?: { [name: string]: {
+      /** The type of the column. @default "infer" */
+      type?: string | undefined;
+      /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
+      format?: string | undefined;
+      /** Numbers look like `1,5`. Default: `false`. */
+      decimal_comma?: boolean | undefined;
+      /** The comma, point, space or apostrophe between groups of three digits. */
+      thousands?: string | undefined;
+      /** The texts that mean NULL, such as `[NA]`. */
+      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
+      keep_empty?: boolean | undefined;
+    } | string } | string | undefined;
+    /** The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    sheet?: string | undefined;
+    /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
+    members?: ReadonlyArray<string> | undefined;
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: if the pipeline has had them so. */
+    avro_base64?: boolean | undefined;
+    /** The type of all records. Default: empty. */
+    record_type?: string | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** The name of the bucket. */
+    bucket: string;
+    /** The URL of another server. The bucket is added as a path. Default: Amazon's, by `region`. */
+    endpoint?: string | undefined;
+    /** The region of the bucket. @default "us-east-1" */
+    region?: string | undefined;
+    /** The id of the access key. */
+    access_key_id?: string | undefined;
+    /** The secret of the access key. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    secret_access_key?: string | undefined;
+    /** For temporary keys, which are not renewed. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    session_token?: string | undefined;
+    /** In place of keys: a role for an OpenID Connect token. */
+    web_identity?: {
+      /** The role to assume. */
+      role_arn: string;
+      /** The file with the identity token. */
+      token_file: string;
+      /** The URL of the token service. Default: Amazon's, by `region`. */
+      sts_url?: string | undefined;
+    } | undefined;
+    /** In place of keys: the role of an ECS task or an EKS pod. */
+    container_credentials?: {
+      /** The endpoint that has the credentials. */
+      url: string;
+      /** The header `Authorization`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      token?: string | undefined;
+      /** A file with `token`. */
+      token_file?: string | undefined;
+    } | undefined;
+    /** Your own key for all objects (SSE-C): 32 bytes as Base64. It needs `https://`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    customer_key?: string | undefined;
+    /** Certificates for a URL with `https://`. */
+    tls?: {
+      /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+      ca?: string | undefined;
+      /** The client's certificate, as PEM text. */
+      cert?: string | undefined;
+      /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+      key?: string | undefined;
+    } | undefined;
+    /** The start of each key. It can have [placeholders](../connectors.md#placeholders): `logs/{{date}}/`. */
+    prefix?: string | undefined;
+    /** The format of the objects. @default "jsonl" */
+    format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
+    /** Compresses each new file, or the pages of `parquet`. Only these can have `snappy`. Default: none; `zstd` for `parquet`. */
+    compression?: "gzip" | "zstd" | "snappy" | undefined;
+    /** The same as `compression: gzip`. @default false */
+    gzip?: boolean | undefined;
+    /** `utf-8-bom` adds the byte order mark that Excel needs. @default "utf-8" */
+    encoding?: "utf-8" | "utf-8-bom" | undefined;
+    /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
+    delimiter?: string | undefined;
+    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
+    escape_formulas?: boolean | undefined;
+    /** The Avro schema of the rows. Required for `avro`. Default: inferred for `parquet`. */
+    value_schema?: {
+      /** A file with the schema, which each router reads when the stage starts. */
+      file?: string | undefined;
+      /** The schema itself, in place of `file`. */
+      text?: string | undefined;
+      /** For `parquet`: a registry that has the schema. */
+      registry?: {
+        /** The URL of a registry with Confluent's interface. */
+        url: string;
+        /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+        headers?: { [name: string]: string } | undefined;
+        /** Certificates for a URL with `https://`. */
+        tls?: {
+          /** The authorities that verify the server, as PEM text: `"${file:/run/ca.pem}"`. Default: the runtime's authorities. */
+          ca?: string | undefined;
+          /** The client's certificate, as PEM text. */
+          cert?: string | undefined;
+          /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+          key?: string | undefined;
+        } | undefined;
+        /** The user for basic authentication. */
+        username?: string | undefined;
+        /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+        password?: string | undefined;
+      } | undefined;
+      /** The subject in `registry`, such as `orders-value`. */
+      subject?: string | undefined;
+      /** For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes. Default: false. */
+      base64?: boolean | undefined;
+      /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
+      first_branch?: boolean | undefined;
+    } | undefined;
+    /** [Folders as Hive names them](parquet.md#partitions), such as `[date, json.country]`. */
+    partition_by?: ReadonlyArray<string> | undefined;
+    /** For `parquet`: [replaces small files by large ones](parquet.md#large-files). */
+    merge?: {
+      /** Files are merged when they have this size together. @default 67108864 */
+      bytes?: number | `\${${string}}` | undefined;
+      /** They are also merged when the first has this age. @default "15m" */
+      after?: string | undefined;
+    } | undefined;
+    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    infer_types?: boolean | undefined;
+    /** For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder). Default: in a new folder, up to 1 GiB. */
+    rewrite?: boolean | undefined;
+    /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
+    keep_partition_fields?: boolean | undefined;
+    /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
+    part_bytes?: number | `\${${string}}` | undefined;
+    /** Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS). Default: the bucket's. */
+    encryption?: "s3" | "kms" | undefined;
+    /** The id or ARN of the key for `kms`. Default: the account's key for S3. */
+    kms_key_id?: string | undefined;
+  } | undefined;
+  /** Reads the result of a query from a SQLite file, writes rows, and looks them up. */
+  sqlite?: {
+    /** The file of the database. */
+    path: string;
+    /** A `select`. Each row of its result becomes a record. */
+    query: string;
+    /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
+    cursor?: string | undefined;
+    /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
+    key?: ReadonlyArray<string> | undefined;
+    /** How often a router runs the query. Default: `10s` with `cursor`, else only once. */
+    every?: string | undefined;
+    /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
+    overlap?: string | number | boolean | undefined;
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    on_gap?: "stop" | "continue" | undefined;
+  } | {
+    /** The file of the database. */
+    path: string;
+    /** The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}_{{table}}`. */
+    table?: string | undefined;
+    /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
+    mirror?: boolean | undefined;
+    /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
+    replace_rows?: boolean | undefined;
+    /** Lets a mirror create columns of text for `numeric`, which keep the zeros of `1.50`. @default false */
+    keep_text?: boolean | undefined;
+    /** Creates a missing table, and adds a column for each new field. @default false */
+    create?: boolean | undefined;
+    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    infer_types?: boolean | undefined;
+    /** The value of each column. Default: the payload's fields, by name. */
+    columns?: { [name: string]: string } | undefined;
+    /** If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter. @default "error" */
+    on_conflict?: "error" | "nothing" | "update" | undefined;
+    /** The columns of the unique key for `on_conflict`, and the primary key for `create`. Default: by the table's unique keys. */
+    key?: ReadonlyArray<string> | undefined;
+    /** A column whose value grows with each change. `update` then keeps a row that is newer than the record. */
+    version?: string | undefined;
+    /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
+    tombstones?: "dead_letter" | "delete" | undefined;
+    /** What happens to a field without a column. @default "warn" */
+    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    replace?: boolean | undefined;
+  } | {
+    /** The file of the database. */
+    path: string;
+    /** A `select` that finds at most one row. `$1`, `$2`, … are the values of `lookup.key_fields`. */
+    query: string;
+  } | undefined;
+  /** Writes lines to the router's standard output. */
+  stdout?: {
+    /** The format of the lines. @default "text" */
+    format?: "jsonl" | "csv" | "tsv" | "text" | undefined;
+    /** `utf-8-bom` adds the byte order mark that Excel needs. @default "utf-8" */
+    encoding?: "utf-8" | "utf-8-bom" | undefined;
+    /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
+    delimiter?: string | undefined;
+    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    columns?: ReadonlyArray<string> | undefined;
+    /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
+    escape_formulas?: boolean | undefined;
+  } | undefined;
+} | "generate" | "log" | "stdout";
