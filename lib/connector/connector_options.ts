@@ -8,6 +8,7 @@ import { checkPlaceholders } from "./names/placeholder_checks.ts";
 import { unknownName } from "./option.ts";
 import { withAssumedNumbers } from "./references/number_references.ts";
 import { type Secrets, withSecrets } from "./references/secret_references.ts";
+import { variableHint } from "./references/shell_variable.ts";
 import { checkKeyFields } from "./sql/lookup_checks.ts";
 
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
@@ -54,7 +55,11 @@ export function readOptions(
   // Earlier releases took such texts as they are, and their pipelines must go on.
   if (!faults.isStored) checkPlaceholders(value, type, at, faults);
   if (faults.count > before) return undefined;
-  return read(withAssumedNumbers(value, type), at, faults);
+  const found = read(withAssumedNumbers(value, type), at, faults);
+  const hint = faults.count > before && !faults.isStored &&
+    variableHint(options);
+  if (hint) faults.addDescription(at, hint);
+  return found;
 }
 
 /** The options of a stored pipeline. Throws FailedPrecondition, without the values. */

@@ -1,6 +1,7 @@
 /** Finds the secrets of a pipeline that have no reference, and the references that are never resolved. */
 import { type FieldViolation, quote } from "../base/errors.ts";
 import { hasReference } from "../connector/references/secret_references.ts";
+import { variableHint } from "../connector/references/shell_variable.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -19,6 +20,7 @@ export function secretFaults({ stages }: Plan): FieldViolation[] {
 export function secretWarnings({ stages, parts }: Plan): string[] {
   return [
     ...stages.filter(({ spec }) => !spec).flatMap(configWarnings),
+    ...parts.flatMap(variableWarnings),
     ...parts.filter(hasPassword).map(({ id }) =>
       `Stage ${
         quote(id)
@@ -38,6 +40,12 @@ function configWarnings({ id, config: stage }: PlannedStage): string[] {
         quote(name)
       } as text, not its value${wayOut}`
     );
+}
+
+/** Such a text can be meant as it is, so it is not refused. */
+function variableWarnings({ id, config }: PlannedStage): string[] {
+  const hint = variableHint(config.connector?.options ?? "");
+  return hint ? [`Stage ${quote(id)} ${hint}`] : [];
 }
 
 function hasPassword({ config: { connector } }: PlannedStage): boolean {

@@ -2,7 +2,7 @@
  * Goal: files and folders decide what a router runs, and a wrong file changes nothing. Method: routers
  * and `ctl` in their own processes.
  */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes, fail } from "@std/assert";
 import { AdminClient } from "../../clients/admin_client.ts";
 import { ClusterClient } from "../../clients/cluster_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
@@ -11,6 +11,7 @@ import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
@@ -163,3 +164,27 @@ Deno.test("apply --dry-run refuses a function that does not load, without a rout
     assertEquals(code, 64, stderr);
     assertStringIncludes(stderr, "a.yaml:5: stages[1].function cannot work");
   }));
+
+Deno.test("serve names the grants that its file lacks, and runs it with them; resume and pause switch it", async () => {
+  using folder = new OnceFolder();
+  Deno.mkdirSync(`${folder.path}/in`);
+  folder.write("in/a.jsonl", "1\n").write("out.jsonl", "").pipeline({
+    read: {
+      connector: { file: { path: "in/*.jsonl", record_type: "${env:TMPDIR}" } },
+    },
+    write: { connector: { file: { path: "out.jsonl" } } },
+  });
+  const address = `127.0.0.1:${freePorts(1)[0]}`;
+  const serve = `serve p.yaml -l ${address} --http-addr off`;
+  const { stderr } = await folder.run(
+    `${serve} --connector-env OTHER --connector-dirs other`,
+  );
+  const [, flags] = /^To grant .* set: (.*)/m.exec(stderr) ?? fail(stderr);
+  await using router = folder.start(`${serve} ${flags!.replaceAll("'", "")}`);
+  await router.line('Pipeline is disabled: add "enabled: true"');
+  const said = async (line: string) =>
+    (await folder.run(`${line} p --router http://${address}`)).stdout;
+  assertEquals(await said("resume"), 'pipeline "p" enabled\n');
+  await until(() => folder.lines("out.jsonl").join() === "1");
+  assertEquals(await said("pause --drain"), 'pipeline "p" disabled\n');
+});

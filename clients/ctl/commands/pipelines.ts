@@ -1,6 +1,24 @@
 /** The commands that change and show pipelines, and those for the authors of their files. */
 import { type Command, late } from "../command.ts";
 
+const enable: Command = {
+  name: "enable",
+  words: ["ID"],
+  help: "enable a pipeline: it takes records",
+  run: late(() => import("../pipelines/pipelines.ts"), "enable"),
+};
+
+const disable: Command = {
+  name: "disable",
+  words: ["ID"],
+  help: "disable a pipeline: it takes no new records",
+  flags: [{
+    name: "drain",
+    help: "wait until no router and no sidecar has records in flight",
+  }],
+  run: late(() => import("../pipelines/pipelines.ts"), "disable"),
+};
+
 export const pipelineCommands: readonly Command[] = [
   {
     name: "apply",
@@ -59,22 +77,10 @@ export const pipelineCommands: readonly Command[] = [
     }],
     run: late(() => import("../pipelines/pipelines.ts"), "remove"),
   },
-  {
-    name: "enable",
-    words: ["ID"],
-    help: "enable a pipeline: it takes records",
-    run: late(() => import("../pipelines/pipelines.ts"), "enable"),
-  },
-  {
-    name: "disable",
-    words: ["ID"],
-    help: "disable a pipeline: it takes no new records",
-    flags: [{
-      name: "drain",
-      help: "wait until no router and no sidecar has records in flight",
-    }],
-    run: late(() => import("../pipelines/pipelines.ts"), "disable"),
-  },
+  enable,
+  disable,
+  { ...disable, name: "pause", help: "the same as disable" },
+  { ...enable, name: "resume", help: "the same as enable" },
   {
     name: "status",
     words: ["[ID]"],

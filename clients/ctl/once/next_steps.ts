@@ -101,7 +101,7 @@ function pathWord(path: string): string {
   return shellWord(path.replace(/^-(?=.)/, "./-"));
 }
 
-function shellWord(text: string): string {
+export function shellWord(text: string): string {
   return /^[\w./:=@+-]+$/.test(text)
     ? text
     : `'${text.replaceAll("'", "'\\''")}'`;

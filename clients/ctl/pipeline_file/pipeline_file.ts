@@ -215,6 +215,10 @@ function rootsOf(
       ? ", which has a no-break space: write a normal space"
       : shown.some((line) => /:\s+[^\s"']*\{\{/.test(line))
       ? ": a text with {{…}} needs quotes"
+      : shown.some((line) =>
+          /[:,[]\s*[^\s"']*\$\{/.test(line.replace(/"[^"]*"|'[^']*'/g, ""))
+        )
+      ? ': a reference needs quotes here, as in "${env:NAME}"'
       : "";
     throw unreadable(file, reason!.replace(/:$/, "") + hint);
   }

@@ -2,7 +2,11 @@
  * Applies the files of `serve` to its router. A wrong file changes nothing, and does not stop a router
  * that has pipelines: after a crash they must run again, whatever the folder has by then.
  */
-import { asConveyorError, ConveyorError } from "../../../lib/base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+} from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
 import type { CallContext } from "../../../lib/net/rpc/handler.ts";
 import { routerParts } from "../../../lib/router/router_parts.ts";
@@ -10,6 +14,7 @@ import type { RouterServer } from "../../../lib/router/router_server.ts";
 import { readText } from "../files.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
 import { applyInside } from "./apply_inside.ts";
+import { grantAdvice } from "./grant_advice.ts";
 
 const hasHangup = Deno.build.os !== "windows";
 
@@ -87,6 +92,9 @@ export class ServedFiles {
           errors.push(asConveyorError(error))
         );
       }
+      const advice = errors.length > 0 &&
+        grantAdvice(pipelines.map(({ plan }) => plan), parts.grants);
+      if (advice) errors.push(new ConveyorError(Code.PermissionDenied, advice));
       const ids = new Set(pipelines.map(({ config }) => config.id));
       const others = parts.replicated.state.pipelines.list()
         .map(({ pipelineId }) => pipelineId).filter((id) => !ids.has(id));

@@ -93,31 +93,38 @@ export class Grants {
     return this.#granted.dirs.includes("*") ? undefined : this.#granted.dirs;
   }
 
+  /** The flags that grant `wanted` beside all that is granted. Empty if nothing is missing. */
+  flagsFor(wanted: Required<ConnectorGrants>): string[] {
+    return (["env", "dirs", "hosts"] as const).flatMap((kind) => {
+      const list = [...this.#granted[kind]];
+      for (const each of wanted[kind]) {
+        if (!list.includes(each) && !isGranted(kind, list, each)) {
+          list.push(each);
+        }
+      }
+      return list.length > this.#granted[kind].length
+        ? [`--connector-${kind}=${list.join()}`]
+        : [];
+    });
+  }
+
+  get isEmpty(): boolean {
+    return Object.values(this.#granted).flat().length === 0;
+  }
+
   requireReference({ kind, name }: Reference): void {
     if (kind === "env") this.requireVariable(name);
     else this.requirePath(name);
   }
 
   requireVariable(name: string): void {
-    this.#require(
-      "env",
-      name,
-      (each) =>
-        each.endsWith("*") ? name.startsWith(each.slice(0, -1)) : each === name,
-    );
+    this.#require("env", name);
     if (!processPermits.environment([name])) throw refusal(name, "allow-env");
   }
 
   /** `address` is `host:port`. */
   requireHost(address: string): void {
-    const wanted = [address, address.replace(/:\d+$/, "")].map((each) =>
-      each.toLowerCase()
-    );
-    this.#require(
-      "hosts",
-      address,
-      (each) => wanted.includes(each.toLowerCase()),
-    );
+    this.#require("hosts", address);
     const reason = forbiddenAddress(address);
     if (reason) throw new ConveyorError(Code.PermissionDenied, reason);
   }
@@ -126,25 +133,33 @@ export class Grants {
     if (!processPermits.query({ name: "read", path })) {
       throw refusal(path, "allow-read");
     }
-    // The system and the runtime disagree about ".." after a link.
-    const turnsBack = /[^./\\][./\\]*[/\\]\.\.([/\\]|$)/.test(path);
-    this.#require(
-      "dirs",
-      path,
-      (folder) => !turnsBack && isInside(folder, path),
-    );
+    this.#require("dirs", path);
   }
 
-  #require(
-    kind: Kind,
-    wanted: string,
-    grants: (entry: string) => boolean,
-  ): void {
-    if (this.#granted[kind].some((each) => each === "*" || grants(each))) {
-      return;
-    }
+  #require(kind: Kind, wanted: string): void {
+    if (isGranted(kind, this.#granted[kind], wanted)) return;
     throw refusal(wanted, `connector-${kind}`);
   }
+}
+
+const covers: Record<Kind, (entry: string, wanted: string) => boolean> = {
+  env: (entry, name) =>
+    entry.endsWith("*") ? name.startsWith(entry.slice(0, -1)) : entry === name,
+  // The system and the runtime disagree about ".." after a link.
+  dirs: (folder, path) =>
+    !/[^./\\][./\\]*[/\\]\.\.([/\\]|$)/.test(path) && isInside(folder, path),
+  hosts: (entry, address) =>
+    [address, address.replace(/:\d+$/, "")].some((each) =>
+      each.toLowerCase() === entry.toLowerCase()
+    ),
+};
+
+function isGranted(
+  kind: Kind,
+  entries: readonly string[],
+  wanted: string,
+): boolean {
+  return entries.some((each) => each === "*" || covers[kind](each, wanted));
 }
 
 function refusal(wanted: string, flag: string): ConveyorError {
