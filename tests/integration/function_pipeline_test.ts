@@ -1,5 +1,6 @@
 /** Goal: functions, `ctl push`, `ctl tail` and `ctl run` work for an operator. Method: real processes. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { root, withCommand } from "../fixtures/manual/manual_blocks.ts";
 import { AdminClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import manifest from "../../deno.json" with { type: "json" };
@@ -12,8 +13,6 @@ import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
-
-const root = new URL("../../", import.meta.url).pathname;
 
 /** A pipeline that runs each payload as code. */
 const evaluating = (timeout: string): string => `
@@ -44,9 +43,9 @@ Deno.test("the example of the manual works as written", async () => {
   await using router = await HostedRouter.start();
   await Deno.writeTextFile(`${router.folder}/orders.yaml`, yaml!);
   const { stdout } = await new Deno.Command("bash", {
-    args: ["-ec", script!.replace("clients/", `${root}clients/`)],
+    args: ["-ec", script!],
     cwd: router.folder,
-    env: { CONVEYOR_ROUTER: router.url },
+    env: { ...withCommand, CONVEYOR_ROUTER: router.url },
   }).output();
   assertEquals(
     new TextDecoder().decode(stdout),

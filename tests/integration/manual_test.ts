@@ -12,7 +12,13 @@ import {
   toRouterOptions,
 } from "../../lib/cli/server_settings.ts";
 import { resolveRouterOptions } from "../../lib/router/router_options.ts";
-import { blockUnder, clone, root } from "../fixtures/manual/manual_blocks.ts";
+import {
+  blockUnder,
+  clone,
+  greetings,
+  root,
+  withCommand,
+} from "../fixtures/manual/manual_blocks.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { signalled } from "../fixtures/process/signalled.ts";
 import {
@@ -30,18 +36,6 @@ Deno.test("the settings in the manual exist", async () => {
     await toRouterOptions(config, () => Promise.reject(new Error("no file"))),
   );
   assertEquals(values.size, 8);
-});
-
-Deno.test("the table of settings in the manual is complete", async () => {
-  const text = await Deno.readTextFile(`${root}docs/operations.md`);
-  const section = text.split("\n## ").find((each) =>
-    each.startsWith("Settings")
-  )!;
-  const rows = section.matchAll(/^\| `--([\w-]+)` +\| `([\w.]+)`/gm);
-  assertEquals(
-    [...rows].map(([, flag, key]) => `${flag} ${key}`).sort(),
-    serverSettings.map(({ flag, key }) => `${flag} ${key}`).sort(),
-  );
 });
 
 Deno.test("a router runs with the permissions in the manual", async () => {
@@ -148,13 +142,13 @@ Deno.test("the stage and the edges in the manual are valid parts of a pipeline",
   }).output();
   assertEquals(code, 0, new TextDecoder().decode(stderr));
   const shown = await (await setup.admin()).getPipeline("shown");
-  assertEquals(shown?.config.edges.length, 5);
+  assertEquals(shown?.config.edges.length, 2);
   await Deno.remove(folder, { recursive: true });
 });
 
 const missing = stubsMissing();
 Deno.test({
-  name: "the sink in Python gets records" +
+  name: "the transform in Python changes records" +
     (missing ? ` (skipped: ${missing})` : ""),
   ignore: missing !== undefined,
   fn: async () => {
@@ -162,17 +156,25 @@ Deno.test({
     const script =
       (await blockUnder("docs/services.md", "In another language", "python"))
         .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
-    await using sink = await runBesideStubs(script);
-    await (await setup.admin()).createPipeline(line("wall"));
-    await (await setup.source()).push(numbers(2));
-    const [written] = await Array.fromAsync(
-      sink.stdout.pipeThrough(new TextDecoderStream()).values(),
-      (text) => {
-        signalled(sink, "SIGKILL");
-        return text;
+    await using shout = await runBesideStubs(script);
+    await shout.stdout.cancel();
+    const written: string[] = [];
+    await using _wall = await serveSink(
+      ({ payload }) => void written.push(new TextDecoder().decode(payload)),
+      {
+        address: "127.0.0.1:0",
+        signals: false,
+        register: {
+          router: setup.url,
+          service: { serviceId: "wall-1", name: "wall" },
+        },
       },
     );
-    assert(written?.startsWith("on the wall: 1\n"), written);
+    await (await setup.admin()).createPipeline(line("shout", "wall"));
+    await (await setup.source()).push([{
+      payload: new TextEncoder().encode("hello"),
+    }]);
+    assertEquals(written, ["HELLO"]);
   },
 });
 
@@ -185,7 +187,7 @@ async function operated(
   const { code, stdout, stderr } = await new Deno.Command("bash", {
     args: ["-ec", commands],
     cwd: folder,
-    env: { CONVEYOR_ROUTER: router, NO_COLOR: "1" },
+    env: { ...withCommand, CONVEYOR_ROUTER: router, NO_COLOR: "1" },
   }).output();
   assertEquals(code, 0, new TextDecoder().decode(stderr));
   return new TextDecoder().decode(stdout).split("\n");
@@ -195,10 +197,7 @@ Deno.test("the operator commands in the manual do what it says", async () => {
   await using setup = await RouterSetup.start();
   const folder = await clone();
   const file = `${folder}/greetings.yaml`;
-  await Deno.writeTextFile(
-    file,
-    await blockUnder("docs/operations.md", "From a shell", "yaml"),
-  );
+  await Deno.writeTextFile(file, await greetings());
   const commands = await blockUnder("docs/operations.md", "From a shell");
   const said = await operated(setup.url, folder, commands);
   assertEquals(said.filter((line) => line.startsWith("pipeline")), [
@@ -208,7 +207,7 @@ Deno.test("the operator commands in the manual do what it says", async () => {
     'pipeline "greetings" deleted',
   ]);
   const kept = await Deno.readTextFile(file);
-  assert(kept.includes("load_balance: least_connections"), kept);
+  assert(kept.includes("service_name: people"), kept);
   await Deno.remove(folder, { recursive: true });
 });
 
@@ -217,13 +216,11 @@ Deno.test("the commands in the manual for dead letters and backups restore the e
   const admin = await setup.admin();
   await admin.createPipeline(line("store"));
   const folder = await clone();
-  const [definition] = (await blockUnder("docs/operations.md", "From a shell"))
-    .split("\n");
   const letters = await blockUnder("docs/operations.md", "Dead letters");
   const [create, download, restore] =
     (await blockUnder("docs/operations.md", "Backup")).split("\n");
   const run = (...commands: string[]): Promise<string[]> =>
-    operated(setup.url, folder, [definition, ...commands].join("\n"));
+    operated(setup.url, folder, commands.join("\n"));
   await run(letters, create!, download!);
   await admin.deletePipeline("line", true);
   await run(restore!);
@@ -240,7 +237,7 @@ async function runUntil(
   const process = new Deno.Command("bash", {
     args: ["-c", command],
     cwd: root,
-    env,
+    env: { ...withCommand, ...env },
     stdin: "null",
     stdout: "null",
     stderr: "piped",

@@ -7,7 +7,13 @@ import { fileURLToPath } from "node:url";
 import "vega-datasets";
 import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
-import { blockUnder, clone, root } from "../fixtures/manual/manual_blocks.ts";
+import {
+  blockUnder,
+  clone,
+  greetings,
+  root,
+  withCommand,
+} from "../fixtures/manual/manual_blocks.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import {
@@ -33,6 +39,7 @@ async function walkThrough(
     ],
     cwd: folder,
     env: {
+      ...withCommand,
       CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
       CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
       CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
@@ -54,11 +61,11 @@ Deno.test("the first pipeline of the README works as written, with the file of t
       ),
     );
     const script = `curl() { cp "${csv}" .; }
-      conveyor() { deno run -A "${root}clients/ctl/conveyor.ts" "$@"; }
       ${await blockUnder("README.md", "Your first pipeline")}`;
     const { code, stderr } = await new Deno.Command("bash", {
       args: ["-ec", script],
       cwd,
+      env: withCommand,
     }).output();
     const printed = new TextDecoder().decode(stderr);
     assertEquals(code, 0, printed);
@@ -74,7 +81,7 @@ Deno.test("the router of the README works as written, without a warning", async 
   const { stderr } = await walkThrough(
     "README.md",
     "Keep it running",
-    "echo again | ctl push people",
+    "echo again | conveyor push people",
   );
   assertEquals(stderr.match(/payload=.*|.*warn.*/gi), [
     "payload=HELLO",
@@ -92,7 +99,7 @@ Deno.test("the pipeline with services works as written, and its source continues
     ...Array(4).fill("Accepted"),
     ...Array(2).fill("on the wall: GOOD BYE"),
     ...Array(2).fill("on the wall: HELLO"),
-    'pipeline "greetings" created',
+    'pipeline "wall" created',
   ]);
 });
 
@@ -143,12 +150,13 @@ Deno.test("a project can use the package as the manual says", async () => {
 });
 
 Deno.test("the pipeline of the README's router runs with the named permissions for functions", async () => {
-  const readme = await Deno.readTextFile(`${root}README.md`);
-  const [, pipeline] = /greetings\.yaml <<'EOF'\n([^]*?)EOF/.exec(readme)!;
   const cwd = await clone();
   try {
     await Deno.mkdir(`${cwd}/pipelines`);
-    await Deno.writeTextFile(`${cwd}/pipelines/greetings.yaml`, pipeline!);
+    await Deno.writeTextFile(
+      `${cwd}/pipelines/greetings.yaml`,
+      await greetings(),
+    );
     await using router = new ServerProcess(
       ["pipelines", "--listen-addr", "127.0.0.1:0", "--http-addr", "off"],
       { deno: ["-P=functions"], package: `${cwd}/` },
