@@ -22,7 +22,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Records wait at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }}, and none gets through.
-          action: Run "ctl status {{ $labels.pipeline }}", and repair or start the service that it names.
+          action: Run "conveyor status {{ $labels.pipeline }}", and repair or start the service that it names.
       - alert: ConveyorStageSlow
         expr: min_over_time(conveyor_stage_waiting_records[10m]) > 5000
         labels: { severity: warning }
@@ -35,21 +35,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Source {{ $labels.stage }} of pipeline {{ $labels.pipeline }} is more than 10 minutes behind its server.
-          action: Run "ctl status {{ $labels.pipeline }}", and repair or speed up the last stage at which records wait.
+          action: Run "conveyor status {{ $labels.pipeline }}", and repair or speed up the last stage at which records wait.
       - alert: ConveyorRecordsOld
         expr: max by (pipeline, stage) (conveyor_stage_oldest_record_seconds) > 300
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: A record at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} arrived more than 5 minutes ago.
-          action: Run "ctl status {{ $labels.pipeline }}", and repair the last stage with old records.
+          action: Run "conveyor status {{ $labels.pipeline }}", and repair the last stage with old records.
       - alert: ConveyorRecordsLate
         expr: histogram_quantile(0.99, sum by (pipeline, le) (rate(conveyor_pipeline_latency_seconds_bucket[5m]))) > 10
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: Over 1 % of the records of pipeline {{ $labels.pipeline }} take more than 10 s from arrival to settlement.
-          action: Run "ctl status {{ $labels.pipeline }}", and speed up the last stage at which many records wait.
+          action: Run "conveyor status {{ $labels.pipeline }}", and speed up the last stage at which many records wait.
       - alert: ConveyorServiceSlow
         expr: histogram_quantile(0.99, sum by (pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5
         for: 10m
@@ -69,19 +69,19 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Source {{ $labels.stage }} of pipeline {{ $labels.pipeline }} has missed data that its server no longer has.
-          action: Run "ctl gaps" to see what is missing; then run "ctl gaps accept {{ $labels.pipeline }}".
+          action: Run "conveyor gaps" to see what is missing; then run "conveyor gaps accept {{ $labels.pipeline }}".
       - alert: ConveyorDeadLetters
         expr: increase(conveyor_stage_dead_letters_total[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: Stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} could not process some records.
-          action: Run "ctl letters" to see the errors; once the cause is gone, run "ctl letters replay --stage {{ $labels.stage }}".
+          action: Run "conveyor letters" to see the errors; once the cause is gone, run "conveyor letters replay --stage {{ $labels.stage }}".
       - alert: ConveyorDeadLettersExpire
         expr: conveyor_dead_letters_expiring > 0
         labels: { severity: warning }
         annotations:
           summary: Dead letters of pipeline {{ $labels.pipeline }} will soon be deleted because of their age.
-          action: Run "ctl letters --pipeline {{ $labels.pipeline }}" to see when; replay or discard them before that.
+          action: Run "conveyor letters --pipeline {{ $labels.pipeline }}" to see when; replay or discard them before that.
       - alert: ConveyorRecordsRejected
         expr: increase(conveyor_records_rejected_total[5m]) > 0
         for: 10m

@@ -97,7 +97,7 @@ export function bufferUpdateFaults(
   return [{
     field: "buffer",
     description:
-      `must be drained before ${change}: ${advice}, or discard the records with "ctl delete --force"`,
+      `must be drained before ${change}: ${advice}, or discard the records with "conveyor delete --force"`,
   }];
 }
 

@@ -24,7 +24,7 @@ export function secretWarnings({ stages, parts }: Plan): string[] {
     ...parts.filter(hasPassword).map(({ id }) =>
       `Stage ${
         quote(id)
-      } has a password in a URL, which "ctl get" and backups show: write \${env:NAME} or \${file:PATH} in its place`
+      } has a password in a URL, which "conveyor get" and backups show: write \${env:NAME} or \${file:PATH} in its place`
     ),
   ];
 }

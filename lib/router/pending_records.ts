@@ -166,7 +166,7 @@ class Search implements PendingSearch {
       if (isStopped(cause)) return nothing;
       throw new ConveyorError(
         Code.Unavailable,
-        `no contact with it; if it is gone for good, remove it with "ctl nodes remove ${id}"`,
+        `no contact with it; if it is gone for good, remove it with "conveyor nodes remove ${id}"`,
         { cause },
       );
     }

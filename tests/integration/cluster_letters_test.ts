@@ -184,7 +184,7 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
   const refused = await at(one, "nodes", "remove", "3");
   assertEquals(refused.code, 78);
   assertMatch(refused.stderr, /^Cannot move 3 dead letters away from node 3/);
-  const [, advice] = /"ctl (.+)"/.exec(refused.stderr)!;
+  const [, advice] = /"conveyor (.+)"/.exec(refused.stderr)!;
   assertEquals(
     (await at(one, ...advice!.split(" "))).stdout,
     "node 3 removed\n",

@@ -52,7 +52,7 @@ async function walkThrough(
   return { code: 0, stdout: new TextDecoder().decode(output.stdout), stderr };
 }
 
-Deno.test("the first pipeline of the README works as written, with the file of the npm package", () =>
+Deno.test("the first pipeline of the README works as written, from the command and from a program", () =>
   inFolder(async (cwd) => {
     const csv = fileURLToPath(
       new URL(
@@ -61,7 +61,12 @@ Deno.test("the first pipeline of the README works as written, with the file of t
       ),
     );
     const script = `curl() { cp "${csv}" .; }
-      ${await blockUnder("README.md", "Your first pipeline")}`;
+      ${await blockUnder("README.md", "Your first pipeline")}
+      deno run -A --config "${root}deno.json" program.ts`;
+    Deno.writeTextFileSync(
+      `${cwd}/program.ts`,
+      await blockUnder("README.md", "In a program", "ts ignore"),
+    );
     const { code, stderr } = await new Deno.Command("bash", {
       args: ["-ec", script],
       cwd,
@@ -74,7 +79,7 @@ Deno.test("the first pipeline of the README works as written, with the file of t
     using database = new DatabaseSync(`${cwd}/weather.db`);
     const [found] = database
       .prepare("select count(*), max(precipitation) from rain").all();
-    assertEquals(Object.values(found!), [623, 55.9]);
+    assertEquals(Object.values(found!), [2 * 623, 55.9]);
   }));
 
 Deno.test("the router of the README works as written, without a warning", async () => {

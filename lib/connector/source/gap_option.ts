@@ -6,7 +6,7 @@ import { choice, type Field, type Group, optional } from "../option.ts";
 export function gapField(byDefault: OnGap): Field<OnGap | undefined> {
   return optional(
     choice("stop", "continue"),
-    "What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`.",
+    "What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`.",
     { unset: `\`${byDefault}\``, since: 3 },
   );
 }

@@ -183,7 +183,7 @@ export class LetterMover {
     throw staying(
       nodeId,
       count,
-      `it does not answer (${message}); start it, or give them up with "ctl nodes remove ${nodeId} --lose-dead-letters"`,
+      `it does not answer (${message}); start it, or give them up with "conveyor nodes remove ${nodeId} --lose-dead-letters"`,
     );
   }
 }
