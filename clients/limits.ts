@@ -86,3 +86,6 @@ export const verifyRowsNamed = 1_000;
 
 /** How long a server may stay away by default. Then `once` stops. */
 export const onceWaitMs = 60_000;
+
+/** Characters of a record that `peek` shows without `-o`. The rest is cut. */
+export const peekLineCharsMax = 1_000;

@@ -21,6 +21,17 @@ export interface Connector {
   readonly sink?: Spec;
   /** Its options have a `query`, with a parameter for each of the stage's `key_fields`. */
   readonly lookup?: Spec;
+  /** Set if `conveyor peek` can read its source, which then changes nothing. */
+  readonly peek?: Peek;
+}
+
+export interface Peek {
+  /** The options of the source for a path or a URL. Undefined if that is not of this connector. */
+  optionsAt?(place: string, table: string | undefined): object | undefined;
+  /** The options of a stage that are left out, because they would change something or skip records. */
+  readonly without?: readonly string[];
+  /** A stage without this option cannot be read. */
+  readonly needs?: string;
 }
 
 /** The words of a library's error, and the sentence that is added to them. */

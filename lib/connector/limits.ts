@@ -9,3 +9,8 @@ export const warnedNamesMax = 1_000;
 export const warnedNameCharsMax = 200;
 /** Time to load or save a cursor. After it the attempt fails. */
 export const cursorTimeoutMs = 5_000;
+
+/** Records from which `peek` finds the types. It reads no further ones. */
+export const peekRecordsMax = 1_000;
+/** Bytes of payloads after which `peek` reads no further record. */
+export const peekBytesMax = 16 * 1024 * 1024;

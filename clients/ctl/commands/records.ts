@@ -2,15 +2,32 @@
 import { tailRecordsPerSecond } from "../../../lib/records/limits.ts";
 import { type Command, late } from "../command.ts";
 import {
+  formatFlags,
   fromSource,
   inputFlags,
   jsonFlag,
   partition,
   pipelineFlag,
+  sourceFlag,
   wait,
 } from "./shared_flags.ts";
 
 export const recordCommands: readonly Command[] = [
+  {
+    name: "peek",
+    words: ["FILE_OR_URL"],
+    help:
+      "show the first records of a file, a topic or a table, and their types",
+    flags: [
+      { name: "table", value: "NAME", help: "the table of a database" },
+      { name: "limit", value: "N", help: "records to show (default: 5)" },
+      ...formatFlags,
+      pipelineFlag,
+      sourceFlag,
+    ],
+    needsDeno: true,
+    run: late(() => import("../peek/peek.ts"), "peek"),
+  },
   {
     name: "once",
     words: ["FILE"],
@@ -81,11 +98,7 @@ export const recordCommands: readonly Command[] = [
       },
       ...inputFlags,
       pipelineFlag,
-      {
-        name: "source",
-        value: "STAGE",
-        help: "the source stage, if there are several",
-      },
+      sourceFlag,
       jsonFlag,
     ],
     needsDeno: true,

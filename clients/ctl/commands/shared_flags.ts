@@ -1,7 +1,8 @@
 /** The flags that several commands have. */
 import type { Flag } from "../../../lib/cli/flags.ts";
 
-export const inputFlags: readonly Flag[] = [
+/** Each has the name of an option of a source of files. */
+export const formatFlags: readonly Flag[] = [
   {
     name: "format",
     value: "FORMAT",
@@ -25,6 +26,10 @@ export const inputFlags: readonly Flag[] = [
     help: "array of records inside a JSON document",
   },
   { name: "sheet", value: "NAME", help: "sheet of a workbook; * for all" },
+];
+
+export const inputFlags: readonly Flag[] = [
+  ...formatFlags,
   { name: "type", value: "TYPE", help: "type of the records" },
   {
     name: "key",
@@ -65,4 +70,10 @@ export const wait: Flag = {
 export const fromSource: Flag = {
   name: "from-source",
   help: "send the source's record through all stages again",
+};
+
+export const sourceFlag: Flag = {
+  name: "source",
+  value: "STAGE",
+  help: "the source stage, if there are several",
 };

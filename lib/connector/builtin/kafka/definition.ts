@@ -315,6 +315,15 @@ export const kafka: Connector = {
   libraries: ["@platformatic/kafka"],
   source: kafkaSource,
   sink: kafkaSink,
+  peek: {
+    optionsAt: (url, table) => {
+      const [, brokers, topic] = /^kafka:\/\/([^/@]+)\/(.+)$/.exec(url) ?? [];
+      return brokers && !table
+        ? { brokers: brokers.split(","), topic }
+        : undefined;
+    },
+    without: ["group"],
+  },
 };
 
 function uses(options: TopicOptions & SchemaOptions): Uses {

@@ -20,6 +20,7 @@ import {
   queryWords,
   selectOption,
 } from "../../sql/query/options.ts";
+import { tablePeek } from "../../sql/query/peek.ts";
 import {
   replaceConflict,
   replaceFacts,
@@ -132,4 +133,9 @@ export const mysql: Connector = {
   source: mysqlSource,
   sink: mysqlSink,
   lookup: mysqlLookup,
+  peek: tablePeek(
+    "url",
+    (url) => /^(jdbc:)?(mysql|mariadb)[\w+]*:\/\//.test(url),
+    "`",
+  ),
 };

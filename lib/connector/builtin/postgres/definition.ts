@@ -37,6 +37,7 @@ import {
   type QueryOptions,
   queryWords,
 } from "../../sql/query/options.ts";
+import { tablePeek } from "../../sql/query/peek.ts";
 import {
   replaceConflict,
   replaceFacts,
@@ -309,6 +310,7 @@ export const postgres: Connector = {
   source: postgresSource,
   sink: postgresSink,
   lookup: postgresLookup,
+  peek: tablePeek("url", (url) => /^(jdbc:)?postgres[\w+]*:\/\//.test(url)),
 };
 
 export function hasQuery<

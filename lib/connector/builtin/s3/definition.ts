@@ -235,6 +235,7 @@ export const s3: Connector = {
   libraries: ["aws4fetch"],
   source: s3Source,
   sink: s3Sink,
+  peek: {},
 };
 
 function objectsWords(spans: string, versions: string, line?: string): string {

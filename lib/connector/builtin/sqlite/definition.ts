@@ -21,6 +21,7 @@ import {
   queryWords,
   selectOption,
 } from "../../sql/query/options.ts";
+import { tablePeek } from "../../sql/query/peek.ts";
 import {
   replaceConflict,
   replaceFacts,
@@ -98,6 +99,11 @@ export const sqlite: Connector = {
   source: sqliteSource,
   sink: sqliteSink,
   lookup: sqliteLookup,
+  peek: tablePeek(
+    "path",
+    (path, table) =>
+      !path.includes("://") && (!!table || /\.(db|sqlite3?)$/.test(path)),
+  ),
 };
 
 /** SQLite keeps its journal beside the file. */

@@ -1,0 +1,135 @@
+/** Reads the first records of a source with its driver. No cursor is stored, so the server forgets nothing. */
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+} from "../../../lib/base/errors.ts";
+import type { Log } from "../../../lib/base/log.ts";
+import { inTime } from "../../../lib/base/pause.ts";
+import { secretHider } from "../../../lib/base/secret_hider.ts";
+import {
+  type NamedConnector,
+  resolvedOptions,
+} from "../../../lib/connector/connector_options.ts";
+import type { PipelineTypes, Reader } from "../../../lib/connector/contract.ts";
+import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
+import { peekBytesMax, peekRecordsMax } from "../../../lib/connector/limits.ts";
+import type { BatchBuilder } from "../../../lib/data/batch_builder.ts";
+import { BatchView } from "../../../lib/data/batch_view.ts";
+import { Grants } from "../../../lib/router/hosted/grants.ts";
+import { nameMissingLibrary } from "../../../lib/router/hosted/missing_library.ts";
+import { resolveConnector } from "../../../lib/router/hosted/secrets.ts";
+import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
+import { joined } from "../../../lib/table/widening.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+
+const stageName = { pipelineId: "peek", stageId: "peek" };
+
+export class Sample implements PipelineTypes {
+  readonly records: Record[] = [];
+  /** What the source has announced. */
+  type: DataType = unknownType;
+  #bytes = 0;
+
+  /** Messages have no secrets. */
+  static async of(
+    source: NamedConnector,
+    timeoutMs: number,
+    warn: (text: string) => void,
+  ): Promise<Sample> {
+    const { stage, secrets } = await resolveConnector(source, new Grants(true));
+    const options = resolvedOptions(stage, secrets),
+      hide = secretHider(secrets);
+    const sample = new Sample(), ending = new AbortController();
+    const log = logTo((text) => warn(hide(text)));
+    const read = async (): Promise<Sample> => {
+      const driver = await loadDriver({ ...stage, ...stageName }, options)
+        .catch(nameMissingLibrary);
+      const context = {
+        ...stageName,
+        nodeId: 1,
+        log,
+        countValues: () => {},
+        types: sample,
+      };
+      const reader = await driver.open(options, context) as Reader;
+      try {
+        await sample.#fill(reader, ending, log);
+        return sample;
+      } finally {
+        ending.abort();
+        await reader.close?.();
+      }
+    };
+    try {
+      if (await inTime(timeoutMs, read())) return sample;
+      throw new ConveyorError(
+        Code.Unavailable,
+        `the source took longer than ${timeoutMs} ms (--timeout-ms)`,
+      );
+    } catch (error) {
+      ending.abort();
+      const { code, message } = asConveyorError(error);
+      throw new ConveyorError(code, `Cannot peek: ${hide(message)}`);
+    }
+  }
+
+  /** True if the source may have more records. */
+  get isFull(): boolean {
+    return this.records.length >= peekRecordsMax || this.#bytes >= peekBytesMax;
+  }
+
+  announce(type: DataType): Promise<void> {
+    this.type = joined(this.type, type);
+    return Promise.resolve();
+  }
+
+  load(): ReturnType<PipelineTypes["load"]> {
+    return Promise.resolve({ atSource: this.type, earlier: unknownType });
+  }
+
+  async #fill(
+    reader: Reader,
+    ending: AbortController,
+    log: Log,
+  ): Promise<void> {
+    const partitions = await reader.partitions?.() ?? 1, { signal } = ending;
+    for (let partition = 0; partition < partitions; partition++) {
+      for await (
+        const event of reader.read({
+          partition,
+          cursor: undefined,
+          until: "now",
+          signal,
+        })
+      ) {
+        if (event.kind === "end") break;
+        if (event.kind === "gap") log.warn(event.what);
+        if (event.kind !== "records") continue;
+        if (event.type) await this.announce(event.type);
+        const view = viewOf(event.batch);
+        for (let i = 0; i < view.count; i++) {
+          this.records.push(view.record(i));
+          this.#bytes += view.payload(i).length;
+          if (this.isFull) return ending.abort();
+        }
+      }
+    }
+  }
+}
+
+export function viewOf(batch: BatchBuilder): BatchView {
+  return new BatchView(
+    batch.serialize({ sourceId: "peek", partition: 0, sequenceNumber: 1n }),
+  );
+}
+
+function logTo(write: (text: string) => void): Log {
+  const warn: Log["warn"] = (message, fields = {}) =>
+    write(
+      [message, ...Object.entries(fields).map((each) => each.join("="))].join(
+        " ",
+      ),
+    );
+  return { debug: () => {}, info: () => {}, warn, error: warn };
+}
