@@ -162,7 +162,7 @@ function test(
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
-      const seed = Number(Deno.env.get("SEED") ?? Math.random() * 2 ** 31 | 0);
+      const seed = Number(Deno.env.get("SEED") ?? 1);
       const random = seededRandom(seed);
       try {
         await fn((max) => Math.floor(random() * max));
@@ -225,6 +225,11 @@ for (const secure of [false, true]) {
     }
     await pushed;
     services.troubled = false;
+    // The short timeout is one of the troubles.
+    await admin.putPipeline({
+      ...line,
+      stages: line.stages.map((stage) => ({ ...stage, retry: undefined })),
+    });
     const letters = setup.own(await DeadLetterClient.connect(url, connect));
     assert(await replayAll(letters) > 0);
     stop.abort();

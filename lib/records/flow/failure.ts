@@ -1,6 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Describes failures for dead letters and reports, with the name of a gRPC status code. */
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { InvariantViolation } from "../../base/invariant.ts";
 
 /** Why a record or a call failed. */
 export interface Failure {
@@ -107,3 +108,18 @@ export const nothingFound: Failure = {
   code: "NOT_FOUND",
   message: "the lookup found nothing for the record",
 };
+
+/**
+ * Turns an error from reading an answer into one for the stage. An error that the service reported is returned as it
+ * is.
+ */
+export function unreadableAnswer(error: unknown): ConveyorError {
+  if (error instanceof ConveyorError) return error;
+  if (error instanceof InvariantViolation) throw error;
+  const { message } = asConveyorError(error);
+  return new ConveyorError(
+    Code.Internal,
+    `Cannot read the answer of the service: ${message}`,
+    { cause: error },
+  );
+}

@@ -113,6 +113,16 @@ export class CallQueue {
     );
   }
 
+  /** Number of planned positions that are in this set. */
+  countIn(set: ReadonlySet<number>): number {
+    if (set.size === 0) return 0;
+    return this.#calls.reduce(
+      (sum, { positions }) =>
+        sum + positions.filter((at) => set.has(at)).length,
+      0,
+    );
+  }
+
   /** True if `holds` returns true for a planned position. */
   some(holds: (position: number) => boolean): boolean {
     return this.#calls.some(({ positions }) => positions.some(holds));

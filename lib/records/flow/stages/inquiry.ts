@@ -11,6 +11,7 @@
  * bad records cannot stop a stage.
  */
 import {
+  givenUpInARowMax,
   othersAskedMax,
   othersLookedAtMax,
   proofMs,
@@ -30,6 +31,8 @@ export interface Pass {
 /** A call in which all records failed. */
 export interface FailedCall {
   readonly hint: Hint;
+  /** True if the service answered the call, with a failure for each record. */
+  readonly isRefusal: boolean;
   readonly instanceId: string;
   readonly startMs: number;
   readonly nowMs: number;
@@ -39,6 +42,8 @@ export interface FailedCall {
   readonly attemptsMax: number;
   /** Records that wait in all lanes of the stage. */
   readonly waiting: number;
+  /** Waiting records that failed while a later record of the same call passed. */
+  readonly overtaken: number;
   readonly areReplayed: boolean;
   readonly isConnector: boolean;
   readonly isFunction?: boolean;
@@ -148,8 +153,7 @@ export class Inquiry {
       ? "none"
       : this.#lookForOthers(call);
     const isProven = call.areReplayed || this.#isProven(call) ||
-      positions.length === call.waiting &&
-        positions.every((position) => this.#batch.overtaken.has(position));
+      this.#wasProven(call);
     for (const position of positions) this.#noteFailure(position, call);
     const verdict = judge({ ...call, attempts, isProven, others });
     switch (verdict) {
@@ -172,6 +176,15 @@ export class Inquiry {
     const last = this.#failures.get(this.#calls.next.positions[0]!);
     return last?.instanceId === instanceId && lastPass !== undefined &&
       lastPass.startMs >= last.ms && lastPass.endMs >= startMs - proofMs;
+  }
+
+  /**
+   * True if the service still refuses suspects that it has refused beside good records, and nearly all waiting records
+   * are like them. The earlier proof counts then, as the stage may have no good record left for a new one.
+   */
+  #wasProven({ isRefusal, waiting, overtaken }: FailedCall): boolean {
+    return isRefusal && waiting - overtaken <= givenUpInARowMax &&
+      this.#calls.next.positions.every((at) => this.#batch.overtaken.has(at));
   }
 
   #noteFailure(position: number, { instanceId, nowMs: ms }: FailedCall): void {

@@ -70,6 +70,11 @@ export class Lane<Kind extends ServedKind> {
     return this.#calls.count + this.queue.count;
   }
 
+  /** Number of unfinished records that failed while a later record of the same call passed. */
+  get overtaken(): number {
+    return this.#calls.countIn(this.batch.overtaken);
+  }
+
   /** Number of records in the current batch. */
   get working(): number {
     return this.batch.count - this.#done;
@@ -101,8 +106,7 @@ export class Lane<Kind extends ServedKind> {
     const queued = Uint32Array.from(this.queue.takeOut(slots));
     this.#missed(queued);
     this.#stage.skipped(queued);
-    const { slots: own } = this.batch;
-    const isSkipped = (position: number) => slots.has(own[position]!);
+    const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
     if (this.busy || !this.#calls.some(isSkipped)) return;
     this.#retries?.endInquiry();
     const retried = Uint32Array.from(this.#calls.takeOut(isSkipped));

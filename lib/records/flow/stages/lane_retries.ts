@@ -3,9 +3,15 @@
  * become dead letters. `Inquiry` finds out who is at fault. A batch has no LaneRetries until a call fails.
  */
 import type { CallQueue } from "./call_queue.ts";
-import { type Failure, failureOf, ServerFailure } from "../failure.ts";
+import {
+  type Failure,
+  failureOf,
+  ServerFailure,
+  unreadableAnswer,
+} from "../failure.ts";
 import { type Hint, hintOf } from "./dead_letter_decision.ts";
 import {
+  type FailedCall,
   Inquiry,
   sortAnswer,
   type SortedAnswer,
@@ -14,8 +20,7 @@ import {
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import type { ServedKind } from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
-import { asConveyorError, Code, ConveyorError } from "../../../base/errors.ts";
-import { InvariantViolation } from "../../../base/invariant.ts";
+import type { ConveyorError } from "../../../base/errors.ts";
 import {
   slowFailureMs,
   slowFailureWeight,
@@ -34,6 +39,8 @@ import type { EndedCall, StageService } from "./stage_service.ts";
 export interface RetryingStage extends StageScope {
   /** Records that no service has processed yet. */
   readonly unfinished: number;
+  /** Unfinished records that failed while a later record of the same call passed. */
+  readonly overtaken: number;
 }
 
 /** The wait before the next call, and what can end it earlier. */
@@ -140,7 +147,11 @@ export class LaneRetries<Kind extends ServedKind> {
     }
     const hasNoProof = isOfServer && !error.servesOthers;
     const lastPass = hasNoProof ? undefined : call.lastPass;
-    return this.#failedAlone(hint, { ...call, lastPass }, failure);
+    return this.#failedAlone(
+      { hint, isRefusal: false },
+      { ...call, lastPass },
+      failure,
+    );
   }
 
   /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
@@ -235,7 +246,11 @@ export class LaneRetries<Kind extends ServedKind> {
     calls.take();
     if (notTried.length > 0) calls.put(Uint32Array.from(notTried));
     calls.put(Uint32Array.from(failed));
-    return this.#failedAlone("either", call, batch.failures.get(failed[0]!)!);
+    return this.#failedAlone(
+      { hint: "either", isRefusal: true },
+      call,
+      batch.failures.get(failed[0]!)!,
+    );
   }
 
   /** Sends all records again that have not passed, in their order. */
@@ -279,24 +294,25 @@ export class LaneRetries<Kind extends ServedKind> {
 
   /** Handles records that certainly failed. */
   #failedAlone(
-    hint: Hint,
+    how: Pick<FailedCall, "hint" | "isRefusal">,
     { instance, startMs, lastPass }: EndedCall<Kind>,
     failure: Failure,
   ): NextStep {
-    const { run, settings, unfinished } = this.#stage;
+    const { run, settings, unfinished, overtaken } = this.#stage;
     const { positions } = this.#calls.next;
     // An instance that was tested must get its result in any case, or it is never called again.
     this.#service.markFailing(instance, failure, 1);
     if (this.#continuesWithout) return this.withoutService(noPause);
     this.#countFailures(positions);
     const step = this.#inquiry.failed({
-      hint,
+      ...how,
       instanceId: instance.id,
       startMs,
       nowMs: run.context.ports.clock.monotonicMs(),
       lastPass,
       attemptsMax: settings.retry.maxAttempts,
       waiting: unfinished,
+      overtaken,
       // A replayed record was a dead letter before, so nothing is lost if it becomes one again.
       areReplayed: positions.every((position) =>
         run.context.replays.has(this.#batch.slots[position]!)
@@ -378,19 +394,4 @@ export class LaneRetries<Kind extends ServedKind> {
     const ms = backoffMs(retry, attempts, run.context.ports.random);
     return { ms, until: "time" };
   }
-}
-
-/**
- * Turns an error from reading an answer into one for the stage. An error that the service reported is returned as it
- * is.
- */
-export function unreadableAnswer(error: unknown): ConveyorError {
-  if (error instanceof ConveyorError) return error;
-  if (error instanceof InvariantViolation) throw error;
-  const { message } = asConveyorError(error);
-  return new ConveyorError(
-    Code.Internal,
-    `Cannot read the answer of the service: ${message}`,
-    { cause: error },
-  );
 }

@@ -238,6 +238,10 @@ export class StageRun implements LaneStage, FlushedStage {
     return this.#lanes.reduce((sum, lane) => sum + lane.unfinished, 0);
   }
 
+  get overtaken(): number {
+    return this.#lanes.reduce((sum, lane) => sum + lane.overtaken, 0);
+  }
+
   wake(isServiceBack = false): void {
     for (const lane of this.#lanes) lane.wake(isServiceBack);
   }

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import { codeName } from "../../../../lib/records/flow/failure.ts";
 import {
   batches,
@@ -206,5 +207,68 @@ Deno.test("Flow continues if every batch has a bad record and the next stage has
     world.deadSequences,
     Array.from({ length: 20 }, (_, at) => 1_000 * (at + 1)),
   );
+  world.flow.close();
+});
+
+for (const lanes of [1, 3]) {
+  Deno.test(`Flow settles the last refused records of a source, though calls in between fail, with parallelism ${lanes}`, () => {
+    const isBad = (sequence: number) => sequence % 11 === 0;
+    for (let seed = 1; seed <= 20; seed++) {
+      const random = seededRandom(seed);
+      const world = new FlowWorld();
+      world.serve(
+        "archive",
+        (records) =>
+          random() < 0.2 ? { error: Code.Internal } : {
+            results: records.map(({ id }) => ({
+              recordId: id,
+              success: !isBad(Number(id.sequenceNumber)),
+              retryable: true,
+            })),
+          },
+      );
+      world.flow.setPipeline(
+        straight({ ...retries(3, 100), parallelism: lanes }),
+      );
+      const source = world.source();
+      const sequences = Array.from({ length: 300 }, (_, at) => at + 1);
+      source.push(
+        sequences.map((n) =>
+          order(n, lanes > 1 ? { key: encoder.encode(`${n}`) } : {})
+        ),
+      );
+      assert(
+        world.time.runUntil(() => source.acks.length === 300, 60_000),
+        `SEED ${seed}`,
+      );
+      assertEquals(
+        new Set(world.deadSequences.filter(isBad)),
+        new Set(sequences.filter(isBad)),
+      );
+      world.flow.close();
+    }
+  });
+}
+
+Deno.test("Flow keeps refused records through an outage that follows", () => {
+  const world = new FlowWorld();
+  let calls = 0, isBack = false;
+  world.serve("archive", (records) => {
+    if (isBack) return writesAll(records);
+    return ++calls > 1 ? { error: Code.Internal } : {
+      results: records.map(({ id }) => ({
+        recordId: id,
+        success: id.sequenceNumber > 8n,
+        retryable: true,
+      })),
+    };
+  });
+  world.flow.setPipeline(straight(retries(3, 100)));
+  const source = world.source();
+  source.push(orders(1, 10));
+  world.time.pass(10_000);
+  isBack = true;
+  assert(world.time.runUntil(() => source.acks.length === 10, 60_000));
+  assertEquals(world.letters, []);
   world.flow.close();
 });

@@ -48,6 +48,8 @@ class Scene {
       lastPass: undefined,
       attemptsMax: 2,
       waiting: this.calls.count,
+      overtaken: 0,
+      isRefusal: false,
       areReplayed: false,
       isConnector: false,
       overwrites: false,
