@@ -86,7 +86,7 @@ const reExporters = [
   "lib/connector/connector.ts",
 ];
 const generated =
-  /^proto\/(messages\/|descriptor_set\.ts$)|^clients\/forms\/pipeline\.ts$/;
+  /^proto\/(messages\/|descriptor_set\.ts$)|^clients\/(forms\/pipeline|ctl\/init\/templates)\.ts$/;
 const linesMax = 400;
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */

@@ -74,7 +74,7 @@ export type Pipeline = {
       id_metadata?: boolean | undefined;
       /** Sources wait, and the stages empty the stream. @default false */
       drain?: boolean | undefined;
-      /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+      /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
       on_gap?: "stop" | "continue" | undefined;
     } | undefined;
   } | undefined;
@@ -419,7 +419,7 @@ export type PipelineConnector = {
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have [placeholders](../connectors.md#placeholders). */
@@ -501,7 +501,7 @@ export type PipelineConnector = {
     key?: string | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | undefined;
   /** Receives webhooks, and sends requests to a URL. */
@@ -894,7 +894,7 @@ export type PipelineConnector = {
       /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
       unpack?: boolean | undefined;
     } | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The `host:port` of brokers. One of them must answer. */
@@ -1101,7 +1101,7 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
@@ -1224,7 +1224,7 @@ export type PipelineConnector = {
       /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
       unpack?: boolean | undefined;
     } | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The `host:port` of each server. The connector dials no others. */
@@ -1381,7 +1381,7 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
@@ -1517,7 +1517,7 @@ export type PipelineConnector = {
       /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
       unpack?: boolean | undefined;
     } | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** `redis://user:password@host:port/database`, or `rediss://` for TLS. */
@@ -1692,7 +1692,7 @@ export type PipelineConnector = {
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The name of the bucket. */
@@ -1821,7 +1821,7 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `ctl gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The file of the database. */

@@ -35,6 +35,7 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
       needed,
     );
     await shell.output(`grep -q "<title>Conveyor" ${folder}/conveyor`);
+    await shell.output(`grep -q "the order has no email" ${folder}/conveyor`);
     for (const name of ["RunningRouter", "RunningSidecar", "DriverHost"]) {
       await shell.output(`grep -q "class ${name} " ${folder}/conveyor`);
     }

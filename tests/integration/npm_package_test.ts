@@ -9,6 +9,7 @@ import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
+import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { type Job, Shell } from "../fixtures/process/shell.ts";
@@ -43,6 +44,8 @@ testOrSkip(
       }
       await t.step("a router hosts connectors and functions", () =>
         host(user, runtimes.node20));
+      await t.step("programs run and apply the short form", () =>
+        useLibrary(user, runtimes.node20));
       await t.step("a router serves its dashboard", async () => {
         await using router = await serve(user, runtimes.node24);
         const address = (await user.output("echo $CONVEYOR_HTTP_ADDR")).trim();
@@ -201,4 +204,30 @@ END
   await user.output(advice.exec(router.output())![0]);
   (await server.accept()).close();
   await user.output(`${ctl} delete --force streamed`);
+}
+
+async function useLibrary(user: Shell, node: string): Promise<void> {
+  const [program] = blocksOf("docs/library.md", "ts");
+  const [command] = blocksOf("docs/library.md", "sh");
+  await user.output(`cat > convert.ts <<'END'\n${program}END
+    printf 'id\n7\n' > orders.csv; cp convert.ts convert.js`);
+  assertEquals(
+    await user.output(`${command}cat orders.jsonl`),
+    '1\n{"id":"7"}\n',
+  );
+  assertStringIncludes(
+    (await user.run(`${node} convert.js`)).stderr,
+    "Cannot run a pipeline under Node.js",
+  );
+  await using router = await serve(user, node);
+  assertEquals(
+    await user.output(`${node} --input-type=module -e '
+      import { AdminClient } from "@conveyor/grpc";
+      const admin = await AdminClient.connect(process.env.CONVEYOR_ROUTER);
+      const stages = [{ id: "in", source: "short" }, { id: "out", connector: "log" }];
+      console.log(await admin.apply({ id: "short", stages, edges: ["in -> out"] }));
+      await admin.close();'`),
+    "created\n",
+  );
+  await router.end("SIGTERM");
 }

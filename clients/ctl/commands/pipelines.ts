@@ -92,6 +92,12 @@ export const pipelineCommands: readonly Command[] = [
 
 export const fileCommands: readonly Command[] = [
   {
+    name: "init",
+    words: ["[RECIPE]", "[FOLDER]"],
+    help: "write a small project from a recipe (default: start)",
+    run: late(() => import("../init/init.ts"), "init"),
+  },
+  {
     name: "connectors",
     words: ["[NAME]"],
     help: "list the connectors, or the options of one",

@@ -97,7 +97,7 @@ export function flagWords(name: string, value: string | undefined): string[] {
   return /^-./.test(value) ? [`--${name}=${word}`] : [`--${name}`, word];
 }
 
-function pathWord(path: string): string {
+export function pathWord(path: string): string {
   return shellWord(path.replace(/^-(?=.)/, "./-"));
 }
 

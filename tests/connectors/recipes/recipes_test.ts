@@ -69,6 +69,7 @@ for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
           folder,
           await (installed ??= install()),
         );
+        await recipe.init();
         await check(recipe);
       }),
   );
@@ -116,7 +117,8 @@ function newUser(
   const [grpc, http] = freePorts(2);
   Deno.mkdirSync(`${folder}/home`);
   Deno.mkdirSync(`${folder}/work`);
-  return new Recipe(sections.get(heading)!, `${folder}/work`, {
+  const section = sections.get(heading)!.replaceAll(":50051", `:${grpc}`);
+  return new Recipe(section, `${folder}/work`, {
     ...env,
     HOME: `${folder}/home`,
     DENO_DIR: `${folder}/home/.cache/deno`,

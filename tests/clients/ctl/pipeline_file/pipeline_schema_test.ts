@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Ajv } from "ajv";
 import { parse } from "yaml";
+import { templates } from "../../../../clients/ctl/init/templates.ts";
 import { render } from "../../../../clients/ctl/output.ts";
 import {
   pipelineType,
@@ -31,6 +32,7 @@ const examples = [read("README.md"), ...pages.values()]
   .flatMap((page) =>
     page.match(/(?<=```yaml\n|<<'EOF'\n).*?(?=^(```|EOF)$)/gms) ?? []
   )
+  .concat(templates.flatMap(({ files }) => Object.values(files)))
   .filter((text) => /^stages:/m.test(text))
   .concat(read("docs/deploy/ticks.yaml"));
 

@@ -50,7 +50,7 @@ export const checks: RecipeChecks = {
       await kafka.createTopic("orders", 3);
       const first = await version(3);
       await kafka.produce("orders", orders(0, 2_000).map(first));
-      recipe.env.DATABASE_URL = database.url;
+      recipe.replace("postgres://ada@localhost/shop", database.url);
       recipe.replace("kafka.example.com:9092", kafka.address);
       recipe.replace("https://registry.example.com", registry.url);
       await recipe.run();

@@ -44,7 +44,6 @@ export const checks: RecipeChecks = {
         : new Response(null, { status: 401 })
     );
     useApi(recipe, api);
-    recipe.env.API_TOKEN = "s3cret";
     await recipe.run();
     tickets.push({ id: 6 });
     api.requests.length = 0;

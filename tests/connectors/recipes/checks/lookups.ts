@@ -12,7 +12,7 @@ export const checks: RecipeChecks = {
       await server.sql.unsafe(`
         create table customers (id int primary key, name text, zip text);
         insert into customers values (7, 'Ann', '01067')`);
-      recipe.env.PG_URL = server.url;
+      recipe.replace("postgres://ada@localhost/shop", server.url);
       await recipe.run();
       using database = new DatabaseSync(`${recipe.folder}/orders.db`);
       assertEquals(

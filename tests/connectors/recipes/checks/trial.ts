@@ -1,10 +1,37 @@
-/** The recipes that need no server and write to no sink. */
+/** The recipes that need no server. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { DatabaseSync } from "node:sqlite";
+import { init } from "../../../../clients/ctl/init/init.ts";
+import { templates } from "../../../../clients/ctl/init/templates.ts";
 import type { RecipeChecks } from "../../../fixtures/manual/recipe.ts";
 
 export const checks: RecipeChecks = {
-  "Try a function": async (recipe) => {
-    assertEquals((await recipe.run()).match(/"id":\d/g), ['"id":1']);
+  "Start a project": async (recipe) => {
+    await recipe.runNext();
+    using database = new DatabaseSync(`${recipe.folder}/shop.db`);
+    assertEquals(
+      database.prepare("select * from orders").all().map(Object.values),
+      [
+        [1, "ada@example.com", 19.9, "2026-01-30"],
+        [3, "eve@example.com", 5.25, "2026-01-31"],
+      ],
+    );
+    assertEquals((await recipe.run()).match(/\w+(?=@example)/g), [
+      "ada",
+      "eve",
+    ]);
+
+    // The types and the cases of all recipes.
+    for (const { name } of templates) {
+      init({ words: [name, `${recipe.folder}/all/${name}`], say: () => {} });
+    }
+    const output = await recipe.shell(
+      `${Deno.execPath()} check --quiet all; conveyor test all`,
+    );
+    assertEquals(
+      new Set(output.match(/(?<=^ok +all\/)\w+/gm)),
+      new Set(templates.map(({ name }) => name)),
+    );
   },
   "Test a pipeline in CI": async (recipe) => {
     let requests = 0;

@@ -1,0 +1,16 @@
+id: orders
+enabled: true
+stages:
+  - id: read
+    connector: { file: { path: orders.csv } }
+  - id: clean
+    function: { file: clean.ts }
+  - id: store
+    connector:
+      sqlite:
+        path: shop.db
+        table: orders
+        create: true
+        key: [id]
+        on_conflict: update
+edges: [read -> clean -> store]
