@@ -15,7 +15,7 @@ testOrSkip(missing, "the manual's page of MySQL", async (t) => {
   await using router = await HostedRouter.start({
     env: { MYSQL_URL: source.url, TARGET_URL: target.url },
   });
-  const [changes, mirror] = blocksOf("docs/connectors/mysql.md", "yaml");
+  const [mirror, changes] = blocksOf("docs/connectors/mysql.md", "yaml");
   const hasSum = (wanted: string) =>
     until(() =>
       target.sql`select sum(total) from shop.orders`

@@ -40,6 +40,7 @@ for (const flavor of flavors) {
       await using target = await PostgresServer.start();
       await using router = await HostedRouter.start();
       let source = primary;
+      let cascades: string | undefined;
       const apply = () =>
         router.apply(JSON.stringify({
           id: "shop",
@@ -53,6 +54,8 @@ for (const flavor of flavors) {
                   tables: ["shop.*"],
                   existing_rows: true,
                   exclude_columns: ["users.password"],
+                  exclude: ["secrets"],
+                  cascades,
                 },
               },
             },
@@ -217,6 +220,84 @@ for (const flavor of flavors) {
             ]
           ) await has(query);
           await until(async () => /"pin_new" may replace/.test(await status()));
+        },
+      );
+
+      await t.step(
+        "keeps a table of exclude out, also by way of another database",
+        async () => {
+          await source.query(
+            "create database other",
+            "create table secrets (id int primary key)",
+            "rename table secrets to other.parked",
+            "create table later (id int primary key)",
+          );
+          await has("select id from shop.later");
+          await source.query("rename table other.parked to back");
+          await until(async () =>
+            /shop.back.*"exclude" has "secrets"/s.test(await status())
+          );
+          await has("select to_regclass('shop.back') is null", ["true"]);
+          await source.query(
+            "drop table back",
+            "alter table people drop pin_new",
+          );
+        },
+      );
+
+      await t.step(
+        "gives a zero byte a sign, by the copy and by the stream",
+        async () => {
+          const insert = (id: string) =>
+            source.query(
+              String
+                .raw`insert zeros values ('${id}\0', 'x\0\\u0000', json_array('\0'))`,
+            );
+          const query = "select id, v from shop.zeros";
+          await source.query(
+            "create table zeros (id varchar(9) primary key, v text charset utf16, j json)",
+          );
+          await insert("a");
+          await has(query, ["a␀,x␀\\u0000"]);
+          await insert("b");
+          await has(query, ["a␀,x␀\\u0000", "b␀,x␀\\u0000"]);
+          await target.sql`delete from shop.zeros where id < 'b'`;
+          assertEquals((await verify("--repair"))[1], ['{"id":"a␀"} missing']);
+          await has("select count(*) from shop.zeros");
+        },
+      );
+
+      await t.step(
+        "leaves a table with a new cascade out, until cascades: copy follows it",
+        async () => {
+          const query = "select id, mid from shop.leaf";
+          await source.query(
+            "create table other.top (id int primary key)",
+            "create table other.mid (id int primary key, foreign key (id) references top (id) on delete cascade on update cascade)",
+            "create table leaf (id int primary key, mid int)",
+            "insert other.top values (1), (2), (3)",
+            "insert other.mid values (1), (2), (3)",
+            "insert leaf values (1, 1), (2, 2), (3, 3)",
+          );
+          await has(query);
+          await source.query(
+            "alter table leaf add foreign key (mid) references other.mid (id) on delete cascade on update set null",
+            "delete from other.top where id = 1",
+          );
+          if (!await source.logsCascades()) {
+            await until(async () =>
+              /Set "cascades: copy"/.test(await status())
+            );
+          }
+          cascades = "copy";
+          await apply();
+          await has(query, ["2,2", "3,3"]);
+          await source.query(
+            "update other.top set id = 9 where id = 2",
+            "delete from other.top where id = 3",
+          );
+          assertEquals((await verify())[1], []);
+          assertEquals(await atTarget(query), ["2,"]);
         },
       );
 

@@ -136,6 +136,13 @@ export class MySqlServer implements AsyncDisposable {
     });
   }
 
+  /** True since MySQL 9.6. */
+  async logsCascades(): Promise<boolean> {
+    return (await this.query(
+      "show variables like 'innodb_native_foreign_keys'",
+    )).length > 0;
+  }
+
   /** Makes this replica a primary. */
   async promote(): Promise<void> {
     await this.query("stop replica", "reset replica all");

@@ -38,6 +38,7 @@ export class Connection {
   readonly socket: PacedSocket = new PacedSocket();
   /** Such as `8.4.2` or `10.11.6-MariaDB`. It is known after `ready`. */
   version = "";
+  serverId = 0;
   readonly #options: ServerOptions;
   readonly #settings: Settings;
   readonly #closed = new AbortController();
@@ -67,6 +68,14 @@ export class Connection {
     const plan = loginPlanOf(this.#options.url, this.#options.tls);
     const loggedIn = this.#logIn(plan);
     await answerOf(serverOf(this.#options), plan.timeoutMs, loggedIn);
+  }
+
+  /** A failover or a load balancer can give the connections of one read different servers. */
+  requireServer(id: number): void {
+    if (this.serverId === id) return;
+    throw new Error(
+      `its address has led to the server_id ${id} and then to ${this.serverId}, and a source needs one server`,
+    );
   }
 
   /** The rows of a statement, by the names of their columns. Each `?` stands for one of `values`. */
@@ -144,7 +153,11 @@ export class Connection {
     await this.call((done) => client.connect(done));
     if (client.stream !== plain) this.socket.secured(client.stream);
     await this.#setUp();
-    [[this.version]] = await this.lists("select version()") as [[string]];
+    const [row] = await this.lists<[string, string]>(
+      "select version(), @@server_id",
+    );
+    this.version = row![0];
+    this.serverId = Number(row![1]);
   }
 
   async #setUp(): Promise<void> {

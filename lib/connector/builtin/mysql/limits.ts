@@ -16,6 +16,8 @@ export const mysqlEventBytes = 1024 * 1024;
 export const mysqlHeldBytesMax = 32 * 1024 * 1024;
 /** Descriptions of tables that the decoder keeps. With more, it forgets all. */
 export const mysqlTableMapsMax = 10_000;
+/** Columns of MariaDB whose types a source remembers. With more, it forgets the oldest. */
+export const mysqlDeclaredTypesMax = 4_096;
 /** Levels of a JSON value. The server allows 100, so a deeper one is damaged. */
 export const mysqlJsonDepthMax = 200;
 /** Pause between two looks of `apply` for the start of a new source. */
@@ -28,6 +30,8 @@ export const mysqlSetupTimeoutMs = 20_000;
 export const mysqlCatalogCheckMs = 5_000;
 /** The share of time that these looks may take. With slower ones, the pause is longer. */
 export const mysqlCatalogCheckShare = 0.1;
+/** Pause between the end of the copies for `cascades: copy` and the next ones. */
+export const mysqlCascadePauseMs = 2_000;
 /** Pause between two looks for requests of `recopy`. */
 export const mysqlRequestPollMs = 500;
 /** Characters of the keys of one request. With more, the table is copied again. */

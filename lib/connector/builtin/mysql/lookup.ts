@@ -8,6 +8,7 @@ import { type Log, warningOnce } from "../../../base/log.ts";
 import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
 import { severalRows } from "../../sql/lookup_options.ts";
 import { parametersIn, subquery } from "../../sql/lookup_query.ts";
+import { zeroDateWarning } from "./changed_values.ts";
 import { type Connection, withConnection } from "./connection.ts";
 import type { LookupOptions } from "./definition.ts";
 import { isServerError, wordsOf } from "./faults.ts";
@@ -21,7 +22,6 @@ import {
   type RawRow,
   type ResultColumn,
   textLiteral,
-  zeroDateWarning,
 } from "./query/result_columns.ts";
 
 export const driver: LookupDriver<LookupOptions> = {

@@ -31,9 +31,9 @@ const sourceOptions = group({
   ),
   exclude: optional(patterns, "Tables that `tables` does not stand for."),
   cascades: optional(
-    choice("ignore"),
-    "Accepts tables whose rows a foreign key deletes or updates. The source misses those changes.",
-    { unset: "`apply` refuses such a table" },
+    choice("copy", "ignore"),
+    "Accepts tables that a [foreign key changes](#cascades).",
+    { unset: "refused" },
   ),
   ...copyFields,
 }, copyConflict);

@@ -6,19 +6,24 @@
 import { isUtf8 } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { sameRange } from "../../../../base/same_bytes.ts";
-import { ZstdDecoder } from "../../../../base/zstd_decoder.ts";
-import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
+import { viewOf } from "../../../../data/byte_writer.ts";
 import { mysqlTableMapsMax } from "../limits.ts";
 import { Bytes, DamagedBinlog, rangeOf, UnknownInBinlog } from "./bytes.ts";
-import type { BinlogEvent, LogPlace } from "./events.ts";
+import {
+  type BinlogEvent,
+  headBytes,
+  type LogPlace,
+  placeOf,
+} from "./events.ts";
 import { readGtid, readMariaDbGtid, readTaggedGtid } from "./gtid_events.ts";
+import { Payload } from "./payload.ts";
 import { readPresent, type RowOperation, Rows } from "./rows.ts";
 import { readTableMap, type TableMap } from "./table_map.ts";
 import { inflated } from "./values.ts";
+import { Words } from "./words.ts";
 
-const headBytes = 19;
 const checksumBytes = 4;
-const event = {
+export const event = {
   query: 2,
   rotate: 4,
   format: 15,
@@ -60,10 +65,10 @@ interface KnownMap {
 export class BinlogDecoder implements Disposable {
   /** The name of the current file, and the end of the last event in it. */
   fileName = "";
-  #file = 0;
+  hasChecksums = true;
   #offset = 0;
   readonly #isMariaDb: boolean;
-  #hasChecksums = true;
+  #isFirstOfFile = true;
   /** A single statement ends its transaction, and a group has an event that ends it. */
   #open: "statement" | "group" | undefined;
   #xid = "";
@@ -72,6 +77,8 @@ export class BinlogDecoder implements Disposable {
   readonly #byBytes = new Map<string, KnownMap>();
   /** The second result of the last event. */
   #then: BinlogEvent | undefined;
+  #payload: Payload | undefined;
+  #piecesEnd: [low: number, size: number] = [0, 0];
   #packed: Generator<Bytes> | undefined;
 
   constructor(isMariaDb: boolean) {
@@ -79,7 +86,7 @@ export class BinlogDecoder implements Disposable {
   }
 
   get place(): LogPlace {
-    return { file: this.#file, offset: this.#offset };
+    return placeOf(this.fileName, this.#offset);
   }
 
   /** Returns the first result of an event. Its bytes must stay until `more` has returned undefined. */
@@ -89,17 +96,31 @@ export class BinlogDecoder implements Disposable {
       throw new DamagedBinlog("an event has the wrong length");
     }
     const type = view.getUint8(start + 4);
-    if (type === event.format) this.#hasChecksums = view.getUint8(end - 5) > 0;
-    if (this.#hasChecksums) {
-      end -= checksumBytes;
-      if (crc32(rangeOf(view, start, end)) !== view.getUint32(end, true)) {
+    if (type === event.format) this.hasChecksums = view.getUint8(end - 5) > 0;
+    if (this.hasChecksums) {
+      if (!endsInChecksum(view, start, end)) {
         throw new DamagedBinlog("an event has the wrong checksum");
       }
+      end -= checksumBytes;
     }
     if (type !== event.heartbeat || !this.#open) {
       this.#move(view.getUint32(start + 13, true), size);
     }
     return this.#read(new Bytes(view, start, end));
+  }
+
+  /** The same for a piece of a compressed transaction. The caller has checked it. */
+  decodePiece(piece: Bytes, isLast: boolean): BinlogEvent | undefined {
+    if (!this.#payload) {
+      const { view } = piece, start = piece.skip(headBytes);
+      this.#piecesEnd = [
+        view.getUint32(start + 13, true),
+        view.getUint32(start + 9, true),
+      ];
+    }
+    if (isLast) this.#move(...this.#piecesEnd);
+    this.#packed = this.#unpack(piece, isLast);
+    return this.more();
   }
 
   /** The further results of the last event. */
@@ -115,7 +136,13 @@ export class BinlogDecoder implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#packed?.return(undefined);
+    this.#payload?.[Symbol.dispose]();
+    this.#payload = undefined;
+  }
+
+  *#unpack(piece: Bytes, isLast: boolean): Generator<Bytes> {
+    yield* (this.#payload ??= new Payload(piece)).events(piece, isLast);
+    if (isLast) this[Symbol.dispose]();
   }
 
   /** The header has 32 bits of the offset, or 0. */
@@ -151,7 +178,7 @@ export class BinlogDecoder implements Disposable {
         };
       case event.payload:
         if (this.#packed) throw new DamagedBinlog("a payload has a payload");
-        this.#packed = unpacked(input);
+        this.#packed = this.#unpack(input, true);
         return this.more();
       case event.incident:
         if (this.#open === "statement") this.#then = this.#end();
@@ -159,10 +186,13 @@ export class BinlogDecoder implements Disposable {
       case event.rotate:
         this.#offset = input.uint(8);
         this.fileName = input.text();
-        this.#file = Number(/\d*$/.exec(this.fileName)![0]);
         break;
       case event.format:
-        if (!this.#open) break;
+        this.#isFirstOfFile = true;
+        if (!this.#open) {
+          const seconds = view.getUint32(start, true);
+          return { kind: "file", number: this.place.file, seconds };
+        }
         this.#open = undefined;
         return { kind: "abandon" };
       case event.anonymousGtid:
@@ -178,11 +208,18 @@ export class BinlogDecoder implements Disposable {
     if (this.#open) throw new DamagedBinlog("a transaction has no end");
     if (this.#byId.size > mysqlTableMapsMax) this.#forget(() => true);
     const { view, end } = input, seconds = view.getUint32(start, true);
+    if (
+      this.#isFirstOfFile && !this.hasChecksums &&
+      endsInChecksum(view, start, end)
+    ) {
+      throw new DamagedBinlog("a file with checksums says that it has none");
+    }
+    this.#isFirstOfFile = false;
     this.#open = "statement";
     if (type === event.gtid) return readGtid(input, seconds);
     if (type === event.taggedGtid) return readTaggedGtid(input, seconds);
     const server = view.getUint32(start + 5, true);
-    const stamp = this.#hasChecksums ? view.getUint32(end, true) : seconds;
+    const stamp = this.hasChecksums ? view.getUint32(end, true) : seconds;
     const begin = readMariaDbGtid(input, seconds, server, stamp);
     const flags = input.uint(1);
     if (!(flags & mariaDbFlag.standalone)) this.#open = "group";
@@ -230,7 +267,7 @@ export class BinlogDecoder implements Disposable {
     if (sql.startsWith("SAVEPOINT")) return this.more();
     // The catalog can have other types for the same map.
     if (!this.#open) this.#forget(({ name }) => sql.includes(name));
-    return { kind: "statement", database: name.text(nameBytes), sql };
+    return { kind: "statement", words: new Words(sql, name.text(nameBytes)) };
   }
 
   #tableMap(input: Bytes): void {
@@ -283,28 +320,7 @@ function textOf(bytes: Uint8Array): string {
 
 const utf8 = new TextDecoder(), latin1 = new TextDecoder("latin1");
 
-/** The events in a compressed transaction. Each is valid until the next. */
-function* unpacked(input: Bytes): Generator<Bytes> {
-  const fields = new Map<number, number>();
-  for (let tag; (tag = input.packed()) !== 0;) {
-    fields.set(tag, input.part(input.packed()).packed());
-  }
-  const method = fields.get(2);
-  if (method !== 0 && method !== 255) {
-    throw new UnknownInBinlog(`a transaction with the compression ${method}`);
-  }
-  using zstd = new ZstdDecoder((message) => new DamagedBinlog(message));
-  const events = new ByteWriter();
-  for (const piece of method === 0 ? zstd.push(input.take()) : [input.take()]) {
-    const { view, bytes, length } = events.raw(piece);
-    let at = 0;
-    while (length - at >= headBytes) {
-      const size = view.getUint32(at + 9, true);
-      if (size > length - at) break;
-      yield new Bytes(view, at, at += size);
-    }
-    if (at > 0) bytes.copyWithin(0, at, length);
-    events.length -= at;
-  }
-  if (events.length > 0) throw new DamagedBinlog("a payload ends in an event");
+function endsInChecksum(view: DataView, start: number, end: number): boolean {
+  const at = end - checksumBytes;
+  return crc32(rangeOf(view, start, at)) === view.getUint32(at, true);
 }

@@ -1,11 +1,17 @@
 /** What the decoder makes of the binlog. Rows and statements are always between a `begin` and its end. */
 import type { Gtid } from "./gtid_set.ts";
 import type { Rows } from "./rows.ts";
+import type { Words } from "./words.ts";
+
+/** The size of the header of each event. */
+export const headBytes = 19;
 
 export type BinlogEvent =
   | Begin
   | Rows
-  | Statement
+  | { readonly kind: "statement"; readonly words: Words }
+  /** A file begins, which was made at this time. */
+  | { readonly kind: "file"; readonly number: number; readonly seconds: number }
   /** The end of a transaction. */
   | { readonly kind: "commit" }
   /** The rows of this transaction belong to an XA transaction, whose fate comes later. */
@@ -29,16 +35,17 @@ export interface Begin {
   readonly stamp: number;
 }
 
-export interface Statement {
-  readonly kind: "statement";
-  /** The default database of the session, or the empty text. */
-  readonly database: string;
-  readonly sql: string;
-}
-
 export interface LogPlace {
   /** The number at the end of the file's name. */
   readonly file: number;
   /** It does not wrap at 4 GiB. */
   readonly offset: number;
+}
+
+export function placeOf(fileName: string, offset: string | number): LogPlace {
+  return { file: Number(/\d*$/.exec(fileName)![0]), offset: Number(offset) };
+}
+
+export function hasReached(place: LogPlace, goal: LogPlace): boolean {
+  return (place.file - goal.file || place.offset - goal.offset) >= 0;
 }

@@ -90,7 +90,7 @@ export class GtidSet {
       : this.#replacing({ source, server, ranges: [[1n, number]] });
   }
 
-  /** The set before the last transaction of a source. Of a domain, it guesses that the server was the same. */
+  /** The set before the last transaction of a source. MariaDB also takes a number that was another server's. */
   before({ source, server, number }: Gtid): GtidSet {
     const ranges = subtract(this.#rangesOf(source), [[number, number]]);
     return this.#replacing({ source, server, ranges });

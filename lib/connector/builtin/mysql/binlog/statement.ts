@@ -1,92 +1,88 @@
-/** Finds the tables that a statement may be about. It knows words and quotes, and no grammar. */
+/** Finds what a statement does to rows, by patterns of words. It knows no grammar. */
 import type { TableName } from "../../../contract.ts";
-import type { Statement } from "./events.ts";
+import { name, start, table, type Words } from "./words.ts";
 
-/** The server runs what is in a comment that starts with `!`, so only its start counts as a comment. */
-const token =
-  /\/\*M?!\d*|\/\*.*?\*\/|(?:--\s|#)[^\n]*|'[^'\\]*(?:\\.[^'\\]*)*'|`((?:[^`]|``)*)`|"((?:[^"]|"")*)"|([\w$\u0080-\uffff]+)|(\.)/gs;
-const changeVerb = /^(INSERT|REPLACE|UPDATE|DELETE|LOAD|WITH|SELECT|DO|CALL)$/;
-const modifier = /^(LOW_PRIORITY|HIGH_PRIORITY|DELAYED|IGNORE|INTO|TABLE)$/;
+const modifiers =
+  "(?:(?:low_priority|high_priority|delayed|quick|ignore|into) )*";
+const createTable = "create (?:or replace )?table (?:if not exists )?";
+const truncates = start(`truncate (?:table )?${table}`);
+const defines = start(
+  `(?:${createTable}|alter (?:online |ignore )*table (?:if exists )?)${table}(?:(?:\\( )?like ${table})?`,
+);
+/** With events of rows, the server logs the columns of a new table in place of its query. */
+const changes = start(
+  `(?:insert|replace|update|delete|load|with|select|do|call|${createTable}.* select) `,
+);
+const fillsOne = start(
+  `(?:(?:insert|replace) ${modifiers}|load .*? into table |${createTable})${table}`,
+);
+const changesList = start(
+  `(?:update ${modifiers}([^(]*? )set |delete [^(]*?(?<= )from ([^(]*? )(?:where |order |limit |$))`,
+);
 
-interface Name extends TableName {
-  /** In upper case. Empty if the name has quotes or a database. */
-  readonly keyword: string;
+export function truncatedBy(words: Words): TableName | undefined {
+  const [, target] = truncates.exec(words.text) ?? [];
+  return target ? words.table(target) : undefined;
 }
 
-/** Each word that could be a table. A word without a database is in that of the session. */
-export function namesIn(statement: Statement): TableName[] {
-  return [...wordsOf(statement)].map(({ schema, name }) => ({ schema, name }));
+/** The table that is created or altered, and the table that it is created like. */
+export function definedBy(words: Words): TableName[] {
+  return defines.exec(words.text)?.slice(1).flatMap((it) =>
+    it ? words.table(it) : []
+  ) ?? [];
 }
 
-/** The first word, such as `ALTER`. */
-export function verbOf(statement: Statement): string {
-  const [first] = wordsOf(statement);
-  return first?.keyword ?? "";
+/** A change that has no events of rows. */
+export interface Change {
+  /** Empty if they are not known. */
+  readonly targets: readonly TableName[];
+  /** The SQL of each name before a parenthesis. */
+  readonly calls: readonly string[];
 }
 
-export function truncatedBy(statement: Statement): TableName | undefined {
-  return verbOf(statement) === "TRUNCATE" ? targetOf(statement) : undefined;
-}
-
-/** The tables whose rows a statement may change without events of rows. Undefined for other statements. */
-export function changedBy(statement: Statement): TableName[] | undefined {
-  const verb = verbOf(statement);
-  if (verb === "INSERT" || verb === "REPLACE") {
-    return [targetOf(statement) ?? []].flat();
-  }
-  if (changeVerb.test(verb)) return namesIn(statement);
-  const words = wordsOf(statement).map(({ keyword }) => keyword).toArray();
-  // With rows, the server logs the columns in place of the query.
-  const fills = /^CREATE (OR REPLACE )?TABLE .* SELECT /.test(words.join(" "));
-  return fills ? namesIn(statement) : undefined;
+export function changeOf(words: Words): Change | undefined {
+  const { text } = words;
+  if (!changes.test(text)) return undefined;
+  const [head = "", one] = fillsOne.exec(text) ?? [];
+  const list = one ?? changesList.exec(text)?.slice(1).join("") ?? "";
+  const calls = words.find(`(?!value )${table}\\(`, text.slice(head.length))
+    .map(([, it]) =>
+      it!.split(". ").map((part) => words.token(part)).join(".")
+    );
+  return {
+    targets: words.find(`(?:^|, |(?:straight_)?join |using )${table}`, list)
+      .map(([, it]) => words.table(it!)),
+    calls: [...new Set(calls)],
+  };
 }
 
 /** True if a table can lose or gain rows by this statement of DDL. */
-export function movesRows(statement: Statement): boolean {
-  const words = wordsOf(statement).map(({ keyword }) => keyword).toArray();
-  return /^(RENAME|DROP|CREATE OR REPLACE) TABLES? |^ALTER .* ((TRUNCATE|DROP|EXCHANGE|CONVERT) PARTITION|(IMPORT|DISCARD) TABLESPACE|RENAME (?!COLUMN|INDEX|KEY))/
-    .test(`${words.join(" ")} `);
+export function movesRows({ text }: Words): boolean {
+  return /^(rename|drop|create or replace) tables? |^alter .* ((truncate|drop|exchange|convert) partition|(import|discard) tablespace|rename (?!(column|index|key) ))/i
+    .test(text);
 }
 
-/** True if the statement makes a foreign key that changes rows by itself. */
-export function addsCascade(statement: Statement): boolean {
-  const words = wordsOf(statement).map(({ keyword }) => keyword).toArray();
-  return /^(CREATE|ALTER) .* ON (DELETE|UPDATE) (CASCADE|SET NULL)/
-    .test(words.join(" "));
+/** A foreign key that changes the rows of its table. */
+export interface Cascade {
+  readonly parent: TableName;
+  readonly onDelete: boolean;
+  /** The parent's columns whose update cascades, in lower case. */
+  readonly onUpdate: readonly string[];
 }
 
-function targetOf(statement: Statement): TableName | undefined {
-  const word = wordsOf(statement).drop(1)
-    .find(({ keyword }) => !modifier.test(keyword));
-  return word && { schema: word.schema, name: word.name };
-}
-
-/** Omits the start of MariaDB's `SET STATEMENT ... FOR`. */
-function* wordsOf(statement: Statement): Generator<Name> {
-  let skips = false, count = 0;
-  for (const word of allWordsOf(statement)) {
-    if (count++ === 0 && word.keyword === "SET") skips = true;
-    if (!skips) yield word;
-    else if (word.keyword === "FOR") skips = false;
-  }
-}
-
-function* allWordsOf({ sql, database }: Statement): Generator<Name> {
-  let last: Name | undefined, isQualified = false;
-  for (const [, ticked, quoted, plain, dot] of sql.matchAll(token)) {
-    const name = ticked?.replaceAll("``", "`") ??
-      quoted?.replaceAll('""', '"') ?? plain;
-    if (dot) isQualified = true;
-    if (name === undefined) continue;
-    if (last && isQualified) {
-      // In `database.table.column`, the first two parts name the table.
-      if (last.schema !== database) yield last;
-      last = { schema: last.name, name, keyword: "" };
-    } else {
-      if (last) yield last;
-      last = { schema: database, name, keyword: plain?.toUpperCase() ?? "" };
-    }
-    isQualified = false;
-  }
-  if (last) yield last;
+export function cascadesIn(words: Words): Cascade[] {
+  return words.find(`references ${table}(?:\\( ([^)]*)\\) )?((?:${name})*)`)
+    .flatMap(([, parent, columns, rules]) => {
+      const [onDelete, onUpdate] = ["delete", "update"].map((verb) =>
+        new RegExp(`on ${verb} (cascade|set null) `, "i").test(rules!)
+      );
+      if (!onDelete && !onUpdate) return [];
+      return {
+        parent: words.table(parent!),
+        onDelete: onDelete!,
+        onUpdate: onUpdate && columns
+          ? columns.split(", ").map((it) => words.name(it).toLowerCase())
+          : [],
+      };
+    });
 }

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { systemRandom } from "../../../../base/random.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import { Bytes } from "../binlog/bytes.ts";
+import { event } from "../binlog/decoder.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Connection } from "../connection.ts";
 import {
@@ -16,6 +17,11 @@ const headBytes = 4, fullPacket = 0xff_ffff;
 const command = { dump: 0x12, dumpGtids: 0x1e };
 const packet = { event: 0, error: 255 };
 
+/** One packet of a compressed transaction that has several. */
+export class Piece extends Bytes {
+  isLast = false;
+}
+
 export class BinlogSocket {
   #received = new ByteWriter();
   #at = 0;
@@ -24,6 +30,7 @@ export class BinlogSocket {
   /** The parts of an event of 16 MiB or more. */
   readonly #parts = new ByteWriter();
   #isJoined = false;
+  #isInPieces = false;
   #failure: Error | undefined;
   #onData: (() => void) | undefined;
   #onRoom: (() => void) | undefined;
@@ -69,7 +76,7 @@ export class BinlogSocket {
     if (this.#waiting.length === 0 && this.#failure) throw this.#failure;
     const { bytes, length } = this.#received,
       rest = bytes.subarray(this.#at, length);
-    if (this.#at > 4 * mysqlReadAheadBytes) {
+    if (this.#at > 4 * mysqlReadAheadBytes && !this.#isInPieces) {
       this.#received = new ByteWriter().raw(rest);
     } else if (this.#at > 0) {
       bytes.copyWithin(0, this.#at, length);
@@ -80,7 +87,7 @@ export class BinlogSocket {
     this.#onRoom?.();
   }
 
-  /** The next event that is complete. */
+  /** The next event or piece that is complete. */
   next(): Bytes | undefined {
     const { view, length } = this.#received, parts = this.#parts;
     if (this.#isJoined) parts.free();
@@ -90,6 +97,14 @@ export class BinlogSocket {
         size = view.getUint32(this.#at, true) & fullPacket;
       if (start + size > length) break;
       this.#at = start + size;
+      const startsPieces = size === fullPacket && !this.#isInPieces &&
+        parts.length === 0 && view.getUint8(start + 5) === event.payload;
+      if (startsPieces || this.#isInPieces) {
+        const piece = new Piece(view, start + Number(startsPieces), this.#at);
+        piece.isLast = size < fullPacket;
+        this.#isInPieces = !piece.isLast;
+        return piece;
+      }
       if (size < fullPacket && parts.length === 0) {
         return eventIn(new Bytes(view, start, this.#at));
       }

@@ -10,7 +10,9 @@ import { sourceKey } from "../../../source/source_key.ts";
 import { Bytes, DamagedBinlog } from "../binlog/bytes.ts";
 import { writeJson } from "../binlog/json_value.ts";
 import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
+import { ChangedValues, replaceZeroBytes } from "../changed_values.ts";
 import { mysqlEventBytes, mysqlEventRecords } from "../limits.ts";
+import { typeNames } from "../type_names.ts";
 import type { ChangeObserver } from "./observer.ts";
 import {
   constant,
@@ -36,12 +38,12 @@ export class ChangeRecords {
   #numbers: number[] = [];
   /** What the records of one transaction share. */
   #shared: { of: Transaction; keyHead: DataView; fields: DataView } | undefined;
-  #zeroDates = 0;
-  readonly #warned = new Set<string>();
+  readonly #changed: ChangedValues;
 
   constructor(stage: StageContext, observer?: ChangeObserver) {
     this.#observer = observer;
     this.#stage = stage;
+    this.#changed = new ChangedValues(stage);
   }
 
   get isFull(): boolean {
@@ -60,10 +62,7 @@ export class ChangeRecords {
     this.#batch = undefined;
     this.#transactions = [];
     this.#numbers = [];
-    if (this.#zeroDates > 0) {
-      this.#stage.countValues("changed", this.#zeroDates);
-    }
-    this.#zeroDates = 0;
+    this.#changed.report();
     return {
       kind: "records",
       batch,
@@ -166,6 +165,7 @@ export class ChangeRecords {
       const { index, label, write, name, type } = columns[i]!;
       const start = cells[2 * index]!, end = cells[2 * index + 1]!;
       const at = out.range(label, i === 0 ? 1 : 0, label.byteLength).length;
+      let isChanged = false;
       if (start === sqlNull) out.text("null");
       else if (old && edited?.includes(index)) {
         if (old[2 * index] === sqlNull) {
@@ -178,26 +178,20 @@ export class ChangeRecords {
         );
       } else if (write(out, view, start, end) === false) {
         out.text("null");
-        if (columns === table.columns) {
-          this.#noteZeroDate(`${table.schema}.${table.name}.${name}`);
+        isChanged = true;
+      }
+      if (this.#observer && start !== sqlNull) {
+        const isJson = type === typeNames.json;
+        if (isJson && out.bytes[at] === letterN) this.#jsonNulls.push(name);
+        if (isJson || type === typeNames.text) {
+          isChanged = replaceZeroBytes(out, at);
         }
       }
-      if (
-        this.#observer && type === "jsonb" && start !== sqlNull &&
-        out.bytes[at] === letterN
-      ) this.#jsonNulls.push(name);
+      if (isChanged && columns === table.columns) {
+        this.#changed.add(table, columns[i]!);
+      }
     }
     out.text("}");
-  }
-
-  #noteZeroDate(column: string): void {
-    this.#zeroDates++;
-    if (this.#warned.has(column)) return;
-    this.#warned.add(column);
-    this.#stage.log.warn(
-      "Dates such as 0000-00-00 become null, because no calendar has them",
-      { column },
-    );
   }
 }
 

@@ -2,45 +2,32 @@
  * One read of a binlog. It turns events into records, and each change that it cannot read into a gap
  * that stops the source.
  */
-import { Code, ConveyorError } from "../../../../base/errors.ts";
-import { answerOf } from "../../../connection/session_writer.ts";
-import type {
-  ReadEvent,
-  ReadGap,
-  StageContext,
-  TableName,
-} from "../../../contract.ts";
+import { tableLabel } from "../../../../mirror/stops.ts";
+import type { ReadEvent, ReadGap, StageContext } from "../../../contract.ts";
 import { DamagedBinlog, UnknownInBinlog } from "../binlog/bytes.ts";
-import { BinlogDecoder } from "../binlog/decoder.ts";
-import type { BinlogEvent, Statement } from "../binlog/events.ts";
+import { type BinlogEvent, hasReached } from "../binlog/events.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Rows } from "../binlog/rows.ts";
-import {
-  addsCascade,
-  changedBy,
-  movesRows,
-  namesIn,
-  truncatedBy,
-  verbOf,
-} from "../binlog/statement.ts";
+import { changeOf, movesRows, truncatedBy } from "../binlog/statement.ts";
 import type { TableMap } from "../binlog/table_map.ts";
-import { Connection, withConnection } from "../connection.ts";
-import { serverOf } from "../faults.ts";
-import { mysqlSetupTimeoutMs } from "../limits.ts";
+import type { Words } from "../binlog/words.ts";
+import { withConnection } from "../connection.ts";
 import type { SourceOptions } from "../source_definition.ts";
-import { BinlogSocket } from "./binlog_socket.ts";
+import { BinlogReader } from "./binlog_reader.ts";
 import { ChangeRecords } from "./change_records.ts";
 import { type Cursor, cursorIn, cursorText } from "./cursor.ts";
+import { DeclaredTypes } from "./declared_types.ts";
 import { afterReset, firstCursor, resumption } from "./gaps.ts";
 import type { ChangeObserver } from "./observer.ts";
 import { type Selection, selectionOf } from "./selection.ts";
-import { executedOf, serverLogOf } from "./server_log.ts";
+import { executedOf, type ServerLog, serverLogOf } from "./server_log.ts";
 import {
   payloadType,
   type StreamTable,
   TableDescriber,
 } from "./stream_table.ts";
 import { Transactions } from "./transactions.ts";
+import { UnloggedChanges } from "./unlogged.ts";
 
 /** Names the first cursor in the memory of the stage. A crash before the first checkpoint must not move the start. */
 export const startName = "start";
@@ -49,6 +36,7 @@ export const startName = "start";
 type Pause =
   | { readonly kind: "empty" | "full" | "observer" | "reset" }
   | { readonly kind: "describe"; readonly table: TableMap }
+  | { readonly kind: "statement"; readonly words: Words }
   | { readonly kind: "unreadable"; readonly what: string };
 
 export class ChangeStream implements Disposable {
@@ -57,9 +45,10 @@ export class ChangeStream implements Disposable {
   readonly #signal: AbortSignal;
   readonly #records: ChangeRecords;
   readonly #observer: ChangeObserver | undefined;
-  #db: Connection | undefined;
-  #socket!: BinlogSocket;
-  #decoder: BinlogDecoder | undefined;
+  #binlog: BinlogReader | undefined;
+  /** The binlog at the start of this read, until the stream has reached its end. */
+  #expected: ServerLog | undefined;
+  #unlogged!: UnloggedChanges;
   #transactions!: Transactions;
   #selection!: Selection;
   #describer!: TableDescriber;
@@ -73,7 +62,7 @@ export class ChangeStream implements Disposable {
   #lastCursor: Cursor | undefined;
   /** A gap stands for all transactions with its cause that the server had when the gap was passed. */
   readonly #excused = new Map<string, GtidSet>();
-  readonly #close = (): void => this.#db?.close();
+  readonly #close = (): void => this.#binlog?.close();
 
   constructor(
     options: SourceOptions,
@@ -107,16 +96,19 @@ export class ChangeStream implements Disposable {
 
   [Symbol.dispose](): void {
     this.#signal.removeEventListener("abort", this.#close);
-    this.#close();
-    this.#decoder?.[Symbol.dispose]();
+    this.#binlog?.[Symbol.dispose]();
   }
 
   /** Yields a gap between the cursor and the binlog. Returns the transactions that the server has now. */
   async *open(stored: string | undefined): AsyncGenerator<ReadGap, GtidSet> {
     const options = this.#options, { memory } = this.#stage;
     const log = await withConnection(options, async (db) => {
+      if (this.#observer) db.requireServer(this.#observer.server);
       this.#selection = await selectionOf(db, options);
-      this.#describer = new TableDescriber(options, db.isMariaDb);
+      this.#unlogged = new UnloggedChanges(options, this.#selection);
+      const declared = db.isMariaDb ? new DeclaredTypes(memory) : undefined;
+      await declared?.open(db, this.#selection);
+      this.#describer = new TableDescriber(options, declared);
       return await serverLogOf(db);
     });
     const first = await memory?.load(startName);
@@ -126,24 +118,33 @@ export class ChangeStream implements Disposable {
     if (!first) await memory?.save(startName, cursorText(known));
     const { cursor, gap } = resumption(known, log);
     if (gap) yield gap;
-    await this.#connect(cursor, log.server);
+    await this.#connect(cursor, log);
     return log.executed;
   }
 
   /** Waits for the server, and yields at most one batch of records. An idle server sends heartbeats. */
   async *step(): AsyncGenerator<ReadEvent> {
-    if (this.#isEmpty) await this.#socket.receive();
-    const pause = this.#decodeOrExplain();
+    const binlog = this.#binlog!;
+    let pause: Pause;
+    try {
+      if (this.#isEmpty) await binlog.receive(this.#transactions.passed);
+      pause = this.#decode();
+    } catch (error) {
+      throw binlog.explained(error);
+    }
     this.#isEmpty = pause.kind === "empty";
     const records = this.#records.take();
     if (records) yield records;
     if (pause.kind === "describe") await this.#describe(pause.table);
     else if (pause.kind === "unreadable") yield* this.#unreadable(pause.what);
-    else if (pause.kind === "reset") {
+    else if (pause.kind === "statement") {
+      const what = await this.#statement(pause.words);
+      if (what) yield* this.#unreadable(what);
+    } else if (pause.kind === "reset") {
       const log = await withConnection(this.#options, serverLogOf);
       const { cursor, gap } = afterReset(this.#transactions.cursor, log);
       yield gap;
-      await this.#connect(cursor, log.server);
+      await this.#connect(cursor, log);
     }
   }
 
@@ -161,51 +162,38 @@ export class ChangeStream implements Disposable {
     return { kind: "progress", cursor: cursorText(this.#lastCursor = cursor) };
   }
 
-  async #connect(cursor: Cursor, server: number): Promise<void> {
-    this.#close();
+  async #connect(cursor: Cursor, log: ServerLog): Promise<void> {
+    this.#binlog?.[Symbol.dispose]();
     this.#signal.throwIfAborted();
-    const db = this.#db = new Connection(this.#options);
-    await db.ready();
-    const started = async (): Promise<void> => {
-      const [row] = await db.lists<[string]>("select @@server_id");
-      if (Number(row![0]) !== server) {
-        throw new Error("another server has its address now");
-      }
-      await (this.#socket = new BinlogSocket()).start(db, cursor.from);
-    };
-    await answerOf(serverOf(this.#options), mysqlSetupTimeoutMs, started());
-    this.#decoder?.[Symbol.dispose]();
-    this.#decoder = new BinlogDecoder(db.isMariaDb);
-    this.#transactions = new Transactions(cursor, server);
+    this.#binlog = new BinlogReader(
+      this.#options,
+      this.#observer?.server ?? log.server,
+    );
+    await this.#binlog.start(cursor.from);
+    this.#transactions = new Transactions(cursor, log.server);
+    this.#expected = log;
     this.#isEmpty = true;
   }
 
-  #decodeOrExplain(): Pause {
-    try {
-      return this.#decode();
-    } catch (error) {
-      const isUnknown = error instanceof UnknownInBinlog;
-      if (!isUnknown && !(error instanceof DamagedBinlog)) throw error;
-      const { fileName, place } = this.#decoder!;
-      throw new ConveyorError(
-        Code.FailedPrecondition,
-        `Cannot read the binlog "${fileName}" near offset ${place.offset}: ${
-          isUnknown ? "this version does not know" : "it is damaged:"
-        } ${error.message}. ` +
-          "If you purge that file, the source reports a gap and reads on",
-      );
-    }
+  /** The server skips a transaction whose damaged GTID looks like one that was read. */
+  #requireComplete(): void {
+    const log = this.#expected;
+    if (!log || !hasReached(this.#binlog!.place, log.end)) return;
+    const lacking = log.executed.minus(this.#transactions.passed);
+    this.#expected = undefined;
+    if (lacking.isEmpty) return;
+    throw new DamagedBinlog(
+      `the server has not sent the transactions ${lacking}`,
+    );
   }
 
   #decode(): Pause {
-    const decoder = this.#decoder!;
     for (;;) {
       const rows = this.#rows.at(-1);
-      let event = rows ? undefined : decoder.more();
+      const event = rows ? undefined : this.#binlog!.next();
       if (!rows && !event) {
-        const bytes = this.#socket.next();
-        if (!bytes) return { kind: "empty" };
-        event = decoder.decode(bytes.view, bytes.at, bytes.end);
+        this.#requireComplete();
+        return { kind: "empty" };
       }
       const pause = rows ? this.#readRows(rows) : event && this.#follow(event);
       if (pause) return pause;
@@ -218,6 +206,10 @@ export class ChangeStream implements Disposable {
     const unreadable = (what: string): Pause | undefined =>
       isNew ? { kind: "unreadable", what } : undefined;
     switch (event.kind) {
+      case "file":
+        return transactions.enterFile(event.number, event.seconds)
+          ? undefined
+          : { kind: "reset" };
       case "begin":
         return transactions.begin(event) ? undefined : { kind: "reset" };
       case "commit":
@@ -229,11 +221,12 @@ export class ChangeStream implements Disposable {
         if (!transactions.isHolding) {
           return void (isNew && this.#rows.push(event));
         }
-        return this.#selection(event.table)
+        return this.#selection(event.table) ||
+            this.#observer?.rowWatcher?.(event.table)
           ? transactions.hold(event)
           : undefined;
       case "statement":
-        return isNew ? this.#statement(event) : undefined;
+        return isNew ? event : undefined;
       case "xaStart":
         return transactions.startXa();
       case "xaPrepare":
@@ -275,8 +268,14 @@ export class ChangeStream implements Disposable {
       this.#after = new Int32Array(2 * map.columns.length);
     }
     const readable = typeof table === "object" && rows.isWhole ? table : null;
+    const watcher = this.#observer?.rowWatcher?.(map);
     while (map.columns.length > 0 && rows.next(this.#before, this.#after)) {
-      if (++open.rows <= open.skips || !readable) continue;
+      if (++open.rows <= open.skips) continue;
+      // The cursor of an earlier record must not stand for the whole transaction then.
+      if (watcher?.(rows, this.#before, this.#after)) {
+        open.lastRecord = open.rows;
+      }
+      if (!readable) continue;
       records.row(open, readable, rows, this.#before, this.#after);
       if (records.isFull) return { kind: "full" };
     }
@@ -287,49 +286,44 @@ export class ChangeStream implements Disposable {
       : "a session logged only some columns, because its binlog_row_image was not FULL";
     return {
       kind: "unreadable",
-      what: `Changes of ${nameOf(map)} cannot be read: ${reason}`,
+      what: `Changes of ${tableLabel(map)} cannot be read: ${reason}`,
     };
   }
 
-  #statement(statement: Statement): Pause | void {
-    const open = this.#transactions.open!, { log } = this.#stage;
-    const truncated = truncatedBy(statement), changed = changedBy(statement);
-    if (changed && !changed.some(this.#selection)) return;
-    if (
-      !this.#options.cascades && addsCascade(statement) &&
-      namesIn(statement).some(this.#selection)
-    ) {
-      log.warn(
-        'A new foreign key deletes or updates rows, and the server may not log these changes. "apply" names the table',
-        { verb: verbOf(statement), gtid: open.gtid },
-      );
+  /** Returns the words of a gap, if the statement hides changes. */
+  async #statement(words: Words): Promise<string | undefined> {
+    const open = this.#transactions.open!, unlogged = this.#unlogged;
+    const change = changeOf(words), truncated = truncatedBy(words);
+    this.#observer?.statement(words, open);
+    if (change) return await unlogged.inChange(words.verb, change);
+    await this.#describer.declared?.follow(words);
+    const earlier = unlogged.beforeMigration(words, this.#transactions.passed);
+    if (this.#observer) {
+      this.describeAgain();
+      return earlier;
     }
-    if (this.#observer && !changed) {
-      this.#observer.statement(statement, open);
-      return this.describeAgain();
+    if (truncated && ++open.rows > open.skips && this.#selection(truncated)) {
+      this.#records.truncate(open, truncated);
     }
-    if (truncated) {
-      if (++open.rows <= open.skips || !this.#selection(truncated)) return;
-      return this.#records.truncate(open, truncated);
-    }
-    if (changed) {
-      const what = `A change was logged as the statement ${
-        verbOf(statement)
-      }, because the binlog_format of its session was not ROW`;
-      return { kind: "unreadable", what };
-    }
-    if (movesRows(statement) && namesIn(statement).some(this.#selection)) {
-      log.warn(
+    if (movesRows(words) && words.tables.some(this.#selection)) {
+      this.#stage.log.warn(
         "A statement may have moved or removed rows, and no record says so",
-        { verb: verbOf(statement), gtid: open.gtid },
+        { verb: words.verb, gtid: open.gtid },
       );
     }
+    return earlier ?? await unlogged.afterMigration(words);
   }
 
   async #describe(map: TableMap): Promise<void> {
     try {
       const whole = await this.#describer.describe(map);
       const table = this.#observer ? this.#observer.describe(whole) : whole;
+      const { name } = table?.columns.find((it) => it.isAmbiguous) ?? {};
+      if (name) {
+        throw new UnknownInBinlog(
+          `its column ${name} is gone, and the binlog does not tell binary from uuid and inet`,
+        );
+      }
       if (table) await this.#stage.types?.announce(payloadType(table));
       this.#tables.set(map, table ?? null);
     } catch (error) {
@@ -351,8 +345,4 @@ export class ChangeStream implements Disposable {
     };
     this.#excused.set(what, await withConnection(this.#options, executedOf));
   }
-}
-
-function nameOf({ schema, name }: TableName): string {
-  return `${schema}.${name}`;
 }

@@ -1,24 +1,27 @@
 /** Finds what `apply` must say about a source of changes. Each fault has the statement that mends it. */
+import { tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard } from "../../../names/table_patterns.ts";
-import { type Connection, quoted } from "../connection.ts";
+import type { Connection } from "../connection.ts";
 import { isServerError, misfit } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
+import { cascadeRule, cascadesOf, cascadeWords } from "./cascades.ts";
+import { grantsOf } from "./grants.ts";
 import { selectionOf } from "./selection.ts";
 import { binlogStatusOf } from "./server_log.ts";
 
 type Variables = ReadonlyMap<string, string>;
 
-const rowSettings = {
+const binlogSettings = {
   binlog_format: "ROW",
   binlog_row_image: "FULL",
   binlog_row_metadata: "FULL",
+  // Without it, a damaged value looks like any other.
+  binlog_checksum: "CRC32",
 };
 /** MySQL goes through these one by one. */
 const gtidModes = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
 const accessDenied = [1045, 1227];
-const cascade =
-  /^ *CONSTRAINT .* FOREIGN KEY .* ON (DELETE|UPDATE) (CASCADE|SET NULL)/m;
 
 /** Returns the warnings, or throws FailedPrecondition. Changes nothing. */
 export async function checkSource(
@@ -48,21 +51,21 @@ export async function checkSource(
       }: with system versioning, the binlog has old rows as new ones. Name such a table in "exclude"`,
     );
   }
-  const logsCascades = variables.get("innodb_native_foreign_keys") === "OFF";
   const children: TableName[] = [];
-  for (const table of logsCascades || options.cascades ? [] : selected) {
-    // The catalog of MariaDB hides foreign keys from a user who may only read.
-    const [row] = await db.lists<[string, string]>(
-      `show create table ${quoted(table.schema, table.name)}`,
-    );
-    if (cascade.test(row![1])) children.push(table);
+  for (const table of await cascadeRule(db, options) ? [] : selected) {
+    const cascades = await cascadesOf(db, table);
+    if (!cascades) {
+      throw misfit(
+        `Cannot read ${
+          tableLabel(table)
+        }: the user needs SELECT on all its columns`,
+      );
+    }
+    if (cascades.length > 0) children.push(table);
   }
   if (children.length > 0) {
     throw misfit(
-      `A foreign key deletes or updates rows of ${
-        namesOf(children)
-      }, and the server does not log these changes. ` +
-        'Set "cascades: ignore" to read all other changes, or name such a table in "exclude"',
+      `A foreign key ${cascadeWords(namesOf(children), options.existing_rows)}`,
     );
   }
   if (Number(variables.get("sync_binlog")) !== 1) {
@@ -109,7 +112,7 @@ async function checkServer(db: Connection): Promise<Variables> {
   ) {
     faults.push("a replica must be started with --log-slave-updates");
   }
-  for (const [name, value] of Object.entries(rowSettings)) {
+  for (const [name, value] of Object.entries(binlogSettings)) {
     if (variables.get(name) === value) continue;
     faults.push(
       `${name} is ${variables.get(name) ?? "unknown to this version"}`,
@@ -126,11 +129,7 @@ async function checkServer(db: Connection): Promise<Variables> {
       ),
     );
   }
-  const [row] = await db.lists<[string]>("select current_user()");
-  const [, user, host] = /^(.*)@(.*)$/s.exec(row![0])!;
-  const grants = (await db.lists<[string]>("show grants")).map(([each]) =>
-    each
-  );
+  const grants = await grantsOf(db);
   const mayList = !isRead ||
     await db.query("show binary logs").then(() => true, (error) => {
       if (isServerError(error) && accessDenied.includes(error.errno)) {
@@ -139,16 +138,13 @@ async function checkServer(db: Connection): Promise<Variables> {
       throw error;
     });
   const rights = [
-    !grants.some((each) =>
-      /^GRANT .*(ALL PRIVILEGES|REPLICATION (SLAVE|REPLICA)(?! ADMIN)).* ON \*\.\* /
-        .test(each)
-    ) && "REPLICATION SLAVE",
+    !grants.has("REPLICATION (?:SLAVE|REPLICA)") && "REPLICATION SLAVE",
     !mayList && "REPLICATION CLIENT",
   ].filter(Boolean);
   if (rights.length > 0) {
     faults.push(`the user lacks ${rights.join(" and ")}`);
     statements.push(
-      `GRANT ${rights.join(", ")} ON *.* TO ${quoted(user!)}@${quoted(host!)};`,
+      `GRANT ${rights.join(", ")} ON *.* TO ${grants.user};`,
     );
   }
   if (faults.length === 0) return variables;
@@ -157,5 +153,5 @@ async function checkServer(db: Connection): Promise<Variables> {
 }
 
 function namesOf(tables: readonly TableName[]): string {
-  return tables.map(({ schema, name }) => `${schema}.${name}`).join(", ");
+  return tables.map(tableLabel).join(", ");
 }

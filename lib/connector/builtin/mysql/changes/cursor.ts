@@ -11,6 +11,8 @@ export interface Cursor {
   /** Counts transactions up to `last`, and never goes down. */
   readonly number: number;
   readonly last?: Last | undefined;
+  /** Takes the place of `last` until a transaction is read: the file in which a read starts, and when it was made. */
+  readonly file?: readonly [number: number, seconds: number] | undefined;
 }
 
 /** The latest transaction. The next read compares it, because a reset binlog uses its GTID again. */
@@ -25,10 +27,10 @@ export interface Last {
 const head = "mysql:";
 
 export function cursorText(
-  { done, from, server, number, last }: Cursor,
+  { done, from, server, number, last, file }: Cursor,
 ): string {
   const sets = { done: `${done}`, from: `${from}` };
-  return head + JSON.stringify({ ...sets, server, number, last });
+  return head + JSON.stringify({ ...sets, server, number, last, file });
 }
 
 /** Reads the last line. Undefined for the cursor of another source. */

@@ -18,8 +18,7 @@ export function firstCursor({ executed, server }: ServerLog): Cursor {
     number: executed.count,
   };
   const [gtid] = executed.lasts;
-  // The server of the transaction before it would be a guess in MariaDB.
-  if (!gtid || gtid.server !== undefined) return cursor;
+  if (!gtid) return cursor;
   const last = { gtid: gtidText(gtid), stamp: 0 };
   return { ...cursor, from: executed.before(gtid), last };
 }
@@ -57,14 +56,14 @@ export function resumption(cursor: Cursor, log: ServerLog): Resumption {
 
 /** The read goes on with the oldest transaction that the server has. */
 export function afterReset(
-  { done, last, number }: Cursor,
+  { done, last, file, number }: Cursor,
   { purged, server }: ServerLog,
 ): Required<Resumption> {
   return {
     cursor: { done: purged, from: purged, server, number },
     gap: {
       kind: "gap",
-      id: `reset after ${done} ${last?.stamp ?? number}`,
+      id: `reset after ${done} ${last?.stamp ?? file ?? number}`,
       what:
         `Binlog was reset, or the server was restored: it no longer has the transactions ${done} as they were read, so changes may be lost`,
     },

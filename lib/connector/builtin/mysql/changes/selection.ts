@@ -11,7 +11,20 @@ import type { SourceOptions } from "../source_definition.ts";
 
 export type Selection = (table: TableName) => boolean;
 
-const ownDatabase = /^(mysql|sys|(information|performance)_schema)$/;
+export function isOfServer({ schema }: TableName): boolean {
+  return /^(mysql|sys|(information|performance)_schema)$/.test(schema);
+}
+
+/** The databases with a selected table. Without sizes in the query, the server opens no table. */
+export async function schemasOf(
+  db: Connection,
+  isSelected: Selection,
+): Promise<Set<string>> {
+  const tables = await db.query<TableName>(
+    "select table_schema `schema`, table_name name from information_schema.tables",
+  );
+  return new Set(tables.filter(isSelected).map(({ schema }) => schema));
+}
 
 /** Letters match as they do on the server. The server's own databases are never read. */
 export async function selectionOf(
@@ -36,5 +49,5 @@ export async function selectionOf(
   const excludes = matcherOf(exclude, letters);
   return ({ schema, name }) =>
     includes(schema, name) && !excludes(schema, name) &&
-    !ownDatabase.test(schema);
+    !isOfServer({ schema, name });
 }

@@ -1,5 +1,6 @@
 /** Asks a server what its binlog has. */
 import type { Distance } from "../../../lag.ts";
+import { type LogPlace, placeOf } from "../binlog/events.ts";
 import { type Gtid, GtidSet } from "../binlog/gtid_set.ts";
 import type { Connection } from "../connection.ts";
 import { isServerError } from "../faults.ts";
@@ -8,6 +9,8 @@ import { cursorIn } from "./cursor.ts";
 export interface ServerLog {
   readonly server: number;
   readonly executed: GtidSet;
+  /** A place behind these transactions. */
+  readonly end: LogPlace;
   /** The transactions before the oldest file. */
   readonly purged: GtidSet;
   /** Only in MariaDB: the last transaction of each server in each domain. */
@@ -18,17 +21,18 @@ export async function serverLogOf(db: Connection): Promise<ServerLog> {
   const files = db.isMariaDb
     ? await db.lists<[string]>("show binary logs")
     : [];
-  const [row] = await db.lists<[string, string | null, string]>(
+  const [row] = await db.lists<[string | null, string]>(
     db.isMariaDb
-      ? "select @@server_id, binlog_gtid_pos(?, 4), @@gtid_binlog_state"
-      : "select @@server_id, @@global.gtid_purged, ''",
+      ? "select binlog_gtid_pos(?, 4), @@gtid_binlog_state"
+      : "select @@global.gtid_purged, ''",
     files[0]?.slice(0, 1),
   );
-  const [server, purged, state] = row!;
+  const [purged, state] = row!;
   if (purged === null) throw new Error("the oldest binlog was just purged");
   return {
-    server: Number(server),
+    server: db.serverId,
     executed: await executedOf(db),
+    end: await binlogEndOf(db),
     purged: GtidSet.parse(purged),
     lasts: state.split(",").flatMap((each) => GtidSet.parse(each).lasts),
   };
@@ -52,6 +56,11 @@ export async function binlogStatusOf(db: Connection): Promise<BinlogStatus> {
       return db.lists<BinlogStatus>("show binary log status");
     });
   return row!;
+}
+
+export async function binlogEndOf(db: Connection): Promise<LogPlace> {
+  const [file, offset] = await binlogStatusOf(db);
+  return placeOf(file, offset);
 }
 
 export async function executedOf(db: Connection): Promise<GtidSet> {

@@ -12,16 +12,19 @@ import {
   charsetByTable,
 } from "../binlog/charsets.ts";
 import type { RowOperation } from "../binlog/rows.ts";
-import { type TableMap, Type } from "../binlog/table_map.ts";
+import { type MapColumn, type TableMap, Type } from "../binlog/table_map.ts";
 import { type ValueForm, valueFormOf } from "../binlog/values.ts";
 import { type Connection, withConnection } from "../connection.ts";
 import type { ServerOptions } from "../server_options.ts";
+import type { DeclaredTypes } from "./declared_types.ts";
 
 export interface StreamColumn extends ValueForm {
   readonly index: number;
   readonly name: string;
   /** `,"name":` */
   readonly label: DataView;
+  /** True for a column of MariaDB that may have bytes, a UUID or an address. */
+  readonly isAmbiguous: boolean;
 }
 
 export interface StreamTable extends TableName {
@@ -75,11 +78,15 @@ export function payloadType({ schema, name, columns }: StreamTable): DataType {
 export class TableDescriber {
   readonly #charsets = new Map<number, Charset>();
 
-  constructor(readonly options: ServerOptions, readonly isMariaDb: boolean) {}
+  /** Only MariaDB needs `declared`. */
+  constructor(
+    readonly options: ServerOptions,
+    readonly declared: DeclaredTypes | undefined,
+  ) {}
 
   async describe(map: TableMap): Promise<StreamTable> {
     const { schema, name } = map;
-    if (map.fault) throw new UnknownInBinlog(map.fault);
+
     for (const { collation: id } of map.columns) {
       if (id === undefined || this.#charsets.has(id)) continue;
       this.#charsets.set(
@@ -88,47 +95,61 @@ export class TableDescriber {
       );
     }
     const charsetAt = (id = 0): Charset => this.#charsets.get(id) ?? "binary";
-    const mayHideType = this.isMariaDb &&
-      map.columns.some(({ type, collation }) =>
-        type === Type.Char && charsetAt(collation) === "binary"
+    const { declared } = this;
+    if (
+      declared &&
+      map.columns.some((it) => hidesType(it, charsetAt(it.collation)))
+    ) {
+      await withConnection(
+        this.options,
+        (db) => declared.read(db, schema, name),
       );
-    const declared = new Map(
-      mayHideType
-        ? await withConnection(this.options, (db) =>
-          db.lists<[string, string]>(
-            "select column_name, data_type from information_schema.columns where table_schema = ? and table_name = ?",
-            [schema, name],
-          ))
-        : [],
-    );
-    const columns = map.columns.map((column, index) => {
-      const { name, collation } = column;
-      const { type, write } = valueFormOf(
-        column,
-        charsetAt(collation),
-        declared.get(name),
-      );
-      return {
-        index,
-        name,
-        label: constant(`,${JSON.stringify(name)}:`),
-        type,
-        write,
-      };
-    }).filter(({ name }) => !hiddenColumn.test(name));
-    return {
-      schema,
-      name,
-      columns,
-      key: map.key.map((n) => map.columns[n]!.name),
-      keyColumns: columns.filter(({ index }) => map.key.includes(index)),
-      heads: {
-        insert: headOf(map, "insert"),
-        update: headOf(map, "update"),
-        delete: headOf(map, "delete"),
-      },
-    };
+    }
+    return streamTableOf(map, charsetAt, declared);
   }
+}
+
+function hidesType({ type, length }: MapColumn, charset: Charset): boolean {
+  return type === Type.Char && charset === "binary" &&
+    (length === 4 || length === 16);
+}
+
+export function streamTableOf(
+  map: TableMap,
+  charsetAt: (collation?: number) => Charset,
+  declared?: DeclaredTypes,
+): StreamTable {
+  const { schema, name } = map;
+  if (map.fault) throw new UnknownInBinlog(map.fault);
+  const columns = map.columns.map((column, index) => {
+    const { name, collation } = column, own = declared?.of(map, name);
+    const { type, write } = valueFormOf(
+      column,
+      charsetAt(collation),
+      own,
+    );
+    return {
+      index,
+      name,
+      label: constant(`,${JSON.stringify(name)}:`),
+      type,
+      write,
+      isAmbiguous: declared !== undefined && !own &&
+        hidesType(column, charsetAt(collation)),
+    };
+  }).filter(({ name }) => !hiddenColumn.test(name));
+  return {
+    schema,
+    name,
+    columns,
+    key: map.key.map((n) => map.columns[n]!.name),
+    keyColumns: columns.filter(({ index }) => map.key.includes(index)),
+    heads: {
+      insert: headOf(map, "insert"),
+      update: headOf(map, "update"),
+      delete: headOf(map, "delete"),
+    },
+  };
 }
 
 async function charsetOf(db: Connection, collation: number): Promise<Charset> {

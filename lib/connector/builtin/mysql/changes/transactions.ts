@@ -62,6 +62,21 @@ export class Transactions {
     return this.#holding !== undefined;
   }
 
+  /** Returns false if an earlier read has started in a later file, or in another one with this number. */
+  enterFile(number: number, seconds: number): boolean {
+    const { last, file, server } = this.cursor;
+    if (last || this.cursor !== this.#start) return true;
+    const isReset = file && server === this.#server &&
+      (number === file[0] ? seconds !== file[1] : number < file[0]);
+    if (isReset) return false;
+    this.cursor = {
+      ...this.cursor,
+      server: this.#server,
+      file: [number, seconds],
+    };
+    return true;
+  }
+
   /** Returns false if another transaction with this GTID was read before. */
   begin(begin: Begin): boolean {
     const { gtid, micros, stamp } = this.#begin = begin, text = gtidText(gtid);

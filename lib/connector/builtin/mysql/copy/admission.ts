@@ -19,10 +19,10 @@ import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import {
   type CopyState,
   idOf,
-  nameKey,
   noteOf,
   type Rules,
   type Seen,
+  withheldBy,
   withSeen,
 } from "./copy_state.ts";
 
@@ -109,12 +109,6 @@ export function follow<T extends Shape>(
       due.push(id);
     }
   }
-  const names = new Set(Object.values(tables).map(nameKey));
-  const withheld = before.withheld && Object.fromEntries(
-    Object.entries(before.withheld).filter(([key]) =>
-      names.has(key) || wasAltered(tableNamed(key))
-    ),
-  );
   const removed = Object.keys(before.exclusions ?? {}).filter((it) =>
     !rules.exclude_columns?.includes(it)
   );
@@ -126,7 +120,6 @@ export function follow<T extends Shape>(
         ...before,
         tables: isSame ? before.tables : tables,
         exclusions: rules.exclude_columns && exclusions,
-        withheld,
       },
     ),
     ({ table }) => table in tables && !tables[table]!.isLeftOut,
@@ -233,11 +226,11 @@ function admitted<T extends Shape>(
 }
 
 function withheldReason(
-  { withheld }: CopyState,
+  state: CopyState,
   table: TableName,
-  { exclude, tables }: Rules,
+  rules: Rules,
 ): string | undefined {
-  const pattern = withheld?.[nameKey(table)];
+  const pattern = withheldBy(state, table, rules), { exclude, tables } = rules;
   return pattern && exclude?.includes(pattern) &&
       !matcherOf(tables?.filter((it) => !hasWildcard(it)), "exact")(
         table.schema,
@@ -252,11 +245,6 @@ function heldIds(
   patterns: readonly string[],
 ): number[] {
   return patterns.flatMap((it) => exclusions![it]!.held.map(({ id }) => id));
-}
-
-function tableNamed(key: string): TableName {
-  const [schema, name] = key.split("\0") as [string, string];
-  return { schema, name };
 }
 
 function sumOf(values: readonly unknown[]): number {

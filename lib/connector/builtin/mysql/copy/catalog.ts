@@ -1,10 +1,14 @@
 /** Reads the tables that the source stands for, as they are now. */
 import { quote } from "../../../../base/errors.ts";
-import type { TableName } from "../../../contract.ts";
+import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
+import { tableLabel } from "../../../../mirror/stops.ts";
+import { cascadeWords } from "../changes/cascades.ts";
+import { schemasOf } from "../changes/selection.ts";
 import type { Connection } from "../connection.ts";
 import type { Shape } from "./admission.ts";
+import { CascadeGraph } from "./cascade_graph.ts";
 import { type CatalogColumn, columnOf, type ColumnRow } from "./columns.ts";
-import { nameKey } from "./copy_state.ts";
+import type { Rules } from "./copy_state.ts";
 
 export interface CatalogTable extends Shape {
   readonly columns: readonly CatalogColumn[];
@@ -19,19 +23,32 @@ const of = "table_schema as `schema`, table_name as `table`";
 
 export async function readCatalog(
   db: Connection,
-  isSelected: (table: TableName) => boolean,
-): Promise<CatalogTable[]> {
-  // Without sizes, the server opens no table.
-  const schemas =
-    (await db.query<Of>(`select ${of} from information_schema.tables`))
-      .flatMap(({ schema, table: name }) =>
-        isSelected({ schema, name }) ? schema : []
-      );
-  const tables: CatalogTable[] = [];
-  for (const schema of new Set(schemas)) {
-    tables.push(...await tablesIn(db, schema));
+  { isSelected, cascades }: Rules,
+): Promise<{ tables: CatalogTable[]; graph: CascadeGraph }> {
+  const found: CatalogTable[] = [];
+  for (const schema of await schemasOf(db, isSelected)) {
+    found.push(...(await tablesIn(db, schema)).filter(isSelected));
   }
-  return tables.filter(isSelected);
+  const graph = await CascadeGraph.read(db, cascades === "ignore" ? [] : found);
+  const obstacles = new Map<string, string>();
+  for (const parent of graph.hidden) {
+    for (const key of graph.below(graph.edgesOf(parent)).keys()) {
+      obstacles.set(
+        key,
+        `the user needs SELECT on ${
+          tableLabel(parent)
+        }, whose changes cascade into it`,
+      );
+    }
+  }
+  for (const key of cascades ? [] : graph.below().keys()) {
+    obstacles.set(key, `a foreign key ${cascadeWords("it", true)}`);
+  }
+  const tables = found.map((it) => ({
+    ...it,
+    obstacle: it.obstacle ?? obstacles.get(nameKey(it)),
+  }));
+  return { tables, graph };
 }
 
 async function tablesIn(

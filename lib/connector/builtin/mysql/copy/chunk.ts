@@ -9,6 +9,7 @@ import {
   isRealDate,
   writeHex,
 } from "../binlog/value_text.ts";
+import { replaceZeroBytes } from "../changed_values.ts";
 import type { CatalogColumn } from "./columns.ts";
 
 export interface Layout {
@@ -45,8 +46,8 @@ export function keyJson(
 }
 
 export class Chunk implements CopiedRows {
-  /** For each column, the number of dates that have become NULL. */
-  readonly zeroDates: number[];
+  /** For each column, the number of values with a zero date or a zero byte. */
+  readonly changed: number[];
   readonly #columns: readonly CatalogColumn[];
   readonly #labels: readonly DataView[];
   readonly #keyColumns: readonly number[];
@@ -71,7 +72,7 @@ export class Chunk implements CopiedRows {
       key.includes(name) ? n : []
     );
     this.#members = new Int32Array(columns.length + 1);
-    this.zeroDates = columns.map(() => 0);
+    this.changed = columns.map(() => 0);
     this.#out = out;
     out.length = 0;
   }
@@ -184,7 +185,6 @@ export class Chunk implements CopiedRows {
     const out = this.#out, { form } = this.#columns[n]!;
     switch (form) {
       case "number":
-      case "json":
         return void out.range(view, start, end);
       case "float":
       case "double": {
@@ -205,11 +205,14 @@ export class Chunk implements CopiedRows {
       case "datetime":
       case "timestamp":
         if (writeMoment(out, view, start, end, form === "timestamp")) return;
-        this.zeroDates[n]!++;
+        this.changed[n]!++;
         return void out.text("null");
-      default:
-        return writeJsonString(out, view, start, end);
     }
+    const at = out.length;
+    if (form === "json") out.range(view, start, end);
+    else writeJsonString(out, view, start, end);
+    const isPlainText = out.length - at === end - start + 2;
+    if (!isPlainText && replaceZeroBytes(out, at)) this.changed[n]!++;
   }
 }
 

@@ -36,7 +36,12 @@ export class ChunkReader {
   /** The number of rows for the next query of this table. */
   #next = { table: "", rows: 0 };
 
-  constructor(options: ServerOptions, rowsMax: number) {
+  /** The rows must come from the server of `control`, which connects them with the binlog. */
+  constructor(
+    readonly control: Connection,
+    options: ServerOptions,
+    rowsMax: number,
+  ) {
     this.#options = options;
     this.#rowsMax = rowsMax;
   }
@@ -119,6 +124,7 @@ export class ChunkReader {
     });
     try {
       await db.ready();
+      db.requireServer(this.control.serverId);
       await db.query("set session transaction isolation level read committed");
     } catch (error) {
       this.close();

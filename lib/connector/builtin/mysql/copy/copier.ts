@@ -12,28 +12,32 @@ import {
   chunkRowsMax,
   copyLateMs,
 } from "../../../../mirror/limits.ts";
+import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
-import type { Statement } from "../binlog/events.ts";
+import { alterationOf } from "../binlog/alteration.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
-import { namesIn } from "../binlog/statement.ts";
+import { changeOf } from "../binlog/statement.ts";
+import type { Words } from "../binlog/words.ts";
 import type { Connection } from "../connection.ts";
 import { isServerError, wordsOf } from "../faults.ts";
 import {
+  mysqlCascadePauseMs,
   mysqlCatalogCheckMs,
   mysqlCatalogCheckShare,
   mysqlRequestPollMs,
 } from "../limits.ts";
 import type { ServerOptions } from "../server_options.ts";
 import { type Admitted, follow, isFollowed } from "./admission.ts";
-import { alterationOf } from "./alteration.ts";
+import { CascadeGraph } from "./cascade_graph.ts";
 import { type CatalogTable, readCatalog } from "./catalog.ts";
 import type { Chunk } from "./chunk.ts";
 import { ChunkReader, keyTexts } from "./chunk_reader.ts";
 import {
   afterStatement,
   type CopyState,
-  nameKey,
+  queueStale,
   type Rules,
+  withStale,
 } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
 import { logEnd, Visibility } from "./log_marks.ts";
@@ -67,6 +71,7 @@ export class Copier {
   leftOut: ReadonlyMap<string, string> = new Map();
   /** True if the last `advance` has found nothing to do. */
   isDone = false;
+  graph: CascadeGraph = new CascadeGraph();
   readonly #db: Connection;
   readonly #rules: Rules;
   readonly #stage: StageContext;
@@ -81,7 +86,7 @@ export class Copier {
   #hasRequests = false;
   #waitsFor: string | undefined;
   #wasRange = false;
-  readonly #dueMs = { catalog: 0, requests: 0, chunk: 0 };
+  readonly #dueMs = { catalog: 0, requests: 0, chunk: 0, stale: 0 };
 
   constructor(
     public state: CopyState,
@@ -93,7 +98,7 @@ export class Copier {
     this.#db = db;
     this.#rules = rules;
     this.#stage = stage;
-    this.#reader = new ChunkReader(options, chunkRowsMax);
+    this.#reader = new ChunkReader(db, options, chunkRowsMax);
     this.#visibility = new Visibility(db);
   }
 
@@ -126,6 +131,7 @@ export class Copier {
       due.requests = nowMs + mysqlRequestPollMs;
     }
     const hasRows = Boolean(this.state.running ?? this.state.again[0]);
+    if (hasRows && due.stale > 0) due.stale = nowMs + mysqlCascadePauseMs;
     const reads = hasRows && nowMs >= due.chunk;
     if (reads || this.#needsStep || nowMs >= due.catalog) {
       this.#waitsFor = await this.#visibility.sees(passed)
@@ -174,6 +180,10 @@ export class Copier {
       this.state = await takeRequests(memory!, this.state, this.toAnnounce);
       this.#hasRequests = false;
     }
+    if (this.#isStaleDue) {
+      this.state = queueStale(this.state);
+      this.#dueMs.stale = systemClock.monotonicMs() + mysqlCascadePauseMs;
+    }
     const isCurrent = read && isWanted(this.state, read) &&
       this.known.has(read.known.id);
     return {
@@ -185,20 +195,26 @@ export class Copier {
   }
 
   /** `tag` names the statement's transaction. */
-  statement(statement: Statement, tag: string): void {
-    const alteration = alterationOf(statement), { droppedSchema } = alteration;
-    const names = namesIn(statement).filter(this.#rules.isSelected);
+  statement(words: Words, tag: string): void {
+    const stale = this.#rules.cascades === "ignore"
+      ? []
+      : this.graph.staleAfter(words, this.#rules.cascades === "copy");
+    this.state = withStale(this.state, stale);
+    if (changeOf(words)) return;
+    if (stale.length > 0) this.#dueMs.catalog = 0;
+    const alteration = alterationOf(words), { droppedSchema } = alteration;
+    const names = words.tables.filter(this.#rules.isSelected);
     const respelled = this.#rules.foldsCase
       ? respelledIn(this.state, names)
       : [];
     names.push(...respelled);
-    if (names.length === 0 && droppedSchema === undefined) return;
     this.state = afterStatement(
       this.state,
       { ...alteration, rewritten: [...alteration.rewritten, ...respelled] },
       tag,
       this.#rules,
     );
+    if (names.length === 0 && droppedSchema === undefined) return;
     this.#dueMs.catalog = 0;
     for (
       const name of [
@@ -209,6 +225,10 @@ export class Copier {
       this.#step?.altered.add(name);
     }
     if (this.#step?.altered.size) this.#followed = undefined;
+  }
+
+  async loadGraph(): Promise<void> {
+    this.graph = (await readCatalog(this.#db, this.#rules)).graph;
   }
 
   /** The waiting chunk, if it is one of this table. */
@@ -236,10 +256,16 @@ export class Copier {
     return this.#followed !== this.state.tables;
   }
 
+  get #isStaleDue(): boolean {
+    const { stale, running, queue } = this.state;
+    return stale !== undefined && !running && queue.length === 0 &&
+      systemClock.monotonicMs() >= this.#dueMs.stale;
+  }
+
   get #needsStep(): boolean {
     const { running, queue } = this.state;
     return this.#isOutdated || this.#hasRequests || this.toAnnounce.size > 0 ||
-      !running && queue.length > 0;
+      this.#isStaleDue || !running && queue.length > 0;
   }
 
   #follow(wasAltered: (table: TableName) => boolean): void {
@@ -265,7 +291,8 @@ export class Copier {
 
   async #refresh(): Promise<void> {
     const startMs = systemClock.monotonicMs();
-    const tables = await readCatalog(this.#db, this.#rules.isSelected);
+    const { tables, graph } = await readCatalog(this.#db, this.#rules);
+    this.graph = graph;
     const text = JSON.stringify(
       tables.map((it) => ({ ...it, rows: 0, bytes: 0 })),
     );

@@ -7,16 +7,20 @@ import type { Exclusions } from "../../../../mirror/copy/exclusions.ts";
 import {
   copyAgain,
   type CopyProgress,
+  hasCopy,
 } from "../../../../mirror/copy/progress.ts";
+import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { TableName } from "../../../contract.ts";
 import { matcherOf } from "../../../names/table_patterns.ts";
-import type { Alteration, ColumnChange } from "./alteration.ts";
+import type { Alteration, ColumnChange } from "../binlog/alteration.ts";
 
 /** The stored form. Later versions must read it. */
 export interface CopyState extends CopyProgress<Seen> {
   readonly exclusions?: Exclusions | undefined;
-  /** The entry of `exclude` that a table had before a rename, by `nameKey`. */
+  /** The entry of `exclude` that a table had before a rename, by its present name, which need not be selected. */
   readonly withheld?: Texts | undefined;
+  /** The ids of tables that a cascade may have changed. They are queued when no copy runs, so that each copy ends. */
+  readonly stale?: readonly number[] | undefined;
   /** The last requests that were taken. `requests.ts` has their names. */
   readonly taken?: Texts | undefined;
 }
@@ -47,14 +51,11 @@ export interface Rules {
   readonly isSelected: (table: TableName) => boolean;
   /** True if the server ignores the case of the names of tables. */
   readonly foldsCase?: boolean;
+  readonly cascades?: "copy" | "ignore" | undefined;
   readonly tables?: readonly string[] | undefined;
   readonly exclude?: readonly string[] | undefined;
   readonly exclude_columns?: readonly string[] | undefined;
   readonly include_columns?: readonly string[] | undefined;
-}
-
-export function nameKey({ schema, name }: TableName): string {
-  return `${schema}\0${name}`;
 }
 
 const idsByName = new WeakMap<object, ReadonlyMap<string, number>>();
@@ -91,18 +92,68 @@ export function withSeen(
   };
 }
 
+export function withStale(
+  state: CopyState,
+  tables: Iterable<TableName>,
+): CopyState {
+  const { stale = [] } = state;
+  const added = [...tables].flatMap((it) => idOf(state, it) ?? []).filter((
+    id,
+  ) => !stale.includes(id) && hasCopy(state, id));
+  return added.length > 0 ? { ...state, stale: [...stale, ...added] } : state;
+}
+
+export function queueStale(state: CopyState): CopyState {
+  return state.stale?.filter((id) => !state.tables[id]?.isLeftOut).reduce(
+    copyAgain<CopyState>,
+    { ...state, stale: undefined },
+  ) ?? state;
+}
+
+/** The entry of `exclude` that an earlier name of the table has matched. */
+export function withheldBy(
+  { withheld }: CopyState,
+  table: TableName,
+  rules: Rules,
+): string | undefined {
+  return withheld?.[foldedKey(table, rules)];
+}
+
+function foldedKey(table: TableName, { foldsCase }: Rules): string {
+  return foldsCase ? nameKey(table).toLowerCase() : nameKey(table);
+}
+
+/** Forgets the names that no table has any more. */
+function released(
+  state: CopyState,
+  isGone: (key: string) => boolean,
+): CopyState {
+  const entries = Object.entries(state.withheld ?? {}).filter(([key]) =>
+    !isGone(key)
+  );
+  return state.withheld
+    ? { ...state, withheld: Object.fromEntries(entries) }
+    : state;
+}
+
 /** `tag` makes the ids of new columns unique. */
 export function afterStatement(
   before: CopyState,
-  { rewritten, droppedSchema, table, columns, moves }: Alteration,
+  { rewritten, dropped = [], droppedSchema, table, columns, moves }: Alteration,
   tag: string,
   rules: Rules,
 ): CopyState {
-  const dropped = Object.values(before.tables).filter(({ schema }) =>
+  const emptied = Object.values(before.tables).filter(({ schema }) =>
     schema === droppedSchema
   );
-  let state = [...rewritten, ...dropped].flatMap((it) => idOf(before, it) ?? [])
+  let state = [...rewritten, ...emptied].flatMap((it) => idOf(before, it) ?? [])
     .reduce(copyAgain, before);
+  state = released(
+    state,
+    (key) =>
+      key.split("\0")[0] === droppedSchema ||
+      dropped.some((it) => foldedKey(it, rules) === key),
+  );
   const id = table && idOf(state, table);
   if (id && columns.length > 0) {
     state = withSeen(state, id, {
@@ -153,7 +204,10 @@ function afterMoves(
     net.delete(nameKey(from));
     net.set(nameKey(to), [first, to]);
   }
-  let state = before;
+  let state = released(
+    before,
+    (key) => moves.some(([from]) => foldedKey(from, rules) === key),
+  );
   for (const [from, to] of net.values()) {
     const id = idOf(before, from), replaced = idOf(before, to);
     if (replaced) {
@@ -165,14 +219,18 @@ function afterMoves(
     if (id && !replaced && !net.has(nameKey(from)) && rules.isSelected(to)) {
       state = restarted(withSeen(state, id, { ...to, shape: undefined }), id);
     } else if (id) state = copyAgain(state, id);
-    const pattern = before.withheld?.[nameKey(from)] ??
+    const pattern = withheldBy(before, from, rules) ??
       rules.exclude?.find((it) =>
-        !id && matcherOf([it], "exact")(from.schema, from.name)
+        !id &&
+        matcherOf([it], rules.foldsCase ? "any" : "exact")(
+          from.schema,
+          from.name,
+        )
       );
     if (pattern && !replaced) {
       state = {
         ...state,
-        withheld: { ...state.withheld, [nameKey(to)]: pattern },
+        withheld: { ...state.withheld, [foldedKey(to, rules)]: pattern },
       };
     }
   }

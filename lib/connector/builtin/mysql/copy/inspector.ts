@@ -15,6 +15,7 @@ import {
   inspectionNamesMax,
   inspectionPageRows,
 } from "../../../../mirror/limits.ts";
+import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import { answerOf } from "../../../connection/session_writer.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
@@ -39,7 +40,7 @@ import { type CatalogTable, readCatalog } from "./catalog.ts";
 import type { Chunk } from "./chunk.ts";
 import { ChunkReader, keyTexts } from "./chunk_reader.ts";
 import type { KnownTable } from "./copier.ts";
-import { type CopyState, nameKey, type Rules } from "./copy_state.ts";
+import { type CopyState, queueStale, type Rules } from "./copy_state.ts";
 import { describeTable } from "./described_table.ts";
 import { logEnd, Visibility } from "./log_marks.ts";
 import { hasRequests } from "./requests.ts";
@@ -69,8 +70,13 @@ export class MySqlSourceInspector implements SourceInspector {
     this.#storedCursor = storedCursor;
     this.#db = new Connection(options);
     this.#visibility = new Visibility(this.#db);
-    this.#reader = new ChunkReader(options, inspectionPageRows);
-    this.#writes = new WriteCounts(options, stage, this.#closing.signal);
+    this.#reader = new ChunkReader(this.#db, options, inspectionPageRows);
+    this.#writes = new WriteCounts(
+      this.#db,
+      options,
+      stage,
+      this.#closing.signal,
+    );
   }
 
   mark({ writers }: { readonly writers: boolean }): Promise<string> {
@@ -93,10 +99,10 @@ export class MySqlSourceInspector implements SourceInspector {
         return wait("a replica to confirm a transaction");
       }
       // The source may not have noticed a migration yet.
-      const catalog = await readCatalog(this.#db, rules.isSelected);
+      const { tables } = await readCatalog(this.#db, rules);
       const { state: next } = this.#followed = follow(
-        state,
-        catalog,
+        queueStale(state),
+        tables,
         () => false,
         rules,
         1,

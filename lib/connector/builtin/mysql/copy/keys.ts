@@ -1,5 +1,6 @@
 /** Turns keys into conditions. Only the server orders and compares them. */
 import { doubleText, floatText, isRealDate } from "../binlog/value_text.ts";
+import { zeroSign } from "../changed_values.ts";
 import { type CatalogColumn, selected } from "./columns.ts";
 
 /** A column of a key, with its name as SQL. */
@@ -45,17 +46,19 @@ export function equalTo(
 ): string {
   return key.map(([column, sql], n) => {
     const { form, charset, collation } = column, text = texts[n]!;
-    const value = /^(text|enum|set)$/.test(form)
-      ? `convert(_utf8mb4 x'${
-        new TextEncoder().encode(text).toHex()
-      }' using ${charset}) collate ${collation}`
-      : literalOf(
-        column,
-        form === "float"
-          ? `${Math.fround(+text)}`
-          : text.replace(/^\\x|Z$/g, ""),
-      );
-    return `${sql} = ${value}`;
+    if (/^(text|enum|set)$/.test(form)) {
+      const values = [...new Set([text, text.replaceAll(zeroSign, "\0")])].map((
+        it,
+      ) => new TextEncoder().encode(it).toHex())
+        .map((hex) =>
+          `convert(_utf8mb4 x'${hex}' using ${charset}) collate ${collation}`
+        );
+      return `${sql} in (${values})`;
+    }
+    const plain = form === "float"
+      ? `${Math.fround(+text)}`
+      : text.replace(/^\\x|Z$/g, "");
+    return `${sql} = ${literalOf(column, plain)}`;
   }).join(" and ");
 }
 

@@ -86,5 +86,5 @@ async function tablesOf(
   db: Connection,
   options: SourceOptions,
 ): Promise<CatalogTable[]> {
-  return await readCatalog(db, (await rulesOf(db, options)).isSelected);
+  return (await readCatalog(db, await rulesOf(db, options))).tables;
 }

@@ -1,7 +1,8 @@
 /** Two reads take the place of a marker, because the source never writes. Both connect queries with the binlog. */
 import { pause } from "../../../../base/pause.ts";
+import { hasReached, type LogPlace, placeOf } from "../binlog/events.ts";
 import { GtidSet } from "../binlog/gtid_set.ts";
-import { binlogStatusOf } from "../changes/server_log.ts";
+import { binlogEndOf, executedOf } from "../changes/server_log.ts";
 import type { Connection } from "../connection.ts";
 import { mysqlCommitWaitSeconds, mysqlSnapshotPollMs } from "../limits.ts";
 
@@ -13,9 +14,7 @@ export async function logEnd(
   db: Connection,
   committing = false,
 ): Promise<GtidSet> {
-  if (db.isMariaDb) {
-    return GtidSet.parse(await valueOf(db, "@@global.gtid_binlog_pos"));
-  }
+  if (db.isMariaDb) return await executedOf(db);
   // MySQL shows a commit to queries just before it lists it as executed.
   const owned = (await valueOf(db, "@@global.gtid_owned")).replace(/#\d+/g, "")
     .toLowerCase();
@@ -23,7 +22,7 @@ export async function logEnd(
     owned.match(/[\da-f-]{36}(:\w+(-\d+)?)+/g)?.join() ?? "",
   );
   if (!committing && !open.isEmpty) await awaitExecuted(db, open);
-  const executed = GtidSet.parse(await valueOf(db, "@@global.gtid_executed"));
+  const executed = await executedOf(db);
   return committing ? executed.union(open) : executed;
 }
 
@@ -31,7 +30,7 @@ export async function logEnd(
 export class Visibility {
   readonly #db: Connection;
   /** A place in MariaDB's binlog behind these transactions. */
-  #awaited: { readonly gtids: string; readonly place: bigint } | undefined;
+  #awaited: { readonly gtids: string; readonly place: LogPlace } | undefined;
 
   constructor(db: Connection) {
     this.#db = db;
@@ -42,8 +41,7 @@ export class Visibility {
     const db = this.#db;
     if (!db.isMariaDb) return await awaitExecuted(db, gtids);
     if (this.#awaited?.gtids !== `${gtids}`) {
-      const [file, offset] = await binlogStatusOf(db);
-      this.#awaited = { gtids: `${gtids}`, place: placeOf(file, offset) };
+      this.#awaited = { gtids: `${gtids}`, place: await binlogEndOf(db) };
     }
     for (
       let ms = 0;
@@ -56,7 +54,9 @@ export class Visibility {
         db.lists<[string, string]>("show status like 'binlog_snapshot_%'"),
         db.query("commit"),
       ]);
-      if (placeOf(file![1], offset![1]) >= this.#awaited.place) return true;
+      if (hasReached(placeOf(file![1], offset![1]), this.#awaited.place)) {
+        return true;
+      }
       await pause(mysqlSnapshotPollMs);
     }
     return false;
@@ -72,8 +72,4 @@ async function awaitExecuted(db: Connection, gtids: GtidSet): Promise<boolean> {
 
 async function valueOf(db: Connection, sql: string): Promise<string> {
   return `${(await db.lists<[unknown]>(`select ${sql}`))[0]![0]}`;
-}
-
-function placeOf(file: string, offset: string): bigint {
-  return (BigInt(/\d+$/.exec(file)![0]) << 64n) + BigInt(offset);
 }

@@ -21,6 +21,7 @@ import type {
   ReadStart,
   StageContext,
 } from "../../../contract.ts";
+import { ChangedValues } from "../changed_values.ts";
 import type { ChangeStream } from "../changes/change_stream.ts";
 import { cursorText } from "../changes/cursor.ts";
 import type { Connection } from "../connection.ts";
@@ -46,7 +47,7 @@ export class MirrorRead {
     number,
     { readonly text: string; readonly hasCopy: boolean }
   >();
-  readonly #warned = new Set<string>();
+  readonly #changed: ChangedValues;
   /** The cursor of the last event. Records that are not in the binlog repeat it. */
   #cursor = "";
 
@@ -58,9 +59,10 @@ export class MirrorRead {
     stage: StageContext,
   ) {
     this.copier = new Copier(state, db, options, rules, stage);
-    this.observer = new StreamTables(this.copier, rules);
+    this.observer = new StreamTables(this.copier, rules, db.serverId);
     this.#options = options;
     this.#stage = stage;
+    this.#changed = new ChangedValues(stage);
     this.#records = new CopyRecords(stage);
     this.#steps = new CopySteps(this.copier, this.#records, stage.log);
     this.#positions = new StepPositions(stage.memory);
@@ -75,16 +77,21 @@ export class MirrorRead {
     await this.#positions.load(copier.state);
     yield* this.#passGaps(stream, stream.open(cursor));
     this.#cursor = cursorWith(copier.state, cursorText(stream.cursor));
+    const inTime = <T>(work: Promise<T>): Promise<T> =>
+      answerOf(
+        serverOf(this.#options),
+        copyStepTimeoutMs,
+        abortable(work, signal),
+      );
+    // The rest of this transaction comes before the first step, and can start a cascade.
+    if (stream.isInTransaction) await inTime(copier.loadGraph());
     const hasArrived = (): boolean =>
       !stream.isInTransaction && copier.hasArrived(stream.cursor.done);
     for (let progressDueMs = 0; !signal.aborted;) {
       const { isDue } = copier, advances = isDue && !stream.isInTransaction;
       observer.isAwaited = isDue && !advances;
-      const mayPass = !advances || await answerOf(
-        serverOf(this.#options),
-        copyStepTimeoutMs,
-        abortable(copier.advance(stream.cursor.done), signal),
-      );
+      const mayPass = !advances ||
+        await inTime(copier.advance(stream.cursor.done));
       // The first step of this read follows all changes that the server had at its start.
       if (until && advances && copier.isDone) {
         yield this.#progress(stream);
@@ -158,7 +165,10 @@ export class MirrorRead {
         Promise.resolve(this.#announce(tables, copier.state, place)),
     });
     for await (const batch of batches) yield this.#event(batch);
-    if (read) this.#noteZeroDates(read.known, read.rows.zeroDates);
+    read?.known.columns.forEach((column, n) =>
+      this.#changed.add(read.known, column, read.rows.changed[n])
+    );
+    this.#changed.report();
     yield this.#progress(stream);
   }
 
@@ -179,23 +189,6 @@ export class MirrorRead {
         ...isCopied && { hasCopy: true },
       }, place);
     }
-  }
-
-  #noteZeroDates(
-    { schema, name, columns }: KnownTable,
-    counts: readonly number[],
-  ): void {
-    counts.forEach((count, n) => {
-      const column = `${schema}.${name}.${columns[n]!.name}`;
-      if (count === 0) return;
-      this.#stage.countValues("changed", count);
-      if (this.#warned.has(column)) return;
-      this.#warned.add(column);
-      this.#stage.log.warn(
-        "Dates such as 0000-00-00 become null, because no calendar has them",
-        { column },
-      );
-    });
   }
 
   #event(batch: BatchBuilder): ReadEvent {

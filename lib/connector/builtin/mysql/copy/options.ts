@@ -37,11 +37,14 @@ export const copyFields: {
 };
 
 export function copyConflict(
-  options: ValuesOf<typeof copyFields>,
+  options: ValuesOf<typeof copyFields> & {
+    readonly cascades?: string | undefined;
+  },
 ): string | undefined {
-  const set = (["exclude_columns", "include_columns"] as const).find((name) =>
-    options[name]
-  );
+  const set =
+    (["exclude_columns", "include_columns"] as const).find((name) =>
+      options[name]
+    ) ?? (options.cascades === "copy" && "cascades: copy");
   return set && !options.existing_rows
     ? `has "${set}", which needs existing_rows: true`
     : undefined;

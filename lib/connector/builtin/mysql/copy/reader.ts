@@ -1,9 +1,5 @@
 /** The reader of a source with `existing_rows`. It has the connections, the lag and the report of each read. */
-import {
-  type CopyProgress,
-  firstState,
-  progressOf,
-} from "../../../../mirror/copy/progress.ts";
+import { firstState, progressOf } from "../../../../mirror/copy/progress.ts";
 import { CopyReporter } from "../../../../mirror/copy/reporter.ts";
 import type {
   Reader,
@@ -117,8 +113,9 @@ export class MirrorReader implements Reader {
 }
 
 /** Each counts as one transaction. */
-function dueCopies(state: CopyProgress | undefined): number {
+function dueCopies(state: CopyState | undefined): number {
   return state
-    ? state.queue.length + (state.running || state.again[0] ? 1 : 0)
+    ? state.queue.length + (state.stale?.length ?? 0) +
+      (state.running || state.again[0] ? 1 : 0)
     : 1;
 }

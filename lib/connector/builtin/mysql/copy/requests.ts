@@ -11,6 +11,7 @@ import {
   readAgain,
 } from "../../../../mirror/copy/progress.ts";
 import { againKeysMax } from "../../../../mirror/limits.ts";
+import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type {
   Recopy,
   StageContext,
@@ -19,7 +20,7 @@ import type {
 } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
 import { mysqlRequestCharsMax } from "../limits.ts";
-import { type CopyState, nameKey } from "./copy_state.ts";
+import type { CopyState } from "./copy_state.ts";
 
 /** The stored forms. Later versions must read them. */
 const bellName = "requests", allName = "copy-all";

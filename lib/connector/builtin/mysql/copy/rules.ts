@@ -1,4 +1,5 @@
 /** What the options of a source with `existing_rows` mean on its server. */
+import { cascadeRule } from "../changes/cascades.ts";
 import { selectionOf } from "../changes/selection.ts";
 import type { Connection } from "../connection.ts";
 import type { SourceOptions } from "../source_definition.ts";
@@ -11,16 +12,11 @@ export async function rulesOf(
   db: Connection,
   options: SourceOptions,
 ): Promise<Rules> {
-  const { tables, exclude, exclude_columns, include_columns } = options;
   const [row] = await db.lists<[string]>("select @@lower_case_table_names");
-  const isSelected = await selectionOf(db, options),
-    foldsCase = Number(row![0]) > 0;
   return {
-    isSelected,
-    foldsCase,
-    tables,
-    exclude,
-    exclude_columns,
-    include_columns,
+    ...options,
+    isSelected: await selectionOf(db, options),
+    foldsCase: Number(row![0]) > 0,
+    cascades: await cascadeRule(db, options),
   };
 }

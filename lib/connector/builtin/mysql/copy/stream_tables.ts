@@ -5,14 +5,16 @@ import {
 } from "../../../../data/batch_builder.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
-import type { Statement } from "../binlog/events.ts";
+import type { TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
-import type { ChangeObserver } from "../changes/observer.ts";
+import type { Words } from "../binlog/words.ts";
+import type { ChangeObserver, RowWatcher } from "../changes/observer.ts";
 import type { StreamTable } from "../changes/stream_table.ts";
 import type { Transaction } from "../changes/transactions.ts";
 import { admit } from "./admission.ts";
+import { starts } from "./cascade_graph.ts";
 import type { Copier } from "./copier.ts";
-import type { CopyState, Rules } from "./copy_state.ts";
+import { type CopyState, type Rules, withStale } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
 import { commitOf } from "./positions.ts";
 
@@ -43,7 +45,7 @@ export class StreamTables implements ChangeObserver {
   readonly #sent = new WeakMap<StreamTable, Sent>();
   #facts = noFacts();
 
-  constructor(copier: Copier, rules: Rules) {
+  constructor(copier: Copier, rules: Rules, readonly server: number) {
     this.#copier = copier;
     this.#rules = rules;
   }
@@ -66,6 +68,21 @@ export class StreamTables implements ChangeObserver {
   keyWatcher(table: StreamTable): ((key: Uint8Array) => void) | undefined {
     const chunk = this.#copier.chunkOf(this.#sent.get(table)!.described.id);
     return chunk && ((key) => chunk.drop(key));
+  }
+
+  rowWatcher(table: TableName): RowWatcher | undefined {
+    if (this.#rules.cascades !== "copy") return undefined;
+    const copier = this.#copier, { graph } = copier;
+    const edges = new Set(graph.edgesOf(table));
+    return edges.size === 0 ? undefined : (rows, before, after) => {
+      const { state } = copier;
+      for (const edge of edges) {
+        if (!starts(edge, rows, before, after)) continue;
+        edges.delete(edge);
+        copier.state = withStale(copier.state, graph.below([edge]).values());
+      }
+      return copier.state !== state;
+    };
   }
 
   finish(
@@ -92,8 +109,8 @@ export class StreamTables implements ChangeObserver {
     }
   }
 
-  statement(statement: Statement, { start }: Transaction): void {
-    this.#copier.statement(statement, `${start.number}`);
+  statement(words: Words, { start }: Transaction): void {
+    this.#copier.statement(words, `${start.number}`);
   }
 
   pausesAt(done: GtidSet): boolean {

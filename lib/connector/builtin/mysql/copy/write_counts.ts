@@ -1,12 +1,13 @@
 /** Counts the writes of each key in the binlog, from its start on. Keys share a fixed number of counters. */
 import { crc32c } from "../../../../base/crc32c.ts";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import { ChangeStream } from "../changes/change_stream.ts";
+import type { Connection } from "../connection.ts";
 import { mysqlWriteCounters } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
-import { nameKey } from "./copy_state.ts";
 
 const encoder = new TextEncoder();
 
@@ -16,6 +17,7 @@ export class WriteCounts {
   #hasStarted = false;
 
   constructor(
+    db: Connection,
     options: SourceOptions,
     { pipelineId, stageId, nodeId, log }: StageContext,
     signal: AbortSignal,
@@ -29,6 +31,9 @@ export class WriteCounts {
       countValues: () => {},
     };
     this.#stream = new ChangeStream(options, stage, signal, {
+      get server() {
+        return db.serverId;
+      },
       describe: (table) => table,
       keyWatcher: (table) => (key) => this.#counts[counterOf(table, key)]!++,
       finish: () => {},

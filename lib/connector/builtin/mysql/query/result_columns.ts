@@ -3,6 +3,7 @@ import type { Buffer } from "node:buffer";
 import type { FieldPacket } from "mysql2";
 import { type DataType, decimalType } from "../../../../table/data_type.ts";
 import { requireDistinct } from "../../../sql/lookup_options.ts";
+import { floatText, isRealDate } from "../binlog/value_text.ts";
 import { type Connection, quoted } from "../connection.ts";
 import { misfit } from "../faults.ts";
 
@@ -45,11 +46,9 @@ export async function columnsOf(
 }
 
 export function isZeroDate({ type }: ResultColumn, json: string): boolean {
-  return type.kind === "time" && /^"(0000|\d{4}-00|\d{4}-\d\d-00)/.test(json);
+  if (type.kind !== "time" || json[0] !== '"') return false;
+  return !isRealDate(+json.slice(1, 5), +json.slice(6, 8), +json.slice(9, 11));
 }
-
-export const zeroDateWarning =
-  "A date with a zero year, month or day arrives as NULL";
 
 const flag = { unsigned: 32, enumOrSet: 256 | 2048 };
 const binary = 63;
@@ -81,7 +80,11 @@ function columnOf(field: FieldPacket): ResultColumn {
     case 16: // bit
       return column({ kind: "ulong" }, number, `cast(${own} as unsigned)`);
     case 4:
-      return column({ kind: "float" }, shortestFloat, `${own} + 0e0`);
+      return column(
+        { kind: "float" },
+        (text) => floatText(+text),
+        `${own} + 0e0`,
+      );
     case 5:
       return column({ kind: "double" }, number);
     case 246:
@@ -120,14 +123,6 @@ function columnOf(field: FieldPacket): ResultColumn {
 /** ZEROFILL puts zeros before a number. */
 function number(text: string): string {
   return text[0] === "0" ? text.replace(/^0+(?=\d)/, "") : text;
-}
-
-function shortestFloat(text: string): string {
-  for (let digits = 6; digits <= 9; digits++) {
-    const short = Number((+text).toPrecision(digits));
-    if (Math.fround(short) === +text) return `${short}`;
-  }
-  return text;
 }
 
 function isoOf(text: string): string {

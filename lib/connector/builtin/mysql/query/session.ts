@@ -11,6 +11,7 @@ import type {
   QuerySession,
   RowWriter,
 } from "../../../sql/query/dialect.ts";
+import { zeroDateWarning } from "../changed_values.ts";
 import { Connection, quoted } from "../connection.ts";
 import type { QuerySourceOptions as Options } from "../definition.ts";
 import { misfit, serverFault, serverOf } from "../faults.ts";
@@ -25,7 +26,6 @@ import {
   type RawRow,
   type ResultColumn,
   textLiteral,
-  zeroDateWarning,
 } from "./result_columns.ts";
 
 export function dialectOf(options: Options, log: Log): Dialect {

@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import {
-  addsCascade,
-  changedBy,
+  cascadesIn,
+  changeOf,
   movesRows,
   truncatedBy,
 } from "../../../../../../lib/connector/builtin/mysql/binlog/statement.ts";
+import { Words } from "../../../../../../lib/connector/builtin/mysql/binlog/words.ts";
 
-const of = (sql: string) =>
-  ({ kind: "statement", database: "shop", sql }) as const;
+const of = (sql: string) => new Words(sql, "shop");
 
 Deno.test("truncatedBy() finds the table behind comments and quotes", () => {
   assertEquals(truncatedBy(of("/* a */ TRUNCATE `table`")), {
@@ -24,12 +24,27 @@ Deno.test("truncatedBy() finds the table behind comments and quotes", () => {
   );
 });
 
-Deno.test("changedBy() names only the target of an insert, and nothing for DDL", () => {
-  assertEquals(changedBy(of("replace into p.sums select * from orders")), [{
-    schema: "p",
-    name: "sums",
-  }]);
-  assertEquals(changedBy(of("create table t (n int)")), undefined);
+Deno.test("changeOf() names each table that may be written, or none if it is not sure", () => {
+  const cases = {
+    "replace into p.a select * from b": "a",
+    "set statement x = 1 for update ignore a set b = c": "a",
+    "update a x, b left join c on x.n = c.n set d = 1": "a,b,c",
+    "update a join (select 1) x join b set d = 1": "",
+    "delete from a": "a",
+    "delete x from a x join b where c": "a,b",
+    "delete from a using a, b": "a,a,b",
+    "load data infile 'f' into table `a` (b)": "a",
+    "create table a select * from b": "a",
+    "select f()": "",
+    "create table a (n int)": undefined,
+  };
+  for (const [sql, names] of Object.entries(cases)) {
+    assertEquals(
+      changeOf(of(sql))?.targets.map((it) => it.name).join(),
+      names,
+      sql,
+    );
+  }
 });
 
 Deno.test("movesRows() tells a swap or a lost partition from a new name of a column", () => {
@@ -41,7 +56,7 @@ Deno.test("movesRows() tells a swap or a lost partition from a new name of a col
   assertEquals(statements.map(of).map(movesRows), [true, true, false]);
 });
 
-Deno.test("addsCascade() finds a foreign key that changes rows, but not in a text", () => {
+Deno.test("cascadesIn() finds a foreign key that changes rows, but not in a text", () => {
   const key = "alter table c add foreign key (p) references p (id)";
   assertEquals(
     [
@@ -49,7 +64,7 @@ Deno.test("addsCascade() finds a foreign key that changes rows, but not in a tex
       `${key} ON UPDATE SET NULL`,
       `${key} on delete restrict`,
       "create table c (n int comment 'on delete cascade')",
-    ].map((sql) => addsCascade(of(sql))),
+    ].map((sql) => cascadesIn(of(sql)).length > 0),
     [true, true, false, false],
   );
 });

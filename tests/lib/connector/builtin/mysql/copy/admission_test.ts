@@ -48,3 +48,12 @@ Deno.test("a table waits for a new small integer that may take an excluded value
     ["shop.users"],
   );
 });
+
+Deno.test("a table of exclude frees its new name when it is dropped or renamed", () => {
+  for (const sql of ["drop table open", "rename table open to _x"]) {
+    const source = new Follower([], { exclude: ["_*"] }).run(
+      "rename table _secret to open",
+    ).run(sql);
+    assertEquals(source.step("open id"), []);
+  }
+});

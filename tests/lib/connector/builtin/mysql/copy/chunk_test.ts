@@ -23,7 +23,7 @@ Deno.test("a chunk has JSON, counts zero dates, and loses the rows that have cha
   ]);
   const out = new ByteWriter();
   chunk.drop(new TextEncoder().encode('{"k":2}'));
-  assertEquals([chunk.moveTo(1), chunk.moveTo(0), chunk.zeroDates], [
+  assertEquals([chunk.moveTo(1), chunk.moveTo(0), chunk.changed], [
     "dropped",
     "present",
     [1, 0],

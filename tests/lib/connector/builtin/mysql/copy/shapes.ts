@@ -4,7 +4,8 @@ import {
   follow,
   type Shape,
 } from "../../../../../../lib/connector/builtin/mysql/copy/admission.ts";
-import { alterationOf } from "../../../../../../lib/connector/builtin/mysql/copy/alteration.ts";
+import { alterationOf } from "../../../../../../lib/connector/builtin/mysql/binlog/alteration.ts";
+import { Words } from "../../../../../../lib/connector/builtin/mysql/binlog/words.ts";
 import { columnOf } from "../../../../../../lib/connector/builtin/mysql/copy/columns.ts";
 import {
   afterStatement,
@@ -45,11 +46,7 @@ export class Follower {
   }
 
   run(sql: string): this {
-    const alteration = alterationOf({
-      kind: "statement",
-      database: "shop",
-      sql,
-    });
+    const alteration = alterationOf(new Words(sql, "shop"));
     this.state = afterStatement(this.state, alteration, "9", this.rules);
     return this;
   }

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { alterationOf } from "../../../../../../lib/connector/builtin/mysql/copy/alteration.ts";
+import { alterationOf } from "../../../../../../lib/connector/builtin/mysql/binlog/alteration.ts";
+import { Words } from "../../../../../../lib/connector/builtin/mysql/binlog/words.ts";
 
-const of = (sql: string) =>
-  alterationOf({ kind: "statement", database: "shop", sql });
+const of = (sql: string) => alterationOf(new Words(sql, "shop"));
 const copies = (sql: string) =>
   of(sql).rewritten.some(({ name }) => name === "t");
 

@@ -3,15 +3,16 @@
  * with a plain default. It is no parser. Any other statement about a table costs a copy of it.
  */
 import type { TableName } from "../../../contract.ts";
-import type { Statement } from "../binlog/events.ts";
-import { namesIn } from "../binlog/statement.ts";
 import { mysqlFillCharsMax } from "../limits.ts";
+import { name, start, table, type Words } from "./words.ts";
 
 export interface Alteration {
   /** The tables whose rows may have changed. */
   readonly rewritten: readonly TableName[];
   /** All its tables are gone. */
   readonly droppedSchema?: string;
+  /** Has the tables that `DROP TABLE` names. */
+  readonly dropped?: readonly TableName[];
   readonly table?: TableName;
   /** They happen at once, so each `from` is a name from before the statement. */
   readonly columns: readonly ColumnChange[];
@@ -26,15 +27,9 @@ export interface ColumnChange {
   readonly fill?: string;
 }
 
-const token =
-  /\/\*M?!\d*|\/\*.*?\*\/|\*\/|(?:--\s|#)[^\n]*|('(?:[^'\\]|\\.|'')*'|`(?:[^`]|``)*`|"(?:[^"]|"")*"|[\w$\u0080-\uffff]+|\S)/gs;
-/** The patterns below see tokens with one space after each. A token with quotes is `#` and its index. */
-const name = String.raw`[^ .,()]+ `,
-  table = String.raw`(${name}(?:\. ${name})?)`;
 const wait = String.raw`(?:wait \d+ |nowait )?`;
 const rule =
   "(?:index|key|unique|fulltext|spatial|foreign|check|constraint(?!.* primary ))";
-const start = (source: string): RegExp => new RegExp(`^${source}`, "i");
 
 const keepsRows = start(
   "(?:analyze|optimize|grant|revoke|flush|rename user|create (?:table|database|schema)|" +
@@ -69,8 +64,8 @@ const plainColumn = start(
 );
 const integers = /^(tiny|small|medium|big)?int$|^(integer|bool|boolean)$/i;
 
-export function alterationOf(statement: Statement): Alteration {
-  const words = new Words(statement), { text } = words;
+export function alterationOf(words: Words): Alteration {
+  const { text } = words;
   const none = { rewritten: [], columns: [], moves: [] };
   if (keepsRows.test(text)) return none;
   const [, schema] = dropsSchema.exec(text) ?? [];
@@ -84,10 +79,13 @@ export function alterationOf(statement: Statement): Alteration {
       moves: moves.map((it) => [words.table(it![1]!), words.table(it![2]!)]),
     };
   }
+  if (/^drop tables? /i.test(text)) {
+    return { ...none, rewritten: words.tables, dropped: words.tables };
+  }
   const [, target, rest] = altersTable.exec(text) ?? [];
   return target
     ? altered(words, words.table(target), rest!)
-    : { ...none, rewritten: namesIn(statement) };
+    : { ...none, rewritten: words.tables };
 }
 
 function altered(words: Words, table: TableName, text: string): Alteration {
@@ -113,7 +111,7 @@ function altered(words: Words, table: TableName, text: string): Alteration {
     } else if (!kind) {
       // A partition can move to another table.
       rewritten.push(
-        .../ table /i.test(clause) ? namesIn(words.statement) : [table],
+        .../ table /i.test(clause) ? words.tables : [table],
       );
     }
   }
@@ -157,38 +155,4 @@ function clausesOf(text: string): string[] {
     else all[all.length - 1] += `${word} `;
   }
   return all;
-}
-
-class Words {
-  readonly text: string;
-  readonly #quoted: string[] = [];
-
-  constructor(readonly statement: Statement) {
-    this.text = Array.from(
-      statement.sql.matchAll(token),
-      ([, word = ";"]) =>
-        word === ";"
-          ? ""
-          : /^['"`]./s.test(word)
-          ? `#${this.#quoted.push(word) - 1} `
-          : `${word} `,
-    ).join("");
-  }
-
-  token(word: string): string {
-    return word[0] === "#" ? this.#quoted[Number(word.slice(1))]! : word.trim();
-  }
-
-  name(word: string): string {
-    const text = this.token(word), quote = text[0]!;
-    return word[0] === "#"
-      ? text.slice(1, -1).replaceAll(quote + quote, quote)
-      : text;
-  }
-
-  table(words: string): TableName {
-    const [name, schema] = words.split(". ").map((it) => this.name(it))
-      .reverse();
-    return { schema: schema ?? this.statement.database, name: name! };
-  }
 }
