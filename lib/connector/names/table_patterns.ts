@@ -37,6 +37,13 @@ function testOf(tests: readonly RegExp[]): NameTest {
     tests.every((test, i) => test.test(parts.at(i - tests.length) ?? ""));
 }
 
+/** A text for maps. Unlike `schema.name`, no two tables share it. */
+export function nameKey(
+  { schema, name }: Readonly<Record<"schema" | "name", string>>,
+): string {
+  return `${schema}\0${name}`;
+}
+
 export function hasWildcard(name: string): boolean {
   return name.replace(/"[^"]*"/g, "").includes("*");
 }

@@ -1,5 +1,6 @@
 /** Each type and each charset, by the stream and by the copy. The oracle is the server's own `select`. */
 import { assert, assertEquals } from "@std/assert";
+import { request } from "../../../lib/connector/builtin/mysql/copy/requests.ts";
 import { Source, testOnBoth } from "./change_source.ts";
 
 const text = "json_quote(convert(v using utf8mb4))";
@@ -183,6 +184,51 @@ testOnBoth("the values of a source", async (server, t) => {
       ]),
     );
   });
+
+  await t.step(
+    "leaves only the table with a zero date in its key out, until recopy",
+    async () => {
+      const mirror = new Source(server, { existing_rows: true });
+      const sent = async (...statements: string[]) =>
+        (await mirror.after("set sql_mode = ''", ...statements)).map((it) =>
+          it.split(" ")[1]
+        ).sort();
+      const recopy = () => request([], mirror.stage, { tables: [] });
+      assertEquals(
+        await sent(
+          "create table a_keyless (n int)",
+          "create table days (day date primary key)",
+          "create table sound (n int primary key)",
+          "insert days values (0)",
+          "insert sound values (1)",
+        ),
+        ["1"],
+      );
+      assert(
+        mirror.stage.logged.some((it) =>
+          it.includes("shop.days is left out: a key has a date")
+        ),
+      );
+      await recopy();
+      assertEquals(await sent("update days set day = '2026-01-02'"), [
+        "1",
+        "2026-01-02",
+      ]);
+      assertEquals(
+        await sent(
+          "insert days values ('2026-00-01')",
+          "insert sound values (2)",
+        ),
+        ["2"],
+      );
+      await recopy();
+      assertEquals(await sent("delete from days where month(day) = 0"), [
+        "1",
+        "2",
+        "2026-01-02",
+      ]);
+    },
+  );
 
   if (flavor === "mysql") return;
   await t.step(

@@ -5,6 +5,10 @@ import type { StageContext, TableName } from "../../contract.ts";
 export const zeroDateWarning =
   "Dates such as 0000-00-00 become null, because no calendar has them";
 
+export function isDate({ type }: { readonly type: string }): boolean {
+  return /^(date|timestamp)/.test(type);
+}
+
 export class ChangedValues {
   readonly #warned = new Set<string>();
   #count = 0;
@@ -23,7 +27,7 @@ export class ChangedValues {
     if (this.#warned.has(column)) return;
     this.#warned.add(column);
     this.stage.log.warn(
-      /^(date|timestamp)/.test(type)
+      isDate({ type })
         ? zeroDateWarning
         : `A zero byte in a text becomes ${zeroSign} (U+2400), because the texts of a mirror cannot have one`,
       { column },

@@ -269,13 +269,15 @@ export class ChangeStream implements Disposable {
     }
     const readable = typeof table === "object" && rows.isWhole ? table : null;
     const watcher = this.#observer?.rowWatcher?.(map);
+    const filter = readable && this.#observer?.rowFilter?.(readable);
     while (map.columns.length > 0 && rows.next(this.#before, this.#after)) {
       if (++open.rows <= open.skips) continue;
+      const isRefused = filter?.(rows, this.#before, this.#after);
       // The cursor of an earlier record must not stand for the whole transaction then.
-      if (watcher?.(rows, this.#before, this.#after)) {
+      if (watcher?.(rows, this.#before, this.#after) || isRefused) {
         open.lastRecord = open.rows;
       }
-      if (!readable) continue;
+      if (!readable || isRefused) continue;
       records.row(open, readable, rows, this.#before, this.#after);
       if (records.isFull) return { kind: "full" };
     }

@@ -2,8 +2,8 @@
  * Knows which `binary` columns of MariaDB's binlog are a `uuid`, `inet4` or `inet6`. The catalog says so, but a source
  * that is behind meets names that are gone. So the stage remembers the types that catalogs and statements had.
  */
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { StageMemory, TableName } from "../../../contract.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { alterationOf } from "../binlog/alteration.ts";
 import { definedBy } from "../binlog/statement.ts";
 import { name, type Words } from "../binlog/words.ts";

@@ -19,6 +19,8 @@ export interface ChangeObserver {
   describe(table: StreamTable): StreamTable | undefined;
   /** If it is there, it gets the JSON of the old and of the new key of this change. */
   keyWatcher(table: StreamTable): ((key: Uint8Array) => void) | undefined;
+  /** If it is there, it gets each row of this table. A row for which it returns true makes no record. */
+  rowFilter?(table: StreamTable): RowWatcher | undefined;
   /** Adds to the record of a change. */
   finish(
     batch: BatchBuilder,

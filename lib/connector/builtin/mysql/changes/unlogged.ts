@@ -2,9 +2,9 @@
  * Finds the statements by which a selected table may change without events of rows. A change of another table
  * passes only if the catalog shows that no view, trigger or stored function takes part in it.
  */
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { alterationOf } from "../binlog/alteration.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import {

@@ -9,11 +9,7 @@ import {
   review,
   type Table,
 } from "../../../../mirror/copy/exclusions.ts";
-import {
-  copyAgain,
-  hasCopy,
-  keeping,
-} from "../../../../mirror/copy/progress.ts";
+import { copyAgain, hasCopy } from "../../../../mirror/copy/progress.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import {
@@ -23,6 +19,7 @@ import {
   type Rules,
   type Seen,
   withheldBy,
+  withoutLeftOut,
   withSeen,
 } from "./copy_state.ts";
 
@@ -46,6 +43,9 @@ export interface Followed<T extends Shape> {
   /** Why tables are not sent, by their names. */
   readonly leftOut: ReadonlyMap<string, string>;
 }
+
+const zeroKeyReason =
+  'a key has a date such as 0000-00-00. Change or delete such rows, and run "recopy"';
 
 export function shapeSum({ columns }: Shape): number {
   return sumOf(columns.map(({ name, type }) => [name, type]));
@@ -91,7 +91,7 @@ export function follow<T extends Shape>(
     const { id, seen, table, order } = each,
       sent = admitted(each, seen, table, isExcluded);
     const reason = doubts.get(id) ?? withheldReason(before, table, rules) ??
-      obstacleOf(sent);
+      obstacleOf(sent) ?? (seen.hasZeroKey && zeroKeyReason);
     const shape = shapeSum(table),
       key = sumOf(table.key.map((it) => noteOf(seen, it).id));
     const columns = seen.columns?.filter(({ name }) =>
@@ -101,6 +101,7 @@ export function follow<T extends Shape>(
       ...{ schema: table.schema, name: table.name, shape, key, columns },
       order: guarded.has(id) ? order : undefined,
       isLeftOut: reason ? true : undefined,
+      hasZeroKey: seen.hasZeroKey,
     };
     if (reason) leftOut.set(`${table.schema}.${table.name}`, reason);
     else settled.push(sent);
@@ -113,7 +114,7 @@ export function follow<T extends Shape>(
     !rules.exclude_columns?.includes(it)
   );
   const isSame = JSON.stringify(tables) === JSON.stringify(before.tables);
-  const state = keeping(
+  const state = withoutLeftOut(
     [...due, ...heldIds(before.exclusions, removed)].reduce(
       copyAgain<CopyState>,
       {
@@ -122,7 +123,6 @@ export function follow<T extends Shape>(
         exclusions: rules.exclude_columns && exclusions,
       },
     ),
-    ({ table }) => table in tables && !tables[table]!.isLeftOut,
   );
   return { state, settled, leftOut };
 }

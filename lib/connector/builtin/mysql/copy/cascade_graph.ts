@@ -1,7 +1,7 @@
 /** Says which tables a change of a parent may have changed, for `cascades: copy`. */
 import { sameRange } from "../../../../base/same_bytes.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { TableName } from "../../../contract.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
 import {
   type Cascade,

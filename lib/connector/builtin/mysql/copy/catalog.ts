@@ -1,7 +1,7 @@
 /** Reads the tables that the source stands for, as they are now. */
 import { quote } from "../../../../base/errors.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { cascadeWords } from "../changes/cascades.ts";
 import { schemasOf } from "../changes/selection.ts";
 import type { Connection } from "../connection.ts";

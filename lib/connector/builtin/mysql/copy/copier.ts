@@ -12,12 +12,13 @@ import {
   chunkRowsMax,
   copyLateMs,
 } from "../../../../mirror/limits.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { alterationOf } from "../binlog/alteration.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import { changeOf } from "../binlog/statement.ts";
 import type { Words } from "../binlog/words.ts";
+import { isDate } from "../changed_values.ts";
 import type { Connection } from "../connection.ts";
 import { isServerError, wordsOf } from "../faults.ts";
 import {
@@ -37,6 +38,8 @@ import {
   type CopyState,
   queueStale,
   type Rules,
+  withoutLeftOut,
+  withSeen,
   withStale,
 } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
@@ -184,6 +187,7 @@ export class Copier {
       this.state = queueStale(this.state);
       this.#dueMs.stale = systemClock.monotonicMs() + mysqlCascadePauseMs;
     }
+    this.state = withoutLeftOut(this.state);
     const isCurrent = read && isWanted(this.state, read) &&
       this.known.has(read.known.id);
     return {
@@ -225,6 +229,13 @@ export class Copier {
       this.#step?.altered.add(name);
     }
     if (this.#step?.altered.size) this.#followed = undefined;
+  }
+
+  noteZeroKey(table: number): void {
+    this.state = withSeen(this.state, table, {
+      hasZeroKey: true,
+      isLeftOut: true,
+    });
   }
 
   async loadGraph(): Promise<void> {
@@ -319,7 +330,11 @@ export class Copier {
     try {
       if (!of) return await this.#readAgain(known);
       const { chunk: rows, ...end } = await this.#reader.range(known, of.after);
-      return { known, rows, of, ...end };
+      const hasZeroKey = known.columns.some((it, n) =>
+        rows.changed[n]! > 0 && isDate(it) && known.key.includes(it.name)
+      );
+      if (!hasZeroKey) return { known, rows, of, ...end };
+      this.noteZeroKey(known.id);
     } catch (error) {
       if (!isServerError(error)) throw error;
       const name = `${known.schema}.${known.name}`;

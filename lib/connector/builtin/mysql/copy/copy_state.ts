@@ -8,10 +8,10 @@ import {
   copyAgain,
   type CopyProgress,
   hasCopy,
+  keeping,
 } from "../../../../mirror/copy/progress.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { TableName } from "../../../contract.ts";
-import { matcherOf } from "../../../names/table_patterns.ts";
+import { matcherOf, nameKey } from "../../../names/table_patterns.ts";
 import type { Alteration, ColumnChange } from "../binlog/alteration.ts";
 
 /** The stored form. Later versions must read it. */
@@ -36,6 +36,8 @@ export interface Seen extends TableName {
   /** For a table with an excluded column: the ids of all its columns, the oldest first. */
   readonly order?: readonly string[] | undefined;
   readonly isLeftOut?: true | undefined;
+  /** A key had a zero date, which would be NULL. The table is left out until a request of `recopy`. */
+  readonly hasZeroKey?: true | undefined;
 }
 
 export interface ColumnNote {
@@ -103,8 +105,17 @@ export function withStale(
   return added.length > 0 ? { ...state, stale: [...stale, ...added] } : state;
 }
 
+/** A table that is left out would hold up the queue. It is queued when it comes back. */
+export function withoutLeftOut(state: CopyState): CopyState {
+  const { tables } = state;
+  return keeping(
+    state,
+    ({ table }) => table in tables && !tables[table]!.isLeftOut,
+  );
+}
+
 export function queueStale(state: CopyState): CopyState {
-  return state.stale?.filter((id) => !state.tables[id]?.isLeftOut).reduce(
+  return state.stale?.reduce(
     copyAgain<CopyState>,
     { ...state, stale: undefined },
   ) ?? state;

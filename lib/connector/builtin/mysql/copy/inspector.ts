@@ -15,7 +15,6 @@ import {
   inspectionNamesMax,
   inspectionPageRows,
 } from "../../../../mirror/limits.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import { answerOf } from "../../../connection/session_writer.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
@@ -30,6 +29,7 @@ import type {
   StoredCursor,
   TableKeys,
 } from "../../../inspection.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { GtidSet } from "../binlog/gtid_set.ts";
 import { cursorIn } from "../changes/cursor.ts";
 import { Connection } from "../connection.ts";

@@ -6,12 +6,10 @@
 import { namedTables } from "../../../../mirror/copy/operator.ts";
 import {
   copyAgain,
-  copyAll,
   type Key,
   readAgain,
 } from "../../../../mirror/copy/progress.ts";
 import { againKeysMax } from "../../../../mirror/limits.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type {
   Recopy,
   StageContext,
@@ -19,8 +17,9 @@ import type {
   TableName,
 } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { mysqlRequestCharsMax } from "../limits.ts";
-import type { CopyState } from "./copy_state.ts";
+import { type CopyState, withSeen } from "./copy_state.ts";
 
 /** The stored forms. Later versions must read them. */
 const bellName = "requests", allName = "copy-all";
@@ -79,8 +78,9 @@ export async function takeRequests(
       await memory.load(name) ?? "[]",
     );
     if (!token || (taken[name] = token) === before.taken?.[name]) return;
-    if (id === undefined) state = copyAll(state);
-    else if (!keys) state = copyAgain(state, id);
+    if (id === undefined) {
+      state = Object.keys(state.tables).map(Number).reduce(recopied, state);
+    } else if (!keys) state = recopied(state, id);
     else if (keys.length > 0) state = readAgain(state, id, keys);
     else toAnnounce.add(id);
   };
@@ -94,4 +94,12 @@ export async function takeRequests(
     );
   }
   return { ...state, taken };
+}
+
+function recopied(state: CopyState, id: number): CopyState {
+  const { hasZeroKey } = state.tables[id]!;
+  return copyAgain(
+    hasZeroKey ? withSeen(state, id, { hasZeroKey: undefined }) : state,
+    id,
+  );
 }

@@ -3,11 +3,13 @@ import {
   type BatchBuilder,
   sharedFields,
 } from "../../../../data/batch_builder.ts";
-import { viewOf } from "../../../../data/byte_writer.ts";
+import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
 import type { TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
+import type { Cells } from "../binlog/rows.ts";
 import type { Words } from "../binlog/words.ts";
+import { isDate } from "../changed_values.ts";
 import type { ChangeObserver, RowWatcher } from "../changes/observer.ts";
 import type { StreamTable } from "../changes/stream_table.ts";
 import type { Transaction } from "../changes/transactions.ts";
@@ -30,6 +32,7 @@ export interface BatchFacts {
 interface Sent {
   readonly described: DescribedTable;
   readonly entry: DataView;
+  readonly filter: RowWatcher | undefined;
 }
 
 /** The entry with a position ends with its 24 digits. */
@@ -58,6 +61,7 @@ export class StreamTables implements ChangeObserver {
     const described = describeTable(state, sent);
     this.#sent.set(sent, {
       described,
+      filter: zeroKeyFilter(sent, () => copier.noteZeroKey(sent.id)),
       entry: viewOf(
         sharedFields({ metadata: { [changeEntry.table]: described.text } }),
       ),
@@ -83,6 +87,10 @@ export class StreamTables implements ChangeObserver {
       }
       return copier.state !== state;
     };
+  }
+
+  rowFilter(table: StreamTable): RowWatcher | undefined {
+    return this.#sent.get(table)!.filter;
   }
 
   finish(
@@ -122,6 +130,24 @@ export class StreamTables implements ChangeObserver {
     this.#facts = noFacts();
     return facts;
   }
+}
+
+function zeroKeyFilter(
+  { keyColumns }: StreamTable,
+  onFound: () => void,
+): RowWatcher | undefined {
+  const dates = keyColumns.filter(isDate), out = new ByteWriter();
+  const isZero = (view: DataView, cells: Cells): boolean =>
+    dates.some(({ index, write }) =>
+      write(out, view, cells[2 * index]!, cells[2 * index + 1]!) === false
+    );
+  return dates.length === 0 ? undefined : ({ op, view }, before, after) => {
+    out.length = 0;
+    const isFound = op !== "insert" && isZero(view, before) ||
+      op !== "delete" && isZero(view, after);
+    if (isFound) onFound();
+    return isFound;
+  };
 }
 
 function noFacts(): BatchFacts {

@@ -1,8 +1,8 @@
 /** Counts the writes of each key in the binlog, from its start on. Keys share a fixed number of counters. */
 import { crc32c } from "../../../../base/crc32c.ts";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import { ChangeStream } from "../changes/change_stream.ts";
 import type { Connection } from "../connection.ts";
