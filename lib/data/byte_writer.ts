@@ -16,10 +16,13 @@ export class ByteWriter {
   view: DataView;
   /** The number of written bytes. A lower value takes bytes back. */
   length = 0;
+  /** The length of `bytes`. V8 would check for each value whether the buffer has moved to another thread. */
+  #capacity: number;
 
   constructor(bytes: Uint8Array = new Uint8Array(256)) {
     this.bytes = bytes;
     this.view = viewOf(bytes);
+    this.#capacity = bytes.length;
   }
 
   /** The written bytes. They are not copied. */
@@ -30,13 +33,13 @@ export class ByteWriter {
   /** Frees the memory at once, and takes a new, small buffer. Earlier views become empty. It must own the buffer. */
   free(): void {
     (this.bytes.buffer as ArrayBuffer).transfer(0);
-    this.view = viewOf(this.bytes = new Uint8Array(256));
+    this.#use(new Uint8Array(256));
     this.length = 0;
   }
 
   /** Makes room for `size` more bytes, for code that writes to the buffer itself. */
   reserve(size: number): Uint8Array {
-    if (this.length + size > this.bytes.length) this.#grow(size);
+    if (this.length + size > this.#capacity) this.#grow(size);
     return this.bytes;
   }
 
@@ -132,8 +135,13 @@ export class ByteWriter {
       Math.max(this.length + size + 256, 2 * this.bytes.length),
     );
     larger.set(this.written);
-    this.bytes = larger;
-    this.view = viewOf(larger);
+    this.#use(larger);
+  }
+
+  #use(bytes: Uint8Array): void {
+    this.bytes = bytes;
+    this.view = viewOf(bytes);
+    this.#capacity = bytes.length;
   }
 }
 
@@ -153,10 +161,13 @@ export function copyRange(
   if (size > loopBytesMax) {
     new Uint8Array(target.buffer, target.byteOffset + to, size)
       .set(new Uint8Array(source.buffer, source.byteOffset + start, size));
-  } else if (size < 8) {
+  } else if (size < 4) {
     for (let i = 0; i < size; i++) {
       target.setUint8(to + i, source.getUint8(start + i));
     }
+  } else if (size <= 8) {
+    target.setInt32(to, source.getInt32(start, true), true);
+    target.setInt32(to + size - 4, source.getInt32(end - 4, true), true);
   } else {
     // The last step overlaps the step before it.
     const last = size - 8;

@@ -16,6 +16,7 @@ export function writeJsonString(
   start: number,
   end: number,
 ): void {
+  if (end - start >= 4 && writePlain(out, view, start, end)) return;
   out.byte(quote);
   let copied = start;
   for (let at = start; at < end;) {
@@ -28,6 +29,30 @@ export function writeJsonString(
     }
   }
   out.range(view, copied, end).byte(quote);
+}
+
+/** Checks and copies four or more bytes in one pass. If a byte needs an escape, it adds nothing and returns false. */
+function writePlain(
+  out: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+): boolean {
+  out.reserve(end - start + 2);
+  const target = out.view,
+    shift = out.length + 1 - start | 0,
+    last = end - 4 | 0;
+  // The last word overlaps the word before it.
+  for (let at = start | 0;; at = Math.min(at + 4 | 0, last)) {
+    const word = view.getInt32(at, true);
+    if (!isPlain(word)) return false;
+    target.setInt32(at + shift, word, true);
+    if (at === last) break;
+  }
+  target.setUint8(start + shift - 1, quote);
+  target.setUint8(end + shift, quote);
+  out.length = end + shift + 1;
+  return true;
 }
 
 /** True if none of four bytes is a quote, a control character or a backslash. */

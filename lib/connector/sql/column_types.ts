@@ -14,6 +14,7 @@ import { fits } from "../../table/fitting.ts";
 import { TypeSample, widened } from "../../table/inference.ts";
 import { numberIn } from "../../table/number_text.ts";
 import { joined } from "../../table/widening.ts";
+import { UsualValues } from "../../table/usual_values.ts";
 import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
 import { floatSpelling, spellingOf } from "./spelling.ts";
@@ -145,7 +146,7 @@ export class ColumnValues {
       const wider = this.#widened(type, bytes, start, end, true);
       return !fits(type, bytes, start, end, true) && wider.kind !== "string" &&
         visit(bytes, start, end, true, i);
-    });
+    }, new UsualValues(type));
   }
 
   #spelling(type: DataType): string | undefined {
@@ -173,8 +174,8 @@ export class ColumnValues {
     return isPadded ? floatSpelling(least) : undefined;
   }
 
-  /** Visits the values of accepted records, unless any type of the column would hold them. */
-  #each(visit: Visitor): void {
+  /** Visits the values of accepted records, unless any type of the column would hold them, or `usual` has them. */
+  #each(visit: Visitor, usual?: UsualValues): void {
     const { cells, accepted } = this.#rows, column = this.#column;
     const { ranges, batch, made, deletes } = cells;
     const firstCell = cells.cell(column, 0);
@@ -184,11 +185,12 @@ export class ColumnValues {
       const { bytes } = signedEnd < 0 ? made : batch;
       const start = ranges[firstCell + 2 * i]!, end = Math.abs(signedEnd) | 0;
       if (end === 0 || bytes[start] === char.n) continue;
-      if (isDay && isFarTime(bytes, start, end)) continue;
       // The key of a tombstone can be a text that stands for a number.
       const isCell = (!!column.jsonPath && batch.hasCells(i) ||
         deletes !== undefined && deletes.has(i)) &&
         (!column.isKey || keepsKey(bytes, start, end));
+      if (usual?.has(bytes, start, end, isCell)) continue;
+      if (isDay && isFarTime(bytes, start, end)) continue;
       if (visit(bytes, start, end, isCell, i)) return;
     }
   }

@@ -14,6 +14,7 @@ import { warnedNamesMax } from "../limits.ts";
 import { deleteRefusal, refuseTombstone } from "../sink/removals.ts";
 import { encodingFault } from "../sink/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
+import { FlatFields, unavailable } from "./flat_fields.ts";
 import { type Member, payloadOf, placeStrays } from "./members.ts";
 import {
   bareKeyRefusal,
@@ -28,8 +29,6 @@ import { doubtOf, isPlainTime } from "./times.ts";
 import { deletedKey } from "./tombstones.ts";
 
 const encoder = new TextEncoder();
-/** Debezium sends this for a large value that an update has not changed. */
-const unavailable = encoder.encode('"__debezium_unavailable_value"');
 
 export class Rows<C extends StoredColumn = StoredColumn> {
   readonly table: Table<C>;
@@ -56,6 +55,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   /** The member for each field of a layout of the payload. */
   readonly #laidOut: (Member | undefined)[] = [];
   #layout: JsonLayout | undefined;
+  #flat: FlatFields | undefined;
   /** The strays of the current record are at the start. */
   readonly #strays: Member[] = [];
 
@@ -104,7 +104,9 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       while (batch.bytes[payload.start]! <= 32) payload.start++;
       while (batch.bytes[payload.end - 1]! <= 32) payload.end--;
       this.#take(payload, i);
-      if (payload.members.length > 0) this.#enter(payload, i, flags);
+      if (this.#flat && this.#parts.layout === this.#layout) {
+        this.#flat.read(this.#parts, i, this.#takeValue);
+      } else if (payload.members.length > 0) this.#enter(payload, i, flags);
     }
     this.#readFields(this.#others, i);
     const refusal = cells.count === count
@@ -196,6 +198,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     for (let k = 0; k < this.#parts.count; k++) {
       members[k] = this.#memberAt(this.#payload, k, flags);
     }
+    members.length = this.#parts.count;
+    this.#flat = this.#after ? undefined : FlatFields.of(this.cells, members);
     return members;
   }
 
@@ -241,6 +245,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       unknownFields.set(name, count + 1);
     }
   };
+
+  readonly #takeValue = (member: Member, i: number) => this.#take(member, i);
 
   #take(member: Member, i: number): void {
     const batch = this.#batch;

@@ -33,6 +33,8 @@ export interface Column {
   readonly name: string;
   /** `,"name":` */
   readonly label: DataView;
+  /** To ask a DataView for its length is a call of the runtime. */
+  readonly labelBytes: number;
   readonly type: number;
   readonly modifier: number;
   readonly inIdentity: boolean;
@@ -106,7 +108,15 @@ export function columnOf(
   inIdentity = false,
 ): Column {
   const label = constant(`,${JSON.stringify(name)}:`);
-  return { index, name, label, type, modifier, inIdentity };
+  return {
+    index,
+    name,
+    label,
+    labelBytes: label.byteLength,
+    type,
+    modifier,
+    inIdentity,
+  };
 }
 
 /** Fills the tuple, and returns the end of the row. */

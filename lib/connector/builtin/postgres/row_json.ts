@@ -32,10 +32,10 @@ export function writeRow(
   let count = 0;
   out.byte(char.open);
   for (let i = 0; i < columns.length; i++) {
-    const { index, label, type } = columns[i]!;
+    const { index, label, labelBytes, type } = columns[i]!;
     const at = tuple[index]!;
     if (at === notSent) continue;
-    out.range(label, count++ === 0 ? 1 : 0, label.byteLength);
+    out.range(label, count++ === 0 ? 1 : 0, labelBytes);
     writeCell(out, type, view, at);
   }
   out.byte(char.close);
@@ -130,5 +130,7 @@ function writeUtcTimestamp(
   const { bytes } = out.range(view, start, zoneAt);
   while (bytes[at] !== char.space) at++;
   bytes[at] = char.T;
-  out.byte(char.Z).range(view, zoneAt, end).byte(char.quote);
+  out.byte(char.Z);
+  if (zoneAt < end) out.range(view, zoneAt, end);
+  out.byte(char.quote);
 }

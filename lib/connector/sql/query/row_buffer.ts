@@ -4,7 +4,7 @@
  */
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { BatchBuilder } from "../../../data/batch_builder.ts";
-import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { RowWriter } from "./dialect.ts";
 import { queryCursorValueBytesMax } from "./limits.ts";
 import { RowHash } from "./row_hash.ts";
@@ -52,7 +52,7 @@ export class RowMarks {
 export class RowBuffer implements RowWriter {
   batch: BatchBuilder = new BatchBuilder();
   marks: RowMarks = new RowMarks(0);
-  readonly #keyHead: DataView;
+  readonly #keyHead: ByteWriter;
   readonly #isNumbered: boolean;
   readonly #hash = new RowHash();
   /** The hash of the previous row, and how often that row was repeated. */
@@ -62,7 +62,7 @@ export class RowBuffer implements RowWriter {
 
   /** With `isNumbered`, a key has the number of its row. Otherwise it has the hash of the row's own key. */
   constructor(keyHead: Uint8Array, isNumbered: boolean) {
-    this.#keyHead = viewOf(keyHead);
+    this.#keyHead = new ByteWriter().raw(keyHead);
     this.#isNumbered = isNumbered;
   }
 
@@ -78,7 +78,7 @@ export class RowBuffer implements RowWriter {
     if (!this.#isNumbered) this.#separateRepeat(hash);
     marks.end(hash.low, hash.high);
     const head = this.#keyHead;
-    const key = batch.idempotencyKey.range(head, 0, head.byteLength);
+    const key = batch.idempotencyKey.range(head.view, 0, head.length);
     hash.write(key);
     if (this.#isNumbered) key.decimal(marks.first + count);
     else hash.take(batch.key, borders[4 * count + 1]!).write(key);

@@ -5,19 +5,17 @@
  */
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 
-const hexDigits = new TextEncoder().encode("0123456789abcdef");
-
 export class RowHash {
   low = 0;
   high = 0;
 
   /** Hashes the bytes that `writer` has from `start` on. */
   take({ view, length: end }: ByteWriter, start: number): this {
-    let low = end - start | 0, high = 0x2545f491, at = start;
-    for (; at < end; at += 4) {
-      const word = at + 4 <= end
-        ? view.getInt32(at, true)
-        : tail(view, at, end);
+    let low = end - start | 0, high = 0x2545f491;
+    const wordsEnd = end - (end - start & 3) | 0,
+      last = tail(view, wordsEnd, end);
+    for (let at = start | 0; at < end; at = at + 4 | 0) {
+      const word = (at < wordsEnd ? view.getInt32(at, true) : last) | 0;
       low = Math.imul(low ^ word, 0x9e3779b1);
       low ^= low >>> 15;
       high = Math.imul(high + word | 0, 0x85ebca77);
@@ -38,13 +36,22 @@ export class RowHash {
 
   /** Appends 16 hexadecimal digits. */
   write(out: ByteWriter): void {
-    const bytes = out.reserve(16), { low, high } = this;
-    for (let at = out.length, shift = 28; shift >= 0; at++, shift -= 4) {
-      bytes[at] = hexDigits[high >>> shift & 15]!;
-      bytes[at + 8] = hexDigits[low >>> shift & 15]!;
-    }
-    out.length += 16;
+    out.reserve(16);
+    const { view, length } = out, { low, high } = this;
+    view.setInt32(length, hexDigits(high >>> 16));
+    view.setInt32(length + 4, hexDigits(high & 0xffff));
+    view.setInt32(length + 8, hexDigits(low >>> 16));
+    view.setInt32(length + 12, hexDigits(low & 0xffff));
+    out.length = length + 16;
   }
+}
+
+/** The four hexadecimal digits of 16 bits, each in a byte. */
+function hexDigits(bits: number): number {
+  const pairs = (bits | bits << 8) & 0x00ff00ff;
+  const values = (pairs | pairs << 4) & 0x0f0f0f0f;
+  const letters = values + 0x06060606 >> 4 & 0x01010101;
+  return values + 0x30303030 + letters * ("a".charCodeAt(0) - 0x3a) | 0;
 }
 
 function tail(view: DataView, start: number, end: number): number {

@@ -2,7 +2,7 @@
 import type { DataType } from "../../../../table/data_type.ts";
 import type { RowWriter } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
-import { type Column, constant, sqlNull, type Tuple } from "../pgoutput.ts";
+import { type Column, columnOf, sqlNull, type Tuple } from "../pgoutput.ts";
 import { utcTimestamp, writeCell, writeRow } from "../row_json.ts";
 import type { ResultColumn } from "./result_stream.ts";
 
@@ -38,18 +38,17 @@ export class ResultRows {
     { key, cursor }: QueryOptions,
     onNull: (column: string) => void,
   ) {
-    const all = columns.map(({ name, type, modifier }, index) => ({
-      index,
-      name,
-      label: constant(`,${JSON.stringify(name)}:`),
-      type: types[index]!.kind === "list"
-        ? typeId.json
-        : type === typeId.timestamptz
-        ? utcTimestamp
-        : type,
-      modifier,
-      inIdentity: false,
-    }));
+    const all = columns.map(({ name, type, modifier }, index) =>
+      columnOf(index, {
+        name,
+        type: types[index]!.kind === "list"
+          ? typeId.json
+          : type === typeId.timestamptz
+          ? utcTimestamp
+          : type,
+        modifier,
+      })
+    );
     const named = (name?: string) => all.find((each) => each.name === name);
     const fields = all.map(({ name }, n) => [name, types[n]!] as const);
     this.type = { kind: "object", name: "query", fields };
