@@ -1083,8 +1083,8 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Tables that `tables` does not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** Accepts tables whose rows a foreign key deletes or updates. The source misses those changes. Default: `apply` refuses such a table. */
-    cascades?: "ignore" | undefined;
+    /** Accepts tables that a [foreign key changes](#cascades). Default: refused. */
+    cascades?: "copy" | "ignore" | undefined;
     /** Also copies the rows that the tables have, for a [mirror](#as-the-source-of-a-mirror). @default false */
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `database.table.column`. It needs `existing_rows`. */

@@ -157,6 +157,8 @@ export class PublicServices {
   /** The services as the dashboard of this router calls them. */
   get own(): OwnRouter {
     return {
+      admin: this.admin,
+      tails: this.#parts.tails,
       letters: this.#letters,
       activity: (request) => this.#activity(request),
       heartbeats: (id) =>

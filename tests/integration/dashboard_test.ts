@@ -20,6 +20,7 @@ import {
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { numbers } from "../fixtures/routers/router_setup.ts";
 import { markup, Shop } from "../fixtures/routers/shop.ts";
+import { Towns } from "../fixtures/routers/towns.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const deno = [
@@ -108,6 +109,9 @@ testOrSkip(
             [
               fetch("api/live"),
               fetch("api/file?pipeline=p&version=1"),
+              fetch("api/records?pipeline=p&stage=in"),
+              fetch("api/pause?pipeline=p", { method: "POST" }),
+              fetch("api/resume?pipeline=p", { method: "POST" }),
               fetch("api/letters"),
               fetch("api/download"),
               fetch("api/discard?pipeline=p", { method: "POST" }),
@@ -117,14 +121,19 @@ testOrSkip(
         );
       await logIn("wrong");
       await shows(page, ".notice", "does not know this token");
-      assertEquals(await statuses(), [401, 401, 401, 401, 401, 401]);
+      assertEquals(await statuses(), Array(9).fill(401));
 
       await logIn(tokens.viewer);
       await shows(page, "h2", markup);
       await page.getByRole("link", { name: "2 dead letters", exact: true })
         .click();
       await shows(page, ".notice", "log in as an operator");
-      assertEquals(await statuses(), [200, 404, 403, 403, 403, 403]);
+      assertEquals(await statuses(), [200, 404, ...Array(7).fill(403)]);
+
+      await using towns = await Towns.open(cluster.urls[1]!, tokens.operator);
+      const letters = page.url();
+      await viewsTowns(page, towns);
+      await page.goto(letters);
 
       await click(page, "Log out viewer");
       await logIn(tokens.operator);
@@ -137,11 +146,52 @@ testOrSkip(
       await shows(page, ".toast", "1 dead letter discarded");
       await shows(page, "article", "router 2");
 
+      await operatesTowns(page, towns);
       await allow("node");
       await shows(page, "h1", "Log in");
-      assertEquals([await page.locator("article").count(), faults], [0, []]);
+      assertEquals([await page.locator("pre").count(), faults], [0, []]);
     }),
 );
+
+function openTowns(page: Page): Promise<unknown> {
+  return page.goto(
+    new URL("#view=pipeline&pipeline=towns&stage=in", page.url()).href,
+  );
+}
+
+async function viewsTowns(page: Page, towns: Towns): Promise<void> {
+  await towns.push("Oslo", "Oslo", "Rome");
+  await openTowns(page);
+  await shows(page, ".edge .condition", 'record.payload.town != "Rome"');
+  await shows(page, ".bar", "2 written, 1 filtered");
+  await shows(page, ".notice", "To see passing records, log in");
+  assertEquals(await page.locator("main button").count(), 0);
+}
+
+/** The records pass another router than that of the page. */
+async function operatesTowns(page: Page, towns: Towns): Promise<void> {
+  await openTowns(page);
+  page.once("dialog", (dialog) => dialog.accept());
+  await click(page, "Pause");
+  await shows(page, "tr", /disabledoperator \(dashboard\)/);
+  assertEquals(await towns.isEnabled(), false);
+  await click(page, "Resume");
+  await until(() => towns.isEnabled());
+
+  await click(page, "Show records");
+  await shows(page, ".passing", "Waiting for a record");
+  await towns.push(markup);
+  await shows(page, ".passing pre", JSON.stringify({ town: markup }));
+  assertEquals(await page.locator("main script, main img").count(), 0);
+
+  const release = towns.holdSink();
+  const pushed = towns.push(...Array(50).fill("Oslo"));
+  await shows(page, ".stage", /^map.*Waits for out/);
+  await shows(page, ".stage.warn", /^out.*Causes the wait/);
+  await shows(page, ".notice", "Records wait for stage out");
+  release();
+  await pushed;
+}
 
 /** The id of the pipeline is markup, and its sink does not exist. */
 async function makeDeadLetters(
@@ -182,7 +232,7 @@ async function seesFlow(page: Page, shop: Shop, router: number): Promise<void> {
     state: "detached",
   });
   assertEquals(await page.locator("input:focus").inputValue(), "orde");
-  await page.locator(".stage", { hasText: "check" }).press("Enter");
+  await page.locator(".stage", { hasText: /^check/ }).press("Enter");
   await shows(page, "h2", "Stage check");
 }
 
@@ -268,7 +318,7 @@ async function fitsTablet(page: Page): Promise<void> {
   await page.setViewportSize({ width, height: 900 });
   await page.keyboard.press("1");
   await until(async () => {
-    const box = await page.locator(".stage", { hasText: "archive" }).first()
+    const box = await page.locator(".stage", { hasText: /^archive/ }).first()
       .boundingBox();
     return box !== null && box.x > 0.6 * width && box.x + box.width < width;
   });

@@ -1,13 +1,13 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds what the counts of a run do not show: what has filtered records, and which conditions have failed. */
 import { quote } from "../../../lib/base/errors.ts";
+import { conditionText } from "../../../lib/plan/condition_text.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import type { PlannedStage } from "../../../lib/plan/reading.ts";
 import { writtenId } from "../../../lib/plan/replay_start.ts";
 import type { StageReport } from "../../../lib/records/flow/flow_report.ts";
 import type { OnceCounts } from "../../../lib/router/local/once_run.ts";
 import {
-  type Condition,
   StageType,
   UnavailablePolicy,
 } from "../../../proto/messages/router.ts";
@@ -85,19 +85,6 @@ function edgesText(
         `${conditionText(condition)} to ${quote(toStage)}`
       );
   return `the conditions behind ${from} (${ways.join(", ")})`;
-}
-
-function conditionText(condition: Condition | undefined): string {
-  const { expression, recordType, metadataMatch, and, or, not } = condition ??
-    {};
-  if (expression !== undefined) return quote(expression);
-  if (recordType !== undefined) return `record_type ${quote(recordType)}`;
-  if (metadataMatch) {
-    return `metadata ${metadataMatch.key} ${quote(metadataMatch.pattern)}`;
-  }
-  if (not) return `not ${conditionText(not.condition)}`;
-  const parts = (and ?? or)?.conditions.map(conditionText);
-  return parts ? `(${parts.join(and ? " and " : " or ")})` : "always";
 }
 
 function workText({ id, config }: PlannedStage): string {

@@ -189,10 +189,13 @@ function cut(text: string): string {
 }
 
 /** The first bytes as text, or in hex if they are not UTF-8. */
-export function shownBytes(bytes: Uint8Array = new Uint8Array()): string {
+export function shownBytes(
+  bytes: Uint8Array = new Uint8Array(),
+  size = bytes.length,
+): string {
   const head = bytes.subarray(0, shownBytesMax);
-  const isCut = head.length < bytes.length;
-  const rest = isCut ? `… (${bytes.length} bytes in all)` : "";
+  const isCut = head.length < size;
+  const rest = isCut ? `… (${size} bytes in all)` : "";
   try {
     // A stream may end in the middle of a character.
     return new TextDecoder("utf-8", { fatal: true }).decode(head, {

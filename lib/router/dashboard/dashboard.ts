@@ -4,6 +4,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import type { State } from "../../metadata/state/state.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
 import { audit } from "../handlers/audit.ts";
 import {
   discardLetters,
@@ -16,11 +17,12 @@ import { surveyMs } from "./limits.ts";
 import { LiveStreams } from "./live_streams.ts";
 import { Logins, type LoginsParts, requireOwnOrigin } from "./logins.ts";
 import { pageFiles } from "./page_files.ts";
+import { passingRecords } from "./passing_records.ts";
 import { pipelineText } from "./pipeline_text.ts";
-import { Places, type PlacesParts } from "./places.ts";
+import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
 import { Survey } from "./survey.ts";
-import type { Session } from "./types.ts";
+import type { Session, Switched } from "./types.ts";
 import { frameOf } from "./views.ts";
 
 /** Trusted Types make the browser refuse every attempt to parse text as markup. */
@@ -47,6 +49,7 @@ const statuses: Partial<Record<Code, number>> = {
   [Code.Unauthenticated]: 401,
   [Code.PermissionDenied]: 403,
   [Code.NotFound]: 404,
+  [Code.FailedPrecondition]: 409,
   [Code.ResourceExhausted]: 429,
 };
 
@@ -55,6 +58,7 @@ export type DashboardParts = PlacesParts & Omit<LoginsParts, "clock">;
 export class Dashboard {
   readonly #closing = new AbortController();
   readonly #logins: Logins;
+  readonly #own: OwnRouter;
   readonly #places: Places;
   readonly #state: State;
   readonly #streams: LiveStreams;
@@ -65,6 +69,7 @@ export class Dashboard {
     const places = this.#places = new Places(parts, this.#closing.signal);
     const { state } = parts.replicated;
     this.#state = state;
+    this.#own = parts.own;
     const survey = new Survey({ state, clock, places: () => places.refresh() });
     this.#logins = new Logins({ ...parts, clock });
     this.#streams = new LiveStreams((search) =>
@@ -116,11 +121,20 @@ export class Dashboard {
       case "POST /api/logout":
         return withCookie(this.#logins.logOut(headers));
       case "GET /api/live":
-        requireViewer(session());
+        return respond("text/event-stream", this.#live(search, session));
+      case "GET /api/records":
         return respond(
           "text/event-stream",
-          this.#streams.open(search, () => session().mayRead),
+          passingRecords(
+            this.#own,
+            new Query(search),
+            this.#operator(session()),
+            () => session().mayOperate,
+          ),
         );
+      case "POST /api/pause":
+      case "POST /api/resume":
+        return json(await this.#switch(pathname, search, session()));
       case "GET /api/file":
         requireFileReader(session());
         return json(pipelineText(this.#state, new Query(search)));
@@ -134,15 +148,49 @@ export class Dashboard {
     }
   }
 
+  #live(search: string, session: () => Session): ReadableStream<Uint8Array> {
+    requireViewer(session());
+    // A condition is a part of the file, so browsers with and without that right get different frames.
+    const { mayReadFiles } = session(), view = new URLSearchParams(search);
+    view.set("files", `${mayReadFiles}`);
+    return this.#streams.open(
+      `${view}`,
+      () => mayReadFiles ? session().mayReadFiles : session().mayRead,
+    );
+  }
+
+  /** The context of an operator's call. Throws for any other browser. */
+  #operator(session: Session): CallContext {
+    requireOperator(session);
+    const { signal } = this.#closing, caller = session.name ?? "loopback";
+    return { signal, metadata: {}, caller, peer: "dashboard" };
+  }
+
+  async #switch(
+    pathname: string,
+    search: string,
+    session: Session,
+  ): Promise<Switched> {
+    const by = this.#operator(session), { admin } = this.#own;
+    const pipelineId = new Query(search).text("pipeline");
+    const { error, warnings = [] } = pathname === "/api/resume"
+      ? await admin.enablePipeline({ pipelineId }, by)
+      : {
+        ...await admin.disablePipeline({ pipelineId, drain: false }, by),
+        warnings: [],
+      };
+    await this.#streams.update();
+    return { warnings: error ? [error] : warnings };
+  }
+
   async #letters(
     pathname: string,
     search: string,
     session: Session,
   ): Promise<Response> {
-    requireOperator(session);
+    const by = this.#operator(session);
     const places = this.#places, { signal } = this.#closing;
     const query = new Query(search);
-    const by = { caller: session.name ?? "loopback", peer: "dashboard" };
     switch (pathname) {
       case "/api/replay": {
         const tally = await replayLetters(places, query, signal);
@@ -206,7 +254,7 @@ function requireOperator(session: Session): void {
   if (session.mayOperate) return;
   throw new ConveyorError(
     Code.PermissionDenied,
-    "Reading, replaying and discarding dead letters needs the role operator",
+    "Reading records, pausing pipelines and changing dead letters needs the role operator",
   );
 }
 

@@ -9,11 +9,13 @@ import type { EdgeRow, Layout, Position } from "./types.ts";
 
 const box = { width: 204, height: 112 };
 const label = { width: 52, height: 20, labelpos: "c" };
+/** The rate is in the middle, and the text of the condition below it. */
+const conditionLabel = { ...label, width: 132, height: 88 };
 
 /** Records flow from left to right, or downwards if there is no room. Undefined if the graph is too large. */
 export async function layoutOf(
   stageIds: readonly string[],
-  edges: readonly Pick<EdgeRow, "from" | "to">[],
+  edges: readonly Pick<EdgeRow, "from" | "to" | "isConditional">[],
   isNarrow: boolean,
 ): Promise<Layout | undefined> {
   if (edges.length > drawnEdgesMax) return undefined;
@@ -25,7 +27,7 @@ export async function layoutOf(
 
 async function arrange(
   stageIds: readonly string[],
-  edges: readonly Pick<EdgeRow, "from" | "to">[],
+  edges: readonly Pick<EdgeRow, "from" | "to" | "isConditional">[],
   isDownwards: boolean,
 ): Promise<Layout> {
   // Other work runs between the layouts of an overview.
@@ -42,8 +44,10 @@ async function arrange(
   const nodeOf = (id: string): string => `${stageIds.indexOf(id)}`;
   const size = isDownwards ? { ...box, width: 168 } : box;
   for (const id of stageIds) graph.setNode(nodeOf(id), { ...size });
-  for (const { from, to } of edges) {
-    graph.setEdge(nodeOf(from), nodeOf(to), { ...label });
+  for (const { from, to, isConditional } of edges) {
+    graph.setEdge(nodeOf(from), nodeOf(to), {
+      ...isConditional ? conditionLabel : label,
+    });
   }
   layout(graph);
   const { width, height } = graph.graph();

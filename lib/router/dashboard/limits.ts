@@ -26,6 +26,11 @@ export const graphPixelsMax = 1_750;
 /** With more services, a router does not ask the leader for their heartbeats. */
 export const heartbeatsAskedMax = 500;
 
+/** Age of a waiting record from which the page names the stage that causes the wait. */
+export const blameMs = 5_000;
+/** Passing records that each router sends to a browser in a second. It skips the others. */
+export const passingPerSecond = 5;
+
 /** Dead letters on one page. */
 export const lettersPerPage = 20;
 /** Bytes of a payload, key or other field that are shown. The rest is cut. */

@@ -4,17 +4,22 @@
  */
 import { type Stage, StageType } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
+import { edgeText } from "../../plan/condition_text.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import {
   bufferEdges,
   withBufferStages,
 } from "../../records/pipeline/buffer_stages.ts";
 import { layoutOf } from "./graph_layout.ts";
+import { fileLineCharsMax } from "./limits.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
 
 export interface PipelineShape
   extends Pick<PipelineGraph, "description" | "buffer" | "layout"> {
-  readonly stages: readonly Pick<StageRow, "id" | "type" | "worker">[];
+  readonly stages: readonly (
+    & Pick<StageRow, "id" | "type" | "worker">
+    & Pick<Stage, "queueRecords">
+  )[];
   readonly edges: readonly Omit<EdgeRow, "rate">[];
 }
 
@@ -38,16 +43,17 @@ async function readShape(
 ): Promise<PipelineShape> {
   const stored = configOf(pipeline);
   const { stages, name, description, ...config } = withBufferStages(stored);
-  const withRules = new Set(
-    stages.filter((each) => each.routingRules.length > 0).map(({ id }) => id),
-  );
-  const edges = [...config.edges, ...bufferEdges(stored)].map((
-    { fromStage: from, toStage: to, condition },
-  ) => ({
-    from,
-    to,
-    isConditional: condition !== undefined || withRules.has(from),
-  }));
+  const rules = new Map(stages.map((each) => [each.id, each.routingRules]));
+  const edges = [...config.edges, ...bufferEdges(stored)].map((edge) => {
+    const { fromStage: from, toStage: to } = edge;
+    const text = edgeText(edge, rules.get(from) ?? []);
+    return {
+      from,
+      to,
+      isConditional: text !== "",
+      condition: text.slice(0, fileLineCharsMax),
+    };
+  });
   const targets = new Set(config.edges.map(({ toStage }) => toStage));
   return {
     description: description || name,
@@ -56,6 +62,7 @@ async function readShape(
       id: stage.id,
       type: typeOf(stage, targets.has(stage.id)),
       worker: workerOf(stage),
+      queueRecords: stage.queueRecords,
     })),
     edges,
     layout: await layoutOf(stages.map(({ id }) => id), edges, isNarrow),
@@ -63,6 +70,7 @@ async function readShape(
 }
 
 function typeOf(stage: Stage, isTarget: boolean): string {
+  if (stage.stageType === StageType.Lookup) return "lookup";
   if (stage.connector) return isTarget ? "sink" : "source";
   if (stage.function) return stage.function.every ? "source" : "transform";
   return StageType[stage.stageType]?.toLowerCase() ?? "stage";

@@ -5,9 +5,13 @@ import { changeText, earlierVersions } from "../../metadata/state/history.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
-import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../../records/pipeline/buffer_stages.ts";
 import { copyReports } from "../hosted/copy_reports.ts";
 import { type OpenGaps, openGaps } from "../hosted/open_gaps.ts";
+import { causesOf } from "./blame.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
@@ -20,6 +24,7 @@ import type {
   PipelineGraph,
   PipelineRow,
   PipelineView,
+  Totals,
 } from "./types.ts";
 
 const idlePipeline = new PipelineTraffic(false);
@@ -153,6 +158,32 @@ async function graphOf(
   const shape = await shapeOf(pipeline, query.text("narrow") !== "");
   const { stages } = survey.traffic.pipelines.get(pipelineId) ?? idlePipeline;
   const letters = survey.letters.filter((each) => each.pipeline === pipelineId);
+  const rows = shape.stages.map((stage) => {
+    const traffic = stages.get(stage.id) ?? idleStage;
+    const { figures, errors, troubles, conditionFailure, lags, lagError } =
+      traffic;
+    const isSink = stage.type === "sink" && !stage.id.endsWith(writerSuffix);
+    return {
+      ...stage,
+      ...figures,
+      errors,
+      written: isSink ? traffic.passed : 0,
+      filtered: traffic.filtered,
+      lags,
+      lagError,
+      conditionFailure,
+      deadLetters: letterCount(
+        letters.filter((each) => each.stage === stage.id),
+      ),
+      troubles: [...troubles.keys()].sort().map((reason) => ({
+        reason,
+        places: troubles.get(reason)!.toSorted(),
+      })),
+    };
+  });
+  const causes = causesOf(rows, shape.edges);
+  const total = (name: keyof Totals) =>
+    rows.reduce((sum, row) => sum + row[name], 0);
   return {
     ...rowOf(pipeline, survey, gaps),
     ...shape,
@@ -160,27 +191,12 @@ async function graphOf(
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((
       { stageId, gaps },
     ) => ({ stage: stageId, summary: gaps.summary })),
-    stages: shape.stages.map((stage) => {
-      const { figures, errors, troubles, conditionFailure, lags, lagError } =
-        stages.get(stage.id) ?? idleStage;
-      return {
-        ...stage,
-        ...figures,
-        errors,
-        lags,
-        lagError,
-        conditionFailure,
-        deadLetters: letterCount(
-          letters.filter((each) => each.stage === stage.id),
-        ),
-        troubles: [...troubles.keys()].sort().map((reason) => ({
-          reason,
-          places: troubles.get(reason)!.toSorted(),
-        })),
-      };
-    }),
+    written: total("written"),
+    filtered: total("filtered"),
+    stages: rows.map((row, at) => ({ ...row, waitsFor: causes[at]! })),
     edges: shape.edges.map((edge) => ({
       ...edge,
+      condition: query.text("files") === "true" ? edge.condition : "",
       rate: stages.get(edge.from)?.edgeRates.get(edge.to) ?? 0,
     })),
   };

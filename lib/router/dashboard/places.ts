@@ -28,7 +28,9 @@ import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { warningsBehind } from "../../plan/replay_checks.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
+import type { AdminHandler } from "../handlers/admin_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
+import type { TailHandler } from "../handlers/tail_handler.ts";
 import type { ClusterLetterHandler } from "../letters/cluster_letter_handler.ts";
 import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
 
@@ -41,6 +43,8 @@ export type Heartbeats = (serviceId: string) => number | undefined;
 /** The parts of this router that the dashboard calls. */
 export interface OwnRouter {
   readonly activity: Place["activity"];
+  readonly admin: Pick<AdminHandler, "enablePipeline" | "disablePipeline">;
+  readonly tails: Pick<TailHandler, "tail">;
   readonly heartbeats: Heartbeats;
   readonly letters: Pick<
     ClusterLetterHandler,

@@ -25,6 +25,9 @@ export type StagesOf = (
 
 export class StageTraffic extends Series {
   errors = 0;
+  /** The finished records that were neither filtered nor dead letters. */
+  passed = 0;
+  filtered = 0;
   conditionFailure = "";
   lagError = "";
   /** The processes at which the stage waits, by reason. */
@@ -34,7 +37,7 @@ export class StageTraffic extends Series {
 
   override beginSurvey(): void {
     super.beginSurvey();
-    this.errors = 0;
+    this.errors = this.passed = this.filtered = 0;
     this.conditionFailure = this.lagError = "";
     this.troubles.clear();
     this.edgeRates.clear();
@@ -129,6 +132,12 @@ export class Traffic {
           (stage.edgeRates.get(to) ?? 0) + count / seconds,
         );
       }
+      const { recordsProcessed, recordsFiltered, recordsDeadLettered } = status;
+      stage.passed += Math.max(
+        0,
+        Number(recordsProcessed - recordsFiltered - recordsDeadLettered),
+      );
+      stage.filtered += Number(recordsFiltered);
       stage.errors += Number(status.errors);
       stage.conditionFailure ||= status.conditionFailure;
       if (status.trouble !== "") stage.addTrouble(status.trouble, place);

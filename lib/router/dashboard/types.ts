@@ -7,7 +7,7 @@ export interface Session {
   readonly mayRead: boolean;
   /** True if it may call GetPipeline too. A file can hold passwords. */
   readonly mayReadFiles: boolean;
-  /** True if it may read records, and replay and discard dead letters. */
+  /** True if it may read records, pause pipelines, and replay and discard dead letters. */
   readonly mayOperate: boolean;
   /** True if the router has tokens to log in with. */
   readonly hasTokens: boolean;
@@ -84,7 +84,14 @@ export interface PipelineRow extends Figures {
   readonly deadLetters: number;
 }
 
-export interface PipelineGraph extends PipelineRow {
+/** The sums of the counters of all routers and sidecars. */
+export interface Totals {
+  /** A record counts once for each sink. */
+  readonly written: number;
+  readonly filtered: number;
+}
+
+export interface PipelineGraph extends PipelineRow, Totals {
   readonly version: number;
   readonly description: string;
   /** Name of the connector that buffers its records. Empty if none does. */
@@ -100,7 +107,7 @@ export interface PipelineGraph extends PipelineRow {
   readonly layout: Layout | undefined;
 }
 
-export interface StageRow extends Figures {
+export interface StageRow extends Figures, Totals {
   readonly id: string;
   readonly type: string;
   /** The service, connector or function that does its work. */
@@ -111,6 +118,8 @@ export interface StageRow extends Figures {
   /** Why the lag is unknown or incomplete, else empty. */
   readonly lagError: string;
   readonly deadLetters: number;
+  /** The stage that causes its wait, which can be itself. Empty if its records are not late. */
+  readonly waitsFor: string;
   readonly troubles: readonly Trouble[];
   /** The first condition behind the stage that failed on a record. Empty if none has. */
   readonly conditionFailure: string;
@@ -127,6 +136,8 @@ export interface EdgeRow {
   readonly to: string;
   readonly rate: number;
   readonly isConditional: boolean;
+  /** Empty if the browser may not read files. */
+  readonly condition: string;
 }
 
 export interface Position {
@@ -229,6 +240,21 @@ export interface Letter extends Omit<LetterGroup, "count"> {
   /** The identity, type, key and metadata of the record. */
   readonly fields: readonly (readonly [name: string, value: string])[];
   readonly payload: string;
+}
+
+/** One event of the stream of a stage's records. */
+export interface PassingRecords {
+  readonly records: readonly {
+    readonly id: string;
+    readonly payload: string;
+  }[];
+  /** Why records are missing, else empty. */
+  readonly error: string;
+}
+
+/** The answer to a pause or a resume. */
+export interface Switched {
+  readonly warnings: readonly string[];
 }
 
 export interface ReplayTally {

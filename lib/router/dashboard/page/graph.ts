@@ -48,11 +48,16 @@ export function graph(
         svg(
           "foreignObject",
           { ...boxes[at] },
-          stageBox(id, stage, stage.id === selected),
+          stageBox(id, stage, stage.id === selected, isCause(stage.id, stages)),
         )
       ),
     ),
   );
+}
+
+/** True if late records wait for this stage. */
+export function isCause(id: string, stages: readonly StageRow[]): boolean {
+  return stages.some(({ waitsFor }) => waitsFor === id);
 }
 
 function edge(
@@ -61,7 +66,9 @@ function edge(
   peak: number,
 ): Element {
   const width = edgeWidthMin + (edgeWidthMax - edgeWidthMin) * row.rate / peak;
-  const condition = row.isConditional ? ", if a condition holds" : "";
+  const condition = row.isConditional
+    ? `, if ${row.condition || "a condition holds"}`
+    : "";
   return svg(
     row.rate > 0 ? "g.edge.flows" : "g.edge",
     {},
@@ -76,6 +83,13 @@ function edge(
       "stroke-dasharray": row.isConditional && "3 2",
     }),
     svg("text", { ...label }, rate(row.rate)),
+    row.condition &&
+      svg("foreignObject", {
+        x: label.x - 66,
+        y: label.y + 12,
+        width: 132,
+        height: 32,
+      }, h("p.condition", { title: row.condition }, row.condition)),
   );
 }
 
@@ -96,10 +110,13 @@ function stageBox(
   pipeline: string,
   stage: StageRow,
   isSelected: boolean,
+  isSlow: boolean,
 ): Element {
   const { id, type, worker, troubles: [trouble], deadLetters } = stage;
   const problem = trouble?.reason.replace(/^[A-Z_]+: /, "") ??
-    (deadLetters > 0
+    (isSlow
+      ? "Causes the wait"
+      : deadLetters > 0
       ? plural(deadLetters, "dead letter")
       : stage.conditionFailure && "A condition fails");
   const tone = trouble
@@ -133,6 +150,8 @@ function stageBox(
           : figure(duration(stage.p99Ms), "p99"),
       ],
     ),
-    problem && h("small.problem", {}, problem),
+    problem
+      ? h("small.problem", {}, problem)
+      : stage.waitsFor && h("small", {}, `Waits for ${stage.waitsFor}`),
   );
 }

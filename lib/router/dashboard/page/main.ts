@@ -7,6 +7,7 @@ import { rough, timeOfDay } from "./format.ts";
 import { followLetters } from "./letter_listing.ts";
 import { lettersView } from "./letters.ts";
 import { loginButton, loginForm } from "./login.ts";
+import { followRecords } from "./passing_records.ts";
 import { followFile } from "./pipeline_file.ts";
 import { overview, pipelineView } from "./pipelines.ts";
 import { hrefOf } from "./route.ts";
@@ -143,10 +144,12 @@ function onKey(event: KeyboardEvent): void {
 
 addEventListener("changed", followLetters);
 addEventListener("changed", followFile);
+addEventListener("changed", followRecords);
 addEventListener("changed", draw);
 addEventListener("keydown", onKey);
 addEventListener("hashchange", watch);
 document.addEventListener("visibilitychange", watch);
+document.addEventListener("visibilitychange", followRecords);
 narrowScreen.addEventListener("change", watch);
 void connect();
 document.documentElement.dataset.theme = localStorage.getItem("theme") ?? "";

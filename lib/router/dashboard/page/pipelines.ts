@@ -12,7 +12,9 @@ import type {
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, count, duration, lag, plural, rate, size } from "./format.ts";
-import { graph, lateMs } from "./graph.ts";
+import { graph, isCause, lateMs } from "./graph.ts";
+import { passingRecords } from "./passing_records.ts";
+import { pauseButton, pauseWarnings } from "./pause.ts";
 import { fileAndHistory } from "./pipeline_file.ts";
 import { plots } from "./plots.ts";
 import {
@@ -55,7 +57,7 @@ export function overview(
     empty(
       live.route.find ? "No pipeline has this text in its id." : [
         "No pipelines yet. Add one with ",
-        h("code", {}, "ctl apply -f FILE"),
+        h("code", {}, "conveyor apply -f FILE"),
       ],
     ),
     graphs.map((each) =>
@@ -83,7 +85,8 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
   const { id: pipeline, stages } = shown;
   const selected = stages.find(({ id }) => id === live.route.stage);
   return [
-    heading(pipeline, summary(shown)),
+    heading(pipeline, summary(shown), pauseButton(shown)),
+    pauseWarnings(shown),
     // The lag of a disabled pipeline is not measured.
     shown.enabled && headline(shown.lags, shown),
     h(
@@ -99,9 +102,10 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
       h("h2", {}, selected ? `Stage ${selected.id}` : "Whole pipeline"),
       selected
         ? link({ view: "pipeline", pipeline }, "Show the whole pipeline")
-        : h("span.dim", {}, "Select a stage to see its plots."),
+        : h("span.dim", {}, "Select a stage to see its plots and records."),
     ),
     plots(trend, nowMs, selected && selected.type !== "source"),
+    selected && passingRecords(),
     table(stages, [
       [
         "Stage",
@@ -110,6 +114,12 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
       ["Type", (row) => row.type],
       ["Served by", (row) => row.worker],
       ...figureColumns,
+      [
+        "Written",
+        (row) => row.type === "sink" ? count(row.written) : "–",
+        "number",
+      ],
+      ["Filtered", (row) => count(row.filtered), "number"],
       ["Errors", (row) => count(row.errors), "number"],
       [
         "Dead letters",
@@ -219,6 +229,8 @@ function summary(shown: PipelineGraph): Child {
   const { id: pipeline, deadLetters, buffer, description, version } = shown;
   const facts = [
     description,
+    shown.enabled &&
+    `${count(shown.written)} written, ${count(shown.filtered)} filtered`,
     buffer && `${buffer} buffer`,
     `version ${version}`,
   ];
@@ -248,6 +260,12 @@ function troubles({ stages }: PipelineGraph): Child {
         reason,
         h("span.dim", {}, ` (${places.join(", ")})`),
       )
+    ),
+    troubles.length === 0 && isCause(id, stages) &&
+    notice(
+      "warn",
+      h("b", {}, `Records wait for stage ${id}. `),
+      "It reports no failure, and is the last stage with a backlog.",
     ),
     lagError && troubles.length === 0 &&
     notice("warn", h("b", {}, `The lag of ${id} is unknown. `), lagError),

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
+import { tailsMax } from "../../../../lib/records/limits.ts";
 import { shownBytes } from "../../../../lib/router/dashboard/cluster_letters.ts";
 import { pageDigest } from "../../../../lib/router/dashboard/generate.ts";
 import { streamsMax } from "../../../../lib/router/dashboard/limits.ts";
@@ -53,7 +54,22 @@ Deno.test("Dashboard refuses foreign origins and bad input, and does not delay t
       await ask("/api/live?view=source&partition=-1"),
       /must be a whole number/,
     );
+    const records = "/api/records?pipeline=q&stage=in";
+    assertMatch(await ask(records), /there is no pipeline/);
+    assertMatch(
+      await ask("/api/pause?pipeline=q", {
+        method: "POST",
+        headers: { origin: url },
+      }),
+      /^404/,
+    );
+    await router.apply(
+      "{ id: q, enabled: true, stages: [{ id: in, source: a }, { id: out, sink: b }], edges: [in -> out] }",
+    );
     // A closed stream frees its place.
+    for (let n = 0; n <= tailsMax; n++) {
+      assertMatch(await ask(records), /"error":""/);
+    }
     for (let n = 0; n < streamsMax; n++) {
       assertMatch(await ask("/api/live?view=other"), /^200 .*must be pipeline/);
     }

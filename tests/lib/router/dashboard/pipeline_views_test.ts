@@ -10,6 +10,7 @@ import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
+import { configCodec } from "../../../../proto/shared_codecs.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
@@ -41,4 +42,23 @@ Deno.test("pipelineView() links the offsets of a buffer's reader, and the overvi
   const { graphs: [graph] } = await overview(state, survey, new Query(""));
   assertEquals(graph!.isTroubled, true);
   assertMatch(graph!.gaps[0]!.summary, /stream is new. The source waits/);
+});
+
+Deno.test("overview() has the text of a condition only for a browser that may read files", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1), { state } = replicated;
+  const edges = [{
+    fromStage: "in",
+    toStage: "out",
+    condition: { recordType: "secret" },
+  }];
+  const config = configCodec.encode(pipelineConfig({ id: "p", edges }));
+  await replicated.change("create", {
+    createPipeline: { pipelineId: "p", config },
+  }, new AbortController().signal);
+  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  for (const mayRead of [true, false]) {
+    const view = await overview(state, survey, new Query(`files=${mayRead}`));
+    assertEquals(JSON.stringify(view).includes("secret"), mayRead);
+  }
 });

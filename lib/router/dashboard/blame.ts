@@ -1,0 +1,54 @@
+// Pure: no I/O, no clock, no randomness.
+/** Finds the stage that causes a wait. Backpressure fills all queues before that stage, so it is the last one with a backlog. */
+import { stageQueueRecords } from "../../records/limits.ts";
+import { blameMs } from "./limits.ts";
+import type { EdgeRow, StageRow } from "./types.ts";
+
+export interface Queue extends
+  Pick<
+    StageRow,
+    "id" | "type" | "waiting" | "rate" | "oldestMs" | "troubles"
+  > {
+  /** 0 for the default. */
+  readonly queueRecords: number;
+}
+
+/** For each stage, the id of the stage that its late records wait for, or an empty text. */
+export function causesOf(
+  stages: readonly Queue[],
+  edges: readonly Pick<EdgeRow, "from" | "to">[],
+): readonly string[] {
+  const byId = new Map(stages.map((stage) => [stage.id, stage]));
+  const edgesFrom = Map.groupBy(edges, ({ from }) => from);
+  /** A stage and all behind it, the nearest first. */
+  const reachedFrom = (first: Queue): Queue[] => {
+    const ids = new Set([first.id]);
+    for (const id of ids) {
+      for (const { to } of edgesFrom.get(id) ?? []) ids.add(to);
+    }
+    return [...ids].flatMap((id) => byId.get(id) ?? []);
+  };
+  const longest = Math.max(...stages.map(({ waiting }) => waiting));
+  return stages.map((stage) => {
+    if (stage.troubles.length > 0) return stage.id;
+    if (stage.oldestMs < blameMs) return "";
+    const queues = reachedFrom(stage).filter(({ type, waiting }) =>
+      type !== "source" && waiting > 0
+    );
+    const full = queues.filter((each) => hasBacklog(each, longest));
+    const cause = queues.find(({ troubles }) => troubles.length > 0) ??
+      full.findLast((each) =>
+        !reachedFrom(each).slice(1).some((later) => full.includes(later))
+      );
+    return cause?.id ?? "";
+  });
+}
+
+/**
+ * True with a second of work, half a queue, or half of the longest queue. Age would not show it: a fast
+ * stage has old records too, while they pass.
+ */
+function hasBacklog(stage: Queue, longest: number): boolean {
+  const room = stage.queueRecords || stageQueueRecords;
+  return stage.waiting >= Math.min(stage.rate, room / 2, longest / 2);
+}

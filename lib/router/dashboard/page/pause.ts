@@ -1,0 +1,33 @@
+/** The button that pauses and resumes a pipeline. */
+import type { PipelineRow, Switched } from "../types.ts";
+import { call, changed, live } from "./connection.ts";
+import { type Child, h } from "./dom.ts";
+import { notice } from "./widgets.ts";
+
+/** The latest press. It has no warnings until the router has answered. */
+let press:
+  | { readonly pipeline: string; warnings?: readonly string[] }
+  | undefined;
+
+export function pauseButton({ id: pipeline, enabled }: PipelineRow): Child {
+  const onclick = async (): Promise<void> => {
+    if (
+      enabled && !confirm(`Pause ${pipeline}? It then takes no new records.`)
+    ) return;
+    const into: typeof press = press = { pipeline };
+    changed();
+    into.warnings = await call<Switched>(enabled ? "pause" : "resume", {
+      pipeline,
+    }, { method: "POST" })
+      .then(({ warnings }) => warnings, ({ message }) => [message]);
+    changed();
+  };
+  const disabled = press?.pipeline === pipeline && !press.warnings;
+  return live.session?.mayOperate &&
+    h("button", { disabled, onclick }, enabled ? "Pause" : "Resume");
+}
+
+export function pauseWarnings({ id }: PipelineRow): Child {
+  return press?.pipeline === id && live.session?.mayOperate &&
+    press.warnings?.map((text) => notice("warn", text));
+}
