@@ -48,6 +48,7 @@ export const slowFiles: readonly string[] = [
   "integration/once",
   "integration/once_advice",
   "integration/once_exits",
+  "integration/peek",
   "integration/pending_sink",
   "integration/placement",
   "integration/proxies",

@@ -16,8 +16,7 @@ export const recordCommands: readonly Command[] = [
   {
     name: "peek",
     words: ["FILE_OR_URL"],
-    help:
-      "show the first records of a file, a topic or a table, and their types",
+    help: "show the first records and the types of a file, topic or table",
     flags: [
       { name: "table", value: "NAME", help: "the table of a database" },
       { name: "limit", value: "N", help: "records to show (default: 5)" },

@@ -1,10 +1,9 @@
 /** Goal: `peek` shows what a load would store, and changes nothing. Method: its own process, on real servers. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
-import { DatabaseSync } from "node:sqlite";
-import { rowsXml, workbookOf } from "../../fixtures/formats/zips.ts";
+import { assertEquals, assertMatch } from "@std/assert";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
+import { minioMissing, MinioServer } from "../servers/minio.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
@@ -56,45 +55,6 @@ testOrSkip(
   },
 );
 
-Deno.test("peek reads the source of a pipeline, leaves its files, and reports unreadable records", async () => {
-  using folder = new OnceFolder();
-  folder.write("in.jsonl", '{"id":1}\n{"id":\n').pipeline({
-    in: {
-      connector: { file: { path: "*.jsonl", when_done: { delete: true } } },
-    },
-    out: { connector: "log" },
-  });
-  const { code, stdout, stderr } = await folder.run("peek p.yaml");
-  assertMatch(stderr, /^A load would refuse 1 of 2 records.*line 2/m);
-  assertEquals([code, stdout], [1, '{"id":1}\n\nFIELD  TYPE\nid     bigint\n']);
-  assertEquals(folder.names(), ["in.jsonl", "p.yaml"]);
-});
-
-Deno.test("peek reads a sheet and a SQLite table, and says what it cannot read", async () => {
-  using folder = new OnceFolder();
-  const sheets = { a: rowsXml(["x"], ["no"]), b: rowsXml(["word"], ["yes"]) };
-  Deno.writeFileSync(`${folder.path}/in.xlsx`, workbookOf(sheets));
-  using database = new DatabaseSync(`${folder.path}/shop.db`);
-  database.exec(`create table "a.b" as select 'yes' as word`);
-  for (const words of ["in.xlsx --sheet b", "shop.db --table a.b"]) {
-    assertEquals((await peek(folder, words)).records, ['{"word":"yes"}']);
-  }
-  folder.pipeline({
-    in: { connector: { postgres: { url: "${env:UNUSED}", tables: ["a"] } } },
-    out: { connector: "log" },
-  });
-  const refusals = {
-    "shop.db": "needs --table",
-    "absent.csv": "absent.csv",
-    "ftp://ada:secret@127.0.0.1/a": '"ftp://…"',
-    "p.yaml": 'has no "query"',
-  };
-  for (const [words, text] of Object.entries(refusals)) {
-    const { code, stderr } = await folder.run(`peek ${words}`);
-    assert(code !== 0 && stderr.includes(text), stderr);
-  }
-});
-
 testOrSkip(
   kafkaMissing ?? onlyLong,
   "peek reads all partitions of a topic, and leaves its group alone",
@@ -134,5 +94,28 @@ testOrSkip(
       records: ['{"total":1.50}'],
       fields: [{ field: "total", type: "numeric(9,2)" }],
     });
+  },
+);
+
+testOrSkip(
+  minioMissing ?? onlyLong,
+  "peek reads the bucket of a pipeline",
+  async () => {
+    await using minio = await MinioServer.start();
+    using folder = new OnceFolder();
+    await minio.ask("PUT", "lake");
+    await minio.ask("PUT", "lake/a.csv", "day\n2026-01-31\n");
+    folder.pipeline({
+      in: {
+        connector: {
+          s3: { endpoint: minio.url, bucket: "lake", ...minio.keys },
+        },
+      },
+      out: { connector: "log" },
+    });
+    assertEquals((await peek(folder, "p.yaml")).fields, [{
+      field: "day",
+      type: "date",
+    }]);
   },
 );

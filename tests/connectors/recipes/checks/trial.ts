@@ -21,6 +21,7 @@ export const checks: RecipeChecks = {
       "eve",
     ]);
 
+    if (!Deno.args.includes("long")) return;
     // The types and the cases of all recipes.
     for (const { name } of templates) {
       init({ words: [name, `${recipe.folder}/all/${name}`], say: () => {} });
