@@ -35,9 +35,12 @@ export const retryAfterMsMax = 10 * 60_000;
 export const zstdChunkBytes = 64 * 1024;
 
 /** Time between looks at the heap of a server's main thread, and the shortest time between two trims. */
-export const heapLookMs = 10_000;
+export const heapLookMs = 1_000;
 export const heapTrimMs = 60_000;
 /** A heap that has grown by this much since its last trim is trimmed again. */
 export const heapSlackBytes = 16 * 1024 * 1024;
 /** A trim stops the thread for 2 ms for each MiB that is alive. So a heap that uses more than this is left to V8. */
 export const heapTrimBytesMax = 128 * 1024 * 1024;
+
+/** Periodic work runs at multiples of this time, so an idle thread wakes no more often. */
+export const beatMs = 200;

@@ -1,11 +1,11 @@
 /** Waits that end early: a pause until a signal aborts, and a wait for work until its time is up. */
-import { type Scheduler, systemScheduler } from "./scheduler.ts";
+import { systemScheduler, type Timers } from "./scheduler.ts";
 
 /** Resolves after `ms`, or as soon as `signal` aborts. */
 export function pause(
   ms: number,
   signal?: AbortSignal,
-  scheduler: Pick<Scheduler, "after"> = systemScheduler,
+  scheduler: Timers = systemScheduler,
 ): Promise<void> {
   if (signal?.aborted) return Promise.resolve();
   return new Promise((resolve) => {
@@ -36,4 +36,21 @@ export function inTime<T>(
 /** Resolves after the events that are waiting now. Long work calls it between its slices. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => systemScheduler.soon(resolve));
+}
+
+/** Gives `work` a signal that aborts after `ms`. `AbortSignal.timeout` would wake the thread long after the work. */
+export async function withTimeout<T>(
+  ms: number,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const late = new AbortController();
+  const cancel = systemScheduler.after(
+    ms,
+    () => late.abort(new DOMException("Signal timed out.", "TimeoutError")),
+  );
+  try {
+    return await work(late.signal);
+  } finally {
+    cancel();
+  }
 }

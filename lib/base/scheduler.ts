@@ -2,6 +2,8 @@
  * The only place that sets timers for background work. Code with I/O takes a `Scheduler`, so that
  * simulations can control the order of events. Waits inside a call use its AbortSignal.
  */
+import { Beat } from "./beat.ts";
+import { systemClock } from "./clock.ts";
 
 /** Runs work later. */
 export interface Scheduler {
@@ -9,6 +11,15 @@ export interface Scheduler {
   readonly soon: (work: () => void) => void;
   /** Runs `work` once, after `ms` milliseconds. The returned function cancels it. */
   readonly after: (ms: number, work: () => void) => () => void;
+  /** The timers for periodic work. Without it, such work uses `after`. */
+  readonly beat?: Timers;
+}
+
+export type Timers = Pick<Scheduler, "after">;
+
+/** Timers for periodic work. They share their wake-ups, and so can end up to one beat early. */
+export function onBeat(scheduler: Scheduler = systemScheduler): Timers {
+  return scheduler.beat ?? scheduler;
 }
 
 /** Work for the end of this turn of the event loop. */
@@ -47,8 +58,11 @@ export const systemScheduler: Scheduler = {
     setImmediate(work);
     setImmediate(endTurn);
   },
-  after: (ms, work) => {
-    const timer = setTimeout(work, ms);
-    return () => clearTimeout(timer);
-  },
+  after,
+  beat: new Beat(after, systemClock),
 };
+
+function after(ms: number, work: () => void): () => void {
+  const timer = setTimeout(work, ms);
+  return () => clearTimeout(timer);
+}

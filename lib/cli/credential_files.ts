@@ -5,6 +5,7 @@
 import { messageOf } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
 import { log } from "../base/log.ts";
+import { onBeat } from "../base/scheduler.ts";
 import type { Renewal } from "../net/access/guard.ts";
 import { credentialCheckMs } from "../net/limits.ts";
 import type { Configuration } from "./configuration.ts";
@@ -72,7 +73,7 @@ export class CredentialFiles implements Disposable {
   /** Checks the files until this object is disposed of. */
   async watch(renew: (renewal: Renewal) => void): Promise<void> {
     while (true) {
-      await pause(credentialCheckMs, this.#hangup.signal);
+      await pause(credentialCheckMs, this.#hangup.signal, onBeat());
       if (this.#isClosed) return;
       const isForced = this.#hangup.signal.aborted;
       if (isForced) this.#hangup = new AbortController();

@@ -11,6 +11,7 @@ import {
   heapTrimBytesMax,
   heapTrimMs,
 } from "../base/limits.ts";
+import { onBeat } from "../base/scheduler.ts";
 
 export interface HeapSize {
   readonly heapTotal: number;
@@ -30,13 +31,17 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
 
 /** Trims the heap whenever it has grown. */
 export function keepHeapTrimmed(): Disposable {
-  let last = heapNow();
-  const timer = setInterval(() => {
-    if (!needsTrim(Deno.memoryUsage(), last, performance.now())) return;
-    trimHeap();
-    last = heapNow();
-  }, heapLookMs);
-  return { [Symbol.dispose]: () => clearInterval(timer) };
+  // Loading the modules has made the young generation grow, so the first trim does not wait.
+  let last = { ...heapNow(), atMs: -Infinity };
+  const look = (): void => {
+    if (needsTrim(Deno.memoryUsage(), last, performance.now())) {
+      trimHeap();
+      last = heapNow();
+    }
+    cancel = onBeat().after(heapLookMs, look);
+  };
+  let cancel = onBeat().after(heapLookMs, look);
+  return { [Symbol.dispose]: () => cancel() };
 }
 
 export function trimHeap(): void {

@@ -100,7 +100,7 @@ export const watchEventsMax = 10_000;
 /** Received snapshots that are not installed yet. With one more, the oldest is deleted. */
 export const receivedSnapshotsMax = 2;
 
-/** Time between checks for expired leases. */
+/** Longest time between checks for expired leases. */
 export const leaseSweepMs = 250;
 /**
  * Leases that one check ends. The others follow with the next one, as watchers could not get all
@@ -212,6 +212,8 @@ export const nodeLeaseMs = 3_000;
 export const nodeLeaseMsMax = 600_000;
 /** Renewals in the time of a node's lease. A node keeps its lease through a stall of all but one of these intervals. */
 export const nodeRenewalsPerLease = 10;
+/** The same for a node without others. Its lease matters only when a second node joins. */
+export const loneRenewalsPerLease = 5;
 /** Each loss doubles the lease of a node, up to this factor. After this time without a loss, it has its normal length again. */
 export const nodeLeaseFactorMax = 8;
 export const longNodeLeaseForMs = 300_000;

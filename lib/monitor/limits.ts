@@ -4,6 +4,6 @@
  */
 
 /** Time between checks of the event loop's delay. */
-export const loopLagProbeMs = 500;
+export const loopLagProbeMs = 400;
 /** Time for which a delay of the event loop is reported. It is the default interval of Prometheus. */
 export const loopLagKeptMs = 60_000;

@@ -1,7 +1,7 @@
 /** Metrics of the process: version, CPU time, memory, and the delay of the event loop. */
 import manifest from "../../deno.json" with { type: "json" };
 import type { Clock } from "../base/clock.ts";
-import type { Scheduler } from "../base/scheduler.ts";
+import { onBeat, type Scheduler } from "../base/scheduler.ts";
 import { loopLagKeptMs, loopLagProbeMs } from "./limits.ts";
 import { processUse } from "./process_share.ts";
 import { type Metric, single } from "./sample.ts";
@@ -67,7 +67,7 @@ export class ProcessMetrics {
 
   #probe(): () => void {
     const dueMs = this.#clock.monotonicMs() + loopLagProbeMs;
-    return this.#scheduler.after(loopLagProbeMs, () => {
+    return onBeat(this.#scheduler).after(loopLagProbeMs, () => {
       const lateMs = this.#clock.monotonicMs() - dueMs;
       const probes = this.#lagsMs.push(lateMs);
       if (probes > loopLagKeptMs / loopLagProbeMs) this.#lagsMs.shift();

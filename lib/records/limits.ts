@@ -43,7 +43,7 @@ export const tenureLookMs = 50;
 /** Time for the cluster to store the holder of a partition. Then the router tries again. */
 export const tenureWriteMs = 3_000;
 /** Time between two checks of all tenures for records to read again. */
-export const tenuresLookMs = 250;
+export const tenuresLookMs = 200;
 /** Time between two searches for shares that name this router although it no longer uses them. */
 export const leftSharesLookMs = 3_000;
 /** A call that fails after this share of its timeout counts as timed out. Its target may still apply it. */

@@ -189,23 +189,25 @@ export class Pool<Connection extends Pooled> {
     const { promise, resolve, reject } = Promise.withResolvers<
       Entry<Connection>
     >();
+    let cancel: (() => void) | undefined = undefined;
     const end = <T>(settle: (value: T) => void) => (value: T): void => {
       this.#waiting.delete(waiting);
-      cancel();
+      cancel?.();
       signal?.removeEventListener("abort", abort);
       settle(value);
     };
     const waiting = { usage, resolve: end(resolve), reject: end(reject) };
     const abort = (): void =>
       waiting.reject(new ConveyorError(Code.Canceled, "The call has ended"));
+    this.#waiting.add(waiting);
+    this.#serve();
+    if (!this.#waiting.has(waiting)) return promise;
     const waitMs = Math.ceil(timeoutMs * poolWaitShare);
-    const cancel = systemScheduler.after(
+    cancel = systemScheduler.after(
       waitMs,
       () => waiting.reject(this.#lateError(waitMs, lateCode)),
     );
     signal?.addEventListener("abort", abort);
-    this.#waiting.add(waiting);
-    this.#serve();
     return promise;
   }
 

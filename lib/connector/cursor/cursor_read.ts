@@ -6,9 +6,11 @@
 import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import type { CursorSource, CursorStart } from "../kit/cursor_record.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {
+  advanceCursor,
   type CursorStore,
   firstNumber,
   type SavedCursor,
@@ -192,7 +194,7 @@ export class CursorRead {
         if (signal.aborted) break;
       }
       const shareMs = savers * 1_000 / cursorSavesPerSecond;
-      await pause(Math.max(cursorSaveMs, shareMs), signal);
+      await pause(Math.max(cursorSaveMs, shareMs), signal, onBeat());
     }
     savers--;
     this.#saving = undefined;
@@ -200,17 +202,11 @@ export class CursorRead {
 
   async #save(cursor: string): Promise<void> {
     const { source, store, sourceId, partition } = this.#parts;
-    const latest = await store.load(sourceId, partition);
-    if (
-      latest?.epoch !== this.#saved.epoch ||
-      latest.reserved > this.#saved.reserved
-    ) {
-      // The cursor of a later read, or of a restored backup, must stay.
+    const saved = { ...this.#saved, cursor };
+    if (!await advanceCursor(store, sourceId, partition, saved)) {
       this.#isReserved = false;
       return this.#ending.abort();
     }
-    const saved = { ...this.#saved, cursor };
-    await store.save(sourceId, partition, saved);
     this.#saved = saved;
     await source.stored?.(partition, cursor);
   }

@@ -21,6 +21,24 @@ export interface CursorStore {
   /** The present epoch of the partition. */
   epoch(sourceId: string, partition: number): Promise<number>;
   save(sourceId: string, partition: number, saved: SavedCursor): Promise<void>;
+  /** Does the work of `advanceCursor` with fewer messages. */
+  advance?(partition: number, saved: SavedCursor): Promise<boolean>;
+}
+
+/** Saves the next cursor of a read. False if the store has that of a later read, or of a restored backup, which must stay. */
+export async function advanceCursor(
+  store: CursorStore,
+  sourceId: string,
+  partition: number,
+  saved: SavedCursor,
+): Promise<boolean> {
+  if (store.advance) return await store.advance(partition, saved);
+  const latest = await store.load(sourceId, partition);
+  if (latest?.epoch !== saved.epoch || latest.reserved > saved.reserved) {
+    return false;
+  }
+  await store.save(sourceId, partition, saved);
+  return true;
 }
 
 /** Distinguishes cursors from the checkpoints that services save themselves. */

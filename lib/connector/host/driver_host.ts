@@ -30,7 +30,6 @@ import type {
   WriteCall,
   Writer,
 } from "../contract.ts";
-import type { CursorStore } from "../cursor/cursor_store.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import type { Move } from "../move.ts";
@@ -42,6 +41,7 @@ import { Link, type LinkPort } from "./link.ts";
 import { portWarnings } from "./listen_port.ts";
 import { loadDriver } from "./load_driver.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
+import { routerCursors } from "./router_cursors.ts";
 import { SourceReads } from "./source_reads.ts";
 import { StageTypes } from "./stage_types.ts";
 import type {
@@ -336,11 +336,13 @@ export class DriverHost implements DriverCalls {
       return new LookupCalls(open, setup.lookup!, hide);
     }
     return this.#reads = new SourceReads(open, {
-      store: cursorsOf(this.#router),
+      store: routerCursors(this.#router),
       gaps: gapsOf(this.#router),
       log: stage.log,
       types: stage.types,
-      admit: (batch) => this.#router.call("admit", batch),
+      // The call fails only if the link is closed, which also aborts all reads.
+      admit: (batches) => this.#router.call("admit", batches).catch(() => {}),
+      offer: (batches) => this.#router.notify("offer", batches),
     });
   }
 }
@@ -353,15 +355,6 @@ function callOf(request: WriteRequest, signal: AbortSignal): WriteCall {
 
 function stopped(): ConveyorError {
   return new ConveyorError(Code.Unavailable, "The connector was stopped");
-}
-
-function cursorsOf(router: Router): CursorStore {
-  return {
-    load: (_sourceId, partition) => router.call("loadCursor", partition),
-    epoch: (_sourceId, partition) => router.call("epoch", partition),
-    save: (_sourceId, partition, saved) =>
-      router.call("saveCursor", { ...saved, partition }),
-  };
 }
 
 function memoryOf(router: Router): StageMemory {

@@ -13,6 +13,8 @@ export const busyWorkerYoungMib = 12;
 export const workerHeapMibMax = 1_024;
 /** A larger batch moves to another thread without a copy. A smaller one can share its buffer. */
 export const movedBytesMin = 16 * 1024;
+/** Bytes of the batches that share a message to the router. They are copied. More go into the next message. */
+export const sharedMessageBytesMax = 64 * 1024;
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
 export const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;

@@ -52,7 +52,7 @@ export class Link<
     port.onmessage = ({ data }) => this.#receive(data);
   }
 
-  /** If the request or the answer has `bytes`, they belong to the other side afterwards. */
+  /** If the request or the answer has `bytes`, also as the only item of a list, they belong to the other side afterwards. */
   async call<Name extends keyof Remote & string>(
     name: Name,
     request: Parameters<Remote[Name]>[0],
@@ -142,6 +142,9 @@ export class Link<
 }
 
 function movedOf(value: unknown): Transferable[] {
+  if (Array.isArray(value) && value.length === 1) return movedOf(value[0]);
   const { bytes } = (value ?? {}) as { bytes?: Uint8Array<ArrayBuffer> };
-  return bytes && bytes.length >= movedBytesMin ? [bytes.buffer] : [];
+  return bytes instanceof Uint8Array && bytes.length >= movedBytesMin
+    ? [bytes.buffer]
+    : [];
 }

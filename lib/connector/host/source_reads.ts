@@ -1,7 +1,4 @@
-/**
- * The reads of one source in its Worker. They send one batch at a time, in the order in which the
- * partitions had records. So a busy partition can use all the room of the source, and no partition starves.
- */
+/** The reads of one source in its Worker. They number their records, and send them to the router. */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
@@ -10,7 +7,6 @@ import { largeRecordMessage } from "../../records/large_record.ts";
 import { readAheadBytesMax } from "../../records/limits.ts";
 import type {
   ReadRequest,
-  SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import type {
@@ -22,17 +18,17 @@ import type {
 } from "../contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
+import { type Admission, BatchQueue } from "./batch_queue.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import { ReadLag } from "./read_lag.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
 
-export interface SourceParts {
+export interface SourceParts extends Admission {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
   readonly log: Log;
   readonly types?: PipelineTypes | undefined;
-  readonly admit: (batch: OfRead<SentBatch>) => Promise<unknown>;
 }
 
 type Request = OfRead<ReadRequest>;
@@ -44,12 +40,12 @@ export class SourceReads {
   readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
   /** The latest read of a listener. Undefined until its port is open. */
   #deliveries: Deliveries | undefined;
-  /** Resolves when the router has admitted all batches so far. */
-  #admitted: Promise<unknown> = Promise.resolve();
+  readonly #queue: BatchQueue;
 
   constructor(source: Reader | Listener, parts: SourceParts) {
     this.#source = source;
     this.#parts = parts;
+    this.#queue = new BatchQueue(parts);
     this.lag = new ReadLag("listen" in source ? {} : source, parts.store);
   }
 
@@ -68,13 +64,17 @@ export class SourceReads {
     else await this.#fetch(source, request, signal);
   }
 
-  settled({ read, first, borders }: OfRead<SettledRanges>): void {
+  settled(ranges: OfRead<SettledRanges>): void {
+    const { read, first, borders } = ranges;
+    this.#queue.settled(ranges);
     this.#reads.get(read)?.settle(first, borders);
   }
 
   async endRead(read: number): Promise<void> {
     await this.#reads.get(read)?.close();
     this.#reads.delete(read);
+    // A batch of the read can still be in the queue.
+    void this.#queue.admitted.then(() => this.#queue.forget(read));
   }
 
   async close(): Promise<void> {
@@ -107,7 +107,7 @@ export class SourceReads {
           if (event.type) await this.#parts.types?.announce(event.type);
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
           await this.#send(request, event.batch, first)
-            .finally(() => admitted = this.#admitted);
+            .finally(() => admitted = this.#queue.admitted);
         } else if (isFirst) this.#showWorking(request);
         if (event.kind === "progress") read.skip(event.cursor);
         if (event.kind === "end") await this.#end(request, read, admitted);
@@ -115,6 +115,7 @@ export class SourceReads {
       }
     } finally {
       await admitted;
+      await this.#queue.confirm(request.read);
     }
   }
 
@@ -126,7 +127,7 @@ export class SourceReads {
   ): Promise<void> {
     await admitted;
     const bytes = new Uint8Array(0);
-    await this.#admit({ read, bytes, count: 0, isEnd: true });
+    await this.#parts.admit([{ read, bytes, count: 0, isEnd: true }]);
     await cursors.finish();
   }
 
@@ -152,7 +153,7 @@ export class SourceReads {
         deliveries.settle(first, [i, i + 1], reason);
       });
       // The requests that arrive meanwhile make one batch.
-      await this.#admitted;
+      await this.#queue.admitted;
     }
   }
 
@@ -186,21 +187,19 @@ export class SourceReads {
         refuse(from, reason);
         continue;
       }
-      const turn = this.#admitted;
-      this.#admitted = turn.then(() => this.#admit({ read, bytes, count }));
+      const hasOthers = this.#reads.size > 1;
+      const { sent, admitted } = this.#queue.add(
+        { read, bytes, count },
+        hasOthers,
+      );
       // The driver would hold several copies of a second large record meanwhile.
-      await (bytes.length > readAheadBytesMax ? this.#admitted : turn);
+      await (bytes.length > readAheadBytesMax ? admitted : sent);
     }
   }
 
   /** An empty batch clears the previous error from the status. */
   #showWorking({ read }: Request): void {
-    void this.#admit({ read, bytes: new Uint8Array(0), count: 0 });
-  }
-
-  /** The call fails only if the link is closed, which also aborts all reads. */
-  #admit(batch: OfRead<SentBatch>): Promise<unknown> {
-    return this.#parts.admit(batch).catch(() => {});
+    void this.#parts.admit([{ read, bytes: new Uint8Array(0), count: 0 }]);
   }
 }
 

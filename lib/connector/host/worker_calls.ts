@@ -2,6 +2,7 @@
  * The calls between a router and the Workers of its connectors. A Worker has one link for itself, and
  * one for each of its stages. Records cross as serialized batches.
  */
+import type { ConveyorError } from "../../base/errors.ts";
 import type { ConnectorConfig } from "../../../proto/messages/router.ts";
 import type { Log } from "../../base/log.ts";
 import type { LookupSettings } from "../../records/pipeline/types.ts";
@@ -172,15 +173,18 @@ export interface LogLine {
 export interface RouterCalls {
   log(lines: readonly LogLine[]): void;
   countValues(values: { kind: ValueWarningKind; count: number }): void;
-  /** Resolves when the batch is in the flow, or its read has ended. */
-  admit(batch: OfRead<SentBatch>): Promise<void> | undefined;
+  /** Resolves when each batch is in the flow, or its read has ended. No read has two of them. */
+  admit(batches: readonly OfRead<SentBatch>[]): Promise<unknown>;
+  /** The same without an answer. Later batches wait for these. */
+  offer(batches: readonly OfRead<SentBatch>[]): void;
   /** 0 or less if the lease has ended. */
   leaseLeftMs(id: string): number;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
-  saveCursor(
-    cursor: SavedCursor & { readonly partition: number },
-  ): Promise<void>;
+  advanceCursors(
+    cursors: readonly PartitionCursor[],
+  ): Promise<readonly Advanced[]>;
+  saveCursor(cursor: PartitionCursor): Promise<void>;
   loadText(name: string): Promise<string | undefined>;
   saveText(entry: { name: string; text: string }): Promise<void>;
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
@@ -190,3 +194,8 @@ export interface RouterCalls {
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
   isFeedDirect(): Promise<boolean>;
 }
+
+export type PartitionCursor = SavedCursor & { readonly partition: number };
+
+/** The result of `advanceCursor`, or its error. */
+export type Advanced = boolean | Pick<ConveyorError, "code" | "message">;

@@ -10,6 +10,7 @@ import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inboxMessagesMax, inboxSliceMessages } from "../limits.ts";
 import { log } from "../../base/log.ts";
+import { membersOf } from "../raft/membership.ts";
 import { RaftNode } from "../raft/node.ts";
 import { waitsForPersist } from "../raft/message.ts";
 import type { Message, Ready, SoftState, Status } from "../raft/types.ts";
@@ -77,12 +78,13 @@ export class Driver<Event> implements TransportEvents {
   /** Ticks until the node stops because it was removed from the cluster. */
   #ticksLeft = Infinity;
   #tickDue = false;
-  #lastTickMs: number;
-  #cancelTick: () => void;
+  #lastTickMs = 0;
+  #cancelTick: (() => void) | undefined;
+  #isOnlyMember = false;
 
   constructor(parts: DriverParts<Event>) {
     this.#parts = parts;
-    const { store, settings, random, clock } = parts;
+    const { store, settings, random } = parts;
     this.#node = new RaftNode({
       id: store.identity.nodeId,
       electionTicks: settings.electionTicks,
@@ -106,8 +108,6 @@ export class Driver<Event> implements TransportEvents {
     this.#suspicion = new Suspicion(settings.electionTicks, random);
     this.#outbox = new Outbox(parts.connect(this), store, parts.scheduler);
     this.#membersChanged();
-    this.#lastTickMs = clock.monotonicMs();
-    this.#cancelTick = this.#armTick();
     const { voters, votersOutgoing } = this.#node.status();
     // A single voter does not need to wait for an election timeout.
     if (voters.length === 1 && votersOutgoing.length === 0) {
@@ -343,6 +343,7 @@ export class Driver<Event> implements TransportEvents {
 
   #changeRole(role: SoftState): void {
     this.#role = role;
+    this.#armTick();
     this.#wasLed ||= role.lead !== 0;
     this.requests.roleChanged(role);
     if (role.lead !== 0 || role.role === "leader") this.#wake();
@@ -352,9 +353,12 @@ export class Driver<Event> implements TransportEvents {
   #membersChanged(): void {
     this.#setPeers();
     const { replicated, store, settings } = this.#parts;
-    const own = replicated.members.get(store.identity.nodeId);
+    const { nodeId } = store.identity, own = replicated.members.get(nodeId);
+    const members = membersOf(this.#node.status());
+    this.#isOnlyMember = members.length === 1 && members[0] === nodeId;
+    this.#armTick();
     // During a joint membership, a removed node still has a vote.
-    if (!own?.removed || this.#isMember()) return;
+    if (!own?.removed || members.includes(nodeId)) return;
     // The node stops a little later, so that a leader can still send its last messages, and answer
     // the request that removed it.
     this.#ticksLeft = Math.min(this.#ticksLeft, 2 * settings.heartbeatTicks);
@@ -370,30 +374,23 @@ export class Driver<Event> implements TransportEvents {
     );
   }
 
-  /** True if this node is a voter or a learner, now or in the next membership. */
-  #isMember(): boolean {
-    const { id, voters, votersOutgoing, learners, learnersNext } = this.#node
-      .status();
-    return [voters, votersOutgoing, learners, learnersNext].some((part) =>
-      part.includes(id)
-    );
-  }
-
-  #armTick(): () => void {
-    const { scheduler, settings } = this.#parts;
-    // A leader without peers has no timeouts to watch, so it wakes less often.
-    const isAlone = this.#role.role === "leader" && !this.#outbox.hasPeers;
-    const ticks = isAlone ? settings.heartbeatTicks : 1;
-    return scheduler.after(ticks * settings.tickMs, () => {
+  /** A leader without other members has no timeouts to watch, so it does not tick. */
+  #armTick(): void {
+    if (this.#cancelTick || this.#stopped) return;
+    if (this.#isOnlyMember && this.#role.role === "leader") return;
+    const { scheduler, settings, clock } = this.#parts;
+    if (!this.#tickDue) this.#lastTickMs = clock.monotonicMs();
+    this.#cancelTick = scheduler.after(settings.tickMs, () => {
       this.#tickDue = true;
-      this.#cancelTick = this.#armTick();
+      this.#cancelTick = undefined;
+      this.#armTick();
       this.#wake();
     });
   }
 
   #stop(reason: Error): void {
     this.#stopped = reason;
-    this.#cancelTick();
+    this.#cancelTick?.();
     this.requests.stop(reason);
   }
 }

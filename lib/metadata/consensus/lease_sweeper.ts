@@ -9,7 +9,7 @@ import { leaseSweepMax, leaseSweepMs } from "../limits.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command, LeaseRef } from "../../../proto/messages/state.ts";
 import type { LeaseTable } from "../registry/lease.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
+import { onBeat, type Scheduler } from "../../base/scheduler.ts";
 
 /** Applies a command. Never rejects. */
 export type LeaseProposal = (
@@ -60,7 +60,7 @@ export class LeaseSweeper {
   }
 
   #sweepLater(): () => void {
-    return this.#scheduler.after(leaseSweepMs, () => {
+    return onBeat(this.#scheduler).after(leaseSweepMs, () => {
       this.#sweep();
       this.#cancel = this.#sweepLater();
     });

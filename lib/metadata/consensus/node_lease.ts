@@ -11,6 +11,7 @@ import type { ReplicatedState } from "./replicated_state.ts";
 import { abortable } from "../../base/abortable.ts";
 import { messageOf } from "../../base/errors.ts";
 import {
+  loneRenewalsPerLease,
   longNodeLeaseForMs,
   nodeLeaseFactorMax,
   nodeLeaseMs,
@@ -19,7 +20,7 @@ import {
 } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { LeaseKind } from "../../../proto/messages/state.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
+import { onBeat, type Scheduler } from "../../base/scheduler.ts";
 
 export interface NodeLeaseParts {
   readonly replicated: ReplicatedState;
@@ -149,7 +150,9 @@ export class NodeLease {
         cancel?.();
         signal.removeEventListener("abort", abort);
       }
-      await pause(leaseMs / nodeRenewalsPerLease, signal, scheduler);
+      await (this.held && isAlone(replicated)
+        ? pause(leaseMs / loneRenewalsPerLease, signal, onBeat(scheduler))
+        : pause(leaseMs / nodeRenewalsPerLease, signal, scheduler));
     }
   }
 

@@ -11,8 +11,6 @@ import type { RaftTransport } from "./transport.ts";
 
 /** The outgoing messages of one node. */
 export class Outbox {
-  /** True if there is another node to send to. */
-  hasPeers = false;
   readonly #transport: RaftTransport;
   readonly #store: Pick<RaftStore, "readSnapshot">;
   readonly #notices: CommitNotices;
@@ -41,7 +39,6 @@ export class Outbox {
 
   /** Replaces the addresses of the other nodes. */
   setPeers(peers: ReadonlyMap<number, string>): void {
-    this.hasPeers = peers.size > 0;
     this.#transport.setPeers(peers);
   }
 

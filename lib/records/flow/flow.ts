@@ -7,11 +7,13 @@
  */
 import { AckTracker } from "./acks/ack_tracker.ts";
 import { Budget, pressureLevel } from "./acks/budget.ts";
+import { CallHold } from "./call_hold.ts";
 import { CallLedger } from "./call_ledger.ts";
 import type { InboundBatch } from "./acks/inbound_batch.ts";
 import { housekeepingMs } from "../limits.ts";
 import type { CompiledPipeline } from "../pipeline/types.ts";
 import { log } from "../../base/log.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import { DeadLetterLog } from "./dead_letter_log.ts";
 import { FlowCounters } from "./counters.ts";
 import { stopping } from "./failure.ts";
@@ -101,6 +103,7 @@ export class Flow implements AsyncDisposable {
       deadLetterLog: new DeadLetterLog(ports.clock, ports.warn ?? log.warn),
       replays: new Map(),
       failedConditions: [],
+      hold: new CallHold(() => this.#flushAcks()),
       flushAcks: () => this.#flushAcks(),
     };
     this.#sources = new Sources(this.#context);
@@ -382,7 +385,7 @@ export class Flow implements AsyncDisposable {
   /** Runs the periodic checks: stuck pipelines, reset partitions, expired credit, and new room. */
   #tickLater(): () => void {
     const { scheduler } = this.#context.ports;
-    return scheduler.after(housekeepingMs, () => {
+    return onBeat(scheduler).after(housekeepingMs, () => {
       this.#pipelines.checkProgress();
       this.#sources.closeResets();
       this.#flushAcks();

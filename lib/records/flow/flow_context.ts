@@ -7,6 +7,7 @@ import type { Random } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { AckTracker } from "./acks/ack_tracker.ts";
 import type { Budget } from "./acks/budget.ts";
+import type { CallHold } from "./call_hold.ts";
 import type { CallLedger } from "./call_ledger.ts";
 import type {
   DeadLetterPort,
@@ -113,6 +114,7 @@ export interface FlowContext {
   readonly deadLetterLog: DeadLetterLog;
   /** Open calls of all stages. */
   readonly calls: CallLedger;
+  readonly hold: CallHold;
   /** Histories of the dead letters that are being replayed, by slot. */
   readonly replays: Map<number, ReplayHistory>;
   /** Failed conditions that are not logged yet. */

@@ -141,6 +141,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#session.expect(count, length);
     while (this.#lacksRoom) await this.#woken();
     if (signal.aborted) return;
+    if (batch.hasNext) this.#session.holdCalls();
     try {
       // With the whole buffer, the flow can free the memory at once.
       this.#session.accept(new Uint8Array(bytes.buffer), 0, length);

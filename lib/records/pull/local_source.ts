@@ -22,7 +22,7 @@ export interface LocalSource {
   readonly messageBytesMax: number;
   /**
    * Reads a partition until `signal` aborts. Over all partitions, the source sends its next records only
-   * after `admit` has resolved.
+   * after `admit` has resolved. Only small batches of different partitions come together.
    */
   read(
     request: ReadRequest,
@@ -57,6 +57,8 @@ export interface SentBatch {
   readonly count: number;
   /** True for the empty batch that follows all records of a read with `until`. */
   readonly isEnd?: boolean;
+  /** True if batches of other partitions follow at once. */
+  readonly hasNext?: boolean;
 }
 
 /** The settled records of a batch. */

@@ -1,4 +1,5 @@
 /** The tenures of the shares that this router pulls, or has not released yet. */
+import { onBeat } from "../../base/scheduler.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
 import { leftSharesLookMs, tenuresLookMs } from "../limits.ts";
@@ -36,7 +37,8 @@ export class Tenures {
 
   /** Looks at all tenures from now on. */
   start(): void {
-    this.#cancelLook = this.#parts.scheduler.after(tenuresLookMs, () => {
+    const timers = onBeat(this.#parts.scheduler);
+    this.#cancelLook = timers.after(tenuresLookMs, () => {
       this.look();
       this.#releaseLeft();
       this.start();

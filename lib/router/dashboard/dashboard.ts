@@ -3,6 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { audit } from "../handlers/audit.ts";
@@ -220,7 +221,7 @@ export class Dashboard {
   async #run(survey: Survey): Promise<void> {
     const { signal } = this.#closing;
     while (true) {
-      await pause(surveyMs, signal);
+      await pause(surveyMs, signal, onBeat());
       if (signal.aborted) return;
       if (!survey.isDue(this.#streams.isWatched)) continue;
       // A fault of the dashboard must not stop the router.

@@ -5,7 +5,7 @@
 import type { Flow } from "../../records/flow/flow.ts";
 import { troubleLogMs } from "../limits.ts";
 import { type Log, log } from "../../base/log.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
+import { onBeat, type Scheduler } from "../../base/scheduler.ts";
 import { textOf } from "./stage_status.ts";
 
 export type WatchedFlow = Pick<
@@ -38,7 +38,7 @@ export class TroubleLog {
   }
 
   #lookLater(): () => void {
-    return this.#scheduler.after(troubleLogMs, () => {
+    return onBeat(this.#scheduler).after(troubleLogMs, () => {
       this.#look();
       this.#cancel = this.#lookLater();
     });

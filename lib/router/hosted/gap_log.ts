@@ -1,7 +1,7 @@
 /** Logs the open gaps of the cluster at the start of a router, and again until they are accepted. */
 import type { Clock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
-import type { Scheduler } from "../../base/scheduler.ts";
+import { onBeat, type Scheduler } from "../../base/scheduler.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { gapLogAgainMs, gapLogLookMs } from "../limits.ts";
 import type { GapState } from "./gap_checkpoints.ts";
@@ -24,8 +24,8 @@ export function logOpenGaps(
       if (isDue) log.warn("Gap not accepted", { stage, reason: gaps.summary });
       logged.set(stage, isDue ? nowMs : lastMs);
     }
-    cancel = scheduler.after(gapLogLookMs, look);
+    cancel = onBeat(scheduler).after(gapLogLookMs, look);
   };
-  let cancel = scheduler.after(gapLogLookMs, look);
+  let cancel = onBeat(scheduler).after(gapLogLookMs, look);
   return { close: () => cancel() };
 }

@@ -3,6 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { Lag } from "../../connector/lag.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -101,7 +102,8 @@ export class HostedSource implements LocalSource {
         if (!signal.aborted) this.#failed(asConveyorError(error));
       }
       const isListening = this.partitions === "local" && !this.trouble;
-      await pause(isListening ? listenerLookMs : partitionsLookMs, signal);
+      const pauseMs = isListening ? listenerLookMs : partitionsLookMs;
+      await pause(pauseMs, signal, onBeat());
     }
   }
 

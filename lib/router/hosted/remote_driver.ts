@@ -11,7 +11,10 @@ import type {
   StageMemory,
   StageName,
 } from "../../connector/contract.ts";
-import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
+import {
+  advanceCursor,
+  type CursorStore,
+} from "../../connector/cursor/cursor_store.ts";
 import type { Facts } from "../../connector/facts.ts";
 import { Link } from "../../connector/host/link.ts";
 import type {
@@ -83,6 +86,8 @@ export class RemoteDriver implements Tenant {
   /** The receivers of the open reads, by their numbers. */
   readonly #reads: Map<number, (batch: SentBatch) => Promise<void>> = new Map();
   #lastRead = 0;
+  /** Resolves when the offered batches are in the flow. */
+  #offered: Promise<void> | undefined;
   readonly #acks: OfRead<SettledRanges>[] = [];
   #closed: Promise<void> | undefined;
   #endedBy: ConveyorError | undefined;
@@ -143,6 +148,17 @@ export class RemoteDriver implements Tenant {
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
+      advanceCursors: (all) =>
+        Promise.all(
+          all.map((saved) =>
+            advanceCursor(cursors, name, saved.partition, saved).catch(
+              (error) => {
+                const { code, message } = asConveyorError(error);
+                return { code, message };
+              },
+            )
+          ),
+        ),
       keepGap: (
         { partition, id, what, wayOut = "", onGap, isLikeRemoval = false },
       ) =>
@@ -164,7 +180,10 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
-      admit: (batch) => this.#reads.get(batch.read)?.(batch),
+      admit: (batches) => this.#admit(batches),
+      offer: (batches) => {
+        this.#offered = this.#admit(batches).catch(() => {});
+      },
     });
     const { dirs } = grants;
     this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets, dirs })
@@ -227,6 +246,15 @@ export class RemoteDriver implements Tenant {
   /** Gives the driver a moment to close its connections, then leaves the Worker. Idempotent. */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
+  }
+
+  async #admit(batches: readonly OfRead<SentBatch>[]): Promise<void> {
+    await this.#offered;
+    await Promise.all(
+      batches.map((batch, at, { length }) =>
+        this.#reads.get(batch.read)?.({ ...batch, hasNext: at + 1 < length })
+      ),
+    );
   }
 
   async #close(): Promise<void> {

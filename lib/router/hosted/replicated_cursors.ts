@@ -1,4 +1,5 @@
 /** The cursors of hosted sources, in the replicated state. */
+import { withTimeout } from "../../base/pause.ts";
 import { wordsOf } from "../../connector/builtin/connectors.ts";
 import {
   checkpointOf,
@@ -12,7 +13,7 @@ import type { State } from "../../metadata/state/state.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   const current = () =>
-    replicated.upToDate(AbortSignal.timeout(cursorTimeoutMs));
+    withTimeout(cursorTimeoutMs, (signal) => replicated.upToDate(signal));
   return {
     load: async (sourceId, partition) =>
       cursorIn(
@@ -21,11 +22,12 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
     epoch: async (sourceId, partition) =>
       (await current()).position(sourceId, partition)?.epoch ?? 0,
     save: async (sourceId, partition, saved) => {
-      await replicated.change(
-        `save the cursor of source "${sourceId}"`,
-        { saveCheckpoint: checkpointOf(sourceId, partition, saved) },
-        AbortSignal.timeout(cursorTimeoutMs),
-      );
+      await withTimeout(cursorTimeoutMs, (signal) =>
+        replicated.change(
+          `save the cursor of source "${sourceId}"`,
+          { saveCheckpoint: checkpointOf(sourceId, partition, saved) },
+          signal,
+        ));
     },
   };
 }

@@ -9,6 +9,7 @@ import { messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
 import { inTime, pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
@@ -104,7 +105,8 @@ export class LetterCounts {
         }
         isFailing = true;
       }
-      await pause(isFailing ? letterCountRetryMs : letterCountMs, signal);
+      const pauseMs = isFailing ? letterCountRetryMs : letterCountMs;
+      await pause(pauseMs, signal, onBeat());
     }
   }
 

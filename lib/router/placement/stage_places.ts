@@ -11,6 +11,7 @@ import type {
 import { Code, hasCode } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { nextTurn, pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type HostedStage, hostedStages } from "../../plan/hosted_stages.ts";
@@ -178,7 +179,7 @@ export class StagePlaces {
 
   async #watch(): Promise<void> {
     const { signal } = this.#closing, { state } = this.#parts.replicated;
-    while (await pause(placesLookMs, signal), !signal.aborted) {
+    while (await pause(placesLookMs, signal, onBeat()), !signal.aborted) {
       for (const [id, placed] of this.#placed) {
         if (!state.pipelines.get(id)) this.#placed.delete(id);
         else if (placed.isRunning && !placed.looking && !signal.aborted) {

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { loopLagProbeMs } from "../../../lib/monitor/limits.ts";
 import { ProcessMetrics } from "../../../lib/monitor/process_metrics.ts";
 
 Deno.test("ProcessMetrics reports memory, and the longest delay of the last minute to every scraper", () => {
@@ -15,12 +16,12 @@ Deno.test("ProcessMetrics reports memory, and the longest delay of the last minu
     [...metrics.metrics()].find(({ name }) => name.includes("lag"))!
       .samples[0]!.value;
   for (const late of [20, 700, 30]) {
-    nowMs += 500 + late;
+    nowMs += loopLagProbeMs + late;
     probe!();
   }
   assertEquals([lag(), lag()], [0.7, 0.7]);
-  for (let probes = 0; probes < 120; probes++) {
-    nowMs += 500;
+  for (let probes = 0; probes < 60_000 / loopLagProbeMs; probes++) {
+    nowMs += loopLagProbeMs;
     probe!();
   }
   assertEquals(lag(), 0);

@@ -7,6 +7,7 @@
 import { returnBytes } from "../../../base/byte_pool.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
+import { Pace } from "../../source/pace.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { TopicOptions } from "./definition.ts";
 import {
@@ -17,6 +18,7 @@ import {
 import {
   kafkaBusyMsPerPartition,
   kafkaLongPollMs,
+  kafkaPaceMs,
   kafkaPollMsPerPartition,
   kafkaShortPollMs,
   kafkaUnwatchedMs,
@@ -74,6 +76,9 @@ export class BrokerFetcher {
   /** A feed that gets messages moves to the end, so each has its turn at the start of a request. */
   readonly #feeds = new Set<Feed>();
   readonly #closing = new AbortController();
+  readonly #pace = new Pace(kafkaPaceMs);
+  /** Set while messages collect at the broker. */
+  #restTimer: ReturnType<typeof setTimeout> | undefined;
   #isScheduled = false;
 
   constructor(parts: FetcherParts) {
@@ -133,6 +138,7 @@ export class BrokerFetcher {
     while (feed.answers.length > 0) this.#finish(feed);
     if (this.#feeds.size > 0) return;
     this.#closing.abort();
+    clearTimeout(this.#restTimer);
     this.#long.client.close();
     this.#short.client.close();
     this.#parts.budget.cancel(this.#startPolls);
@@ -141,7 +147,7 @@ export class BrokerFetcher {
 
   /** Feeds that become ready together share a request. */
   #schedule(): void {
-    if (this.#isScheduled) return;
+    if (this.#isScheduled || this.#restTimer) return;
     this.#isScheduled = true;
     Promise.resolve().then(() => {
       this.#isScheduled = false;
@@ -176,6 +182,7 @@ export class BrokerFetcher {
     ));
     const answerFor = await this.#fetch(poll, asked);
     const nowMs = systemClock.monotonicMs();
+    let messages = 0;
     feeds.forEach((feed, i) => {
       if (poll === this.#long) feed.isInLongPoll = false;
       const answer = answerFor(asked[i]!);
@@ -186,9 +193,23 @@ export class BrokerFetcher {
       feed.hasPaused ||= poll.startMs - feed.answeredMs > kafkaUnwatchedMs;
       feed.answeredMs = nowMs;
       this.#accept(feed, answer);
+      messages += feed.position.offset - asked[i]!.position.offset;
     });
     poll.isRunning = false;
+    if (messages > 0) this.#rest(messages, nowMs);
     this.#schedule();
+  }
+
+  #rest(messages: number, nowMs: number): void {
+    clearTimeout(this.#restTimer);
+    this.#restTimer = undefined;
+    if (this.#feeds.values().some(({ isBehind }) => isBehind)) return;
+    const restMs = this.#pace.restMsAfter(messages, nowMs);
+    if (restMs === 0) return;
+    this.#restTimer = setTimeout(() => {
+      this.#restTimer = undefined;
+      this.#schedule();
+    }, restMs);
   }
 
   async #fetch(

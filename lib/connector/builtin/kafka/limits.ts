@@ -9,6 +9,8 @@ export const kafkaKeepAliveMs = 60_000;
 /** Time that a broker holds a fetch of idle partitions, and of the others. Then the next one starts. */
 export const kafkaLongPollMs = 2_000;
 export const kafkaShortPollMs = 20;
+/** Time between the fetches from a broker whose messages keep coming. A partition that is behind does not wait. */
+export const kafkaPaceMs = 30;
 /** Least time between two fetches of a connection. It grows with their partitions, as the work does. */
 export const kafkaPollMsPerPartition = 0.02;
 /** A partition that gets messages twice in this time, for each of its broker's partitions, is busy. */

@@ -78,9 +78,13 @@ export const postgresDetailedTablesMax = 5_000;
 export const postgresChunkLockTimeoutMs = 100;
 /** Pause between two looks at the transactions that a copy waits for. */
 export const postgresWriterPollMs = 20;
-/** With this many changes in about this time, a source is busy. Below it, no change waits. */
+/** With this many changes in about this time, a source is busy. */
 export const postgresBusyChanges = 250;
 export const postgresBusyWindowMs = 100;
+/** Time between the batches of a source whose changes keep coming. After it, the next change ends the batch. */
+export const postgresPaceMs = 10;
+/** Time for which the batch waits for that change. */
+export const postgresPaceSlackMs = 6;
 /** Time for which a busy source collects changes. Then it yields them. */
 export const postgresGatherMs = 25;
 /** A busy source pauses after a read below this size, so that packets collect in the kernel. */

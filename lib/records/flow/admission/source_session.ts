@@ -172,6 +172,11 @@ export class SourceSession implements BatchSender, Producer {
     this.update();
   }
 
+  /** The batches that any session accepts before the running code returns share their calls. */
+  holdCalls(): void {
+    this.#host.context.hold.begin();
+  }
+
   /** Checks whether the client is connected. */
   async ping(): Promise<void> {
     const answers = await this.#listener.answersPing?.() ?? true;

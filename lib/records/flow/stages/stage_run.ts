@@ -142,18 +142,19 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Queues records. Each has a branch for this stage already. */
   add(buffer: RecordBuffer, records: Records): void {
     if (this.#dedupe) return this.#dedupe.add(buffer, records);
-    const nowMs = this.run.context.ports.clock.monotonicMs();
+    const { hold, ports } = this.run.context;
+    const nowMs = ports.clock.monotonicMs();
     this.#waiting += buffer.countOf(records);
     const lanes = this.#openLanes();
     if (lanes.length === 1) {
       const lane = lanes[0]!;
       lane.queue.add(buffer, records, nowMs);
-      return lane.pump();
+      return hold.pump(lane);
     }
     byLane(buffer, records, lanes.length, (index, part) => {
       const lane = lanes[index]!;
       lane.queue.add(buffer, part, nowMs);
-      lane.pump();
+      hold.pump(lane);
     });
   }
 

@@ -1,0 +1,37 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Decides how long the source of a log rests after a batch, so that records collect at its server. A batch of
+ * one record costs as much CPU time as a hundred records of a large batch.
+ *
+ * A source rests only if its batches keep coming faster than its pace. If the rests collect nothing, the
+ * writer probably waits for each of its records, so the source stops resting.
+ */
+import { paceBurstBatches, paceOffMs, paceUselessRestsMax } from "./limits.ts";
+
+export class Pace {
+  readonly #intervalMs: number;
+  /** The time until which the batches so far would have lasted, at one for each interval. */
+  #usedUntilMs = -Infinity;
+  #hasRested = false;
+  #uselessRests = 0;
+  #offUntilMs = -Infinity;
+
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs;
+  }
+
+  /** Notes a batch. Returns the rest before the next one, from 0 to one interval. */
+  restMsAfter(records: number, nowMs: number): number {
+    if (records > 1) this.#uselessRests = 0;
+    else if (this.#hasRested && ++this.#uselessRests >= paceUselessRestsMax) {
+      this.#uselessRests = 0;
+      this.#offUntilMs = nowMs + paceOffMs;
+    }
+    const burstEndMs = nowMs + paceBurstBatches * this.#intervalMs;
+    this.#usedUntilMs = this.#intervalMs +
+      Math.min(Math.max(this.#usedUntilMs, nowMs), burstEndMs);
+    const restMs = this.#usedUntilMs - burstEndMs;
+    this.#hasRested = restMs >= 1 && nowMs >= this.#offUntilMs;
+    return this.#hasRested ? restMs : 0;
+  }
+}
