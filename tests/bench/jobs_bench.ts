@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
  * `deno task bench jobs [JOB…] [--records N]` measures whole pipelines of one file, on a router with its
- * defaults. It fails if the count or the sum at a target is wrong.
+ * defaults. It fails if the count or the sum at a target is wrong. The job `trickle` takes `--rate N` records
+ * a second, `--pipelines N` that share them, and `--seconds N`.
  */
 import { parseArgs } from "node:util";
 import { KafkaServer } from "../connectors/servers/kafka.ts";
@@ -9,16 +10,34 @@ import { PostgresServer } from "../connectors/servers/postgres.ts";
 import { fileJob, idleJob, webhookJob } from "./jobs/local_jobs.ts";
 import { baselineUs } from "./jobs/orders.ts";
 import { changesJob, kafkaJob, type Servers } from "./jobs/server_jobs.ts";
+import { trickleJob } from "./jobs/trickle_job.ts";
 import type { Figures } from "./jobs/watch.ts";
 
 const { values, positionals } = parseArgs({
-  options: { records: { type: "string", default: "1000000" } },
+  options: {
+    records: { type: "string", default: "1000000" },
+    rate: { type: "string", default: "200" },
+    pipelines: { type: "string", default: "1" },
+    seconds: { type: "string", default: "15" },
+  },
   allowPositionals: true,
 });
 const total = Number(values.records);
 if (!(total > 0 && total % 10_000 === 0)) {
   throw new Error(
     `--records must be a multiple of 10000, found "${values.records}"`,
+  );
+}
+const trickle = {
+  perSecond: countOf("rate"),
+  pipelines: countOf("pipelines"),
+  seconds: countOf("seconds"),
+};
+
+function countOf(name: keyof typeof values): number {
+  if (/^[1-9]\d*$/.test(values[name])) return Number(values[name]);
+  throw new Error(
+    `--${name} must be a whole number above 0, found "${values[name]}"`,
   );
 }
 
@@ -49,6 +68,16 @@ const jobs: Record<string, () => Promise<string>> = {
     return `${mib.toFixed()} MiB, ${(100 * coreShare).toFixed(1)} % of a core`;
   },
   kafka: async () => lineOf(await kafkaJob(total, await servers())),
+  trickle: async () => {
+    const found = await trickleJob(trickle, await servers());
+    return [
+      `${(100 * found.coreShare).toFixed(1)} % of a core`,
+      `${found.commitsPerSecond.toFixed()} commits/s`,
+      `p50 ${found.p50Ms.toFixed(1)} ms`,
+      `p99 ${found.p99Ms.toFixed(1)} ms`,
+      `${(100 * found.idleShare).toFixed(1)} % without records`,
+    ].join(", ");
+  },
   avro: async () => {
     const json = await kafkaJob(total, await servers(), "json", "orders_json");
     const avro = await kafkaJob(total, await servers(), "avro", "orders_avro");
