@@ -17,7 +17,11 @@ import {
 import { ChangeCursor } from "./cursor.ts";
 import { idOf, nameKey } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
-import { keepsUnnamedRows, keptRows, presentRows } from "./migrations/steps.ts";
+import {
+  keepsUnnamedRows,
+  keptRows,
+  presentRows,
+} from "./migrations/partitions.ts";
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
 import { mirrorStop, tableLabel, TableWait } from "./stops.ts";

@@ -22,7 +22,7 @@ export const mirrorMarksMax = 10_000;
 export const mirrorIdleMs = 1_000;
 /** A write of a mirror waits this long for the acceptance of its gap. Then the stage stops, and tries again. */
 export const mirrorGapWaitMs = 500;
-/** Old partitions of a table whose kept rows a mirror remembers. It joins older ones, or else a copy takes their rows out of the table. */
+/** Old partitions of a table whose kept rows a mirror remembers. It joins older ones, or else any row may be of an old partition. */
 export const mirrorKeptPartitionsMax = 500;
 /** The first pause and the longest one before a mirror tries a table again that waits. */
 export const mirrorRetryFirstMs = 1_000;

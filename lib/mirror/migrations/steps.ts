@@ -5,15 +5,13 @@
  */
 import type { TableName } from "../../connector/contract.ts";
 import type {
-  RowSet,
   SourceColumn,
   SourcePartition,
   SourceTable,
   SourceType,
   TableNotice,
 } from "../../data/table_change.ts";
-import { mirrorKeptPartitionsMax } from "../limits.ts";
-import { unionOf } from "./row_sets.ts";
+import { partitionsOf } from "./partitions.ts";
 import { compareTypes } from "./type_definitions.ts";
 
 /** Each step has the names that the steps before it have left. */
@@ -71,6 +69,8 @@ export interface Description extends TableName {
   readonly partitions: readonly SourcePartition[];
   /** The partitions that have left the table, and whose rows stay. */
   readonly kept: readonly SourcePartition[];
+  /** True if `kept` may lack a partition, because there were too many to list. */
+  readonly hasUnlisted?: true | undefined;
   readonly isArchive?: boolean;
   /** Excluded columns that may have values from before the first description. The next copy empties them. */
   readonly unchecked?: readonly string[] | undefined;
@@ -223,28 +223,6 @@ export function descriptionOf(
   };
 }
 
-/** The rows of old partitions that simple conditions name. */
-export function keptRows({ kept }: Description): RowSet[] {
-  return kept.flatMap(({ rows }) => rows ? [rows] : []);
-}
-
-/** True if any row may be of an old partition. */
-export function keepsUnnamedRows({ kept }: Description): boolean {
-  return kept.some(({ rows }) => !rows);
-}
-
-/** The rows of an archive that surely belong to no old partition. */
-export function presentRows(
-  description: Description,
-): RowSet[] | undefined {
-  const { partitions, isArchive } = description;
-  if (!isArchive) return undefined;
-  // A later partition can cover the rows of an old one.
-  return keepsUnnamedRows(description)
-    ? []
-    : partitions.flatMap(({ rows, by }) => rows && !by ? [rows] : []);
-}
-
 function tableRename(
   before: TableName,
   { schema, name }: TableName,
@@ -311,74 +289,6 @@ function columnRenames(
     if (!free) open.set(to, last);
   }
   return steps;
-}
-
-function partitionsOf(
-  before: Description,
-  { partitioning }: TableNotice,
-  moves: ReadonlyMap<string, string>,
-): Pick<Description, "partitions" | "kept"> & { steps: MigrationStep[] } {
-  const { partitions = [], missing } = partitioning ?? {};
-  const ids = new Set(partitions.map(({ id }) => id));
-  const isGone = ({ id }: SourcePartition): boolean => !ids.has(id);
-  const renamed = (partition: SourcePartition): SourcePartition => ({
-    ...partition,
-    ...partition.rows && {
-      rows: partition.rows.map((each) => ({
-        ...each,
-        column: moves.get(each.column) ?? each.column,
-      })),
-    },
-  });
-  const gone = before.partitions.filter(isGone);
-  const kept = before.kept.filter(isGone);
-  if (!missing) {
-    // If the notice has no list, any partition may have left.
-    const unsure = partitioning ? gone : gone.map(({ rows: _, ...it }) => it);
-    return {
-      partitions: [...unsure.map(renamed), ...partitions],
-      kept: kept.map(renamed),
-      steps: [],
-    };
-  }
-  // The rows of a partition with partitions of its own are theirs.
-  const keepsRows = missing === "keep";
-  const leaves = gone.filter(({ by }) => !by)
-    .map((leaf) => keepsRows ? withRowsOfParent(leaf, gone) : leaf);
-  return {
-    partitions,
-    kept: keepsRows ? bounded([...kept, ...leaves].map(renamed)) : [],
-    steps: (keepsRows ? leaves : [...kept, ...leaves]).map((partition) => ({
-      kind: "drop partition",
-      partition: renamed(partition),
-      keepsRows,
-    })),
-  };
-}
-
-/** If a month has left with its hash partitions, the month names their rows. */
-function withRowsOfParent(
-  partition: SourcePartition,
-  gone: readonly SourcePartition[],
-): SourcePartition {
-  if (partition.rows) return partition;
-  const parent = gone.find(({ id }) => id === partition.parent);
-  const rows = parent && withRowsOfParent(parent, gone).rows;
-  return rows ? { ...partition, rows } : partition;
-}
-
-/** Joins the oldest partitions. */
-function bounded(kept: SourcePartition[]): SourcePartition[] {
-  while (kept.length > mirrorKeptPartitionsMax) {
-    const oldest = kept.shift()!;
-    for (const [n, next] of kept.entries()) {
-      const rows = oldest.rows && next.rows && unionOf(oldest.rows, next.rows);
-      if (!rows) continue;
-      kept[n] = { ...next, rows };
-      break;
-    }
-  }
-  return kept;
 }
 
 /** Has at most 63 bytes with a tag of 8, which every target takes. */

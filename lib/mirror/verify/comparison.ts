@@ -13,7 +13,9 @@ import type {
   SourceRows,
 } from "../../connector/inspection.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import type { RowSet } from "../../data/table_change.ts";
 import { verifyLookUpKeys, verifySuspectsMax } from "../limits.ts";
+import { keptRows } from "../migrations/partitions.ts";
 import { hasRow } from "../migrations/row_sets.ts";
 import { tableLabel } from "../stops.ts";
 import { keyReader } from "./record_keys.ts";
@@ -26,7 +28,7 @@ import {
   suspectOf,
 } from "./suspects.ts";
 
-export interface Sides extends Pick<Remembered, "kept"> {
+export interface Sides extends Pick<Remembered, "kept" | "present"> {
   readonly source: Pick<SourceInspector, "scan" | "lookUp" | "lacks">;
   readonly target: Pick<MirrorInspector, "compare" | "keys">;
   /** One record for each of these rows, as it would reach the mirror. */
@@ -138,7 +140,7 @@ export class Comparison {
 
   async *#judge(table: InspectedTable, open: readonly Open[]): Events {
     const seen = await this.#look(table, open.map(({ key }) => key));
-    const mayBeKept = (await this.#sides.kept(table)).some(({ rows }) => !rows);
+    const present = await this.#sides.present(table);
     for (const [i, { key, label, suspect }] of open.entries()) {
       const verdict = judge(suspect, seen[i]?.sighting);
       const row = { kind: "finding", table, key, label } as const;
@@ -153,7 +155,9 @@ export class Comparison {
           break;
         case "wrong": {
           const { kind, columns, source } = verdict.last;
-          // A delete would destroy a row of an old partition, which a copy can set aside.
+          // A delete would destroy a row of an old partition, which a copy spares or sets aside.
+          const mayBeKept = present !== undefined &&
+            !isAmong(present, table, key);
           const needsCopy = kind === "extra" && (source !== "" || mayBeKept);
           yield { ...row, verdict: kind, columns, needsCopy };
           break;
@@ -201,13 +205,9 @@ export class Comparison {
     const differences = await this.#sides.target.compare(expected);
     if (differences.length === 0) return seen;
     const given = new BatchView(rows.batch), keyOf = keyReader(given, table);
-    const kept = await this.#sides.kept(table);
-    const isKept = (key: RowKey): boolean =>
-      kept.some(({ rows }) =>
-        rows && hasRow(rows, (name) => key[table.key.indexOf(name)] ?? "")
-      );
+    const kept = keptRows({ kept: await this.#sides.kept(table) });
     for (const { index, ...difference } of differences) {
-      if (!versions[index] && isKept(keyOf(index))) continue;
+      if (!versions[index] && isAmong(kept, table, keyOf(index))) continue;
       // A migration can change a row without a write.
       const source = versions[index]
         ? `${versions[index]}/${crc32c(given.payload(index))}`
@@ -235,6 +235,16 @@ export class Comparison {
 
 export function activity(text: string): Activity {
   return { kind: "activity", text };
+}
+
+function isAmong(
+  sets: readonly RowSet[],
+  table: InspectedTable,
+  key: RowKey,
+): boolean {
+  return sets.some((rows) =>
+    hasRow(rows, (name) => key[table.key.indexOf(name)] ?? "")
+  );
 }
 
 /** The source cannot have this row at any time, so one look is enough. */

@@ -96,21 +96,23 @@ async function keptLines(
   const lines: string[] = [];
   for (const [table, { counts }] of found) {
     const all = await parts.kept(table);
-    const add = (what: string, [first, ...rest]: readonly TableName[]) => {
-      const more = rest.length > 0 ? ` and ${rest.length} more` : "";
-      if (first) lines.push(`${what}: ${nameOf(first)}${more}`);
-    };
-    add(
-      `rows that ${nameOf(table)} keeps of old partitions`,
-      all.filter(({ rows }) => rows),
-    );
-    if (counts.extra === 0) continue;
-    add(
-      `extra rows of ${nameOf(table)} may be of old partitions`,
-      all.filter(({ rows }) => !rows),
+    const name = nameOf(table), named = firstOf(all.filter(({ rows }) => rows));
+    if (named) lines.push(`rows that ${name} keeps of old partitions${named}`);
+    if (counts.extra === 0 || (await parts.present(table))?.length !== 0) {
+      continue;
+    }
+    const unnamed = firstOf(all.filter(({ rows }) => !rows));
+    lines.push(
+      `extra rows of ${name} may be of old partitions${unnamed}. ` +
+        "To let --repair delete all such rows, set old_partitions: remove",
     );
   }
   return lines;
+}
+
+function firstOf([first, ...rest]: readonly TableName[]): string {
+  const more = rest.length > 0 ? ` and ${rest.length} more` : "";
+  return first ? `: ${nameOf(first)}${more}` : "";
 }
 
 /** Lets the source send the wrong rows again, and compares them once more. */

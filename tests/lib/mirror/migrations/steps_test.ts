@@ -5,11 +5,14 @@ import type {
   TableNotice,
 } from "../../../../lib/data/table_change.ts";
 import {
-  descriptionOf,
+  keepsUnnamedRows,
   keptRows,
+  presentRows,
+} from "../../../../lib/mirror/migrations/partitions.ts";
+import {
+  descriptionOf,
   planMigration,
   planStart,
-  presentRows,
 } from "../../../../lib/mirror/migrations/steps.ts";
 
 /** Each column is `id:name`, and maybe `:type`. The first one is the key. */
@@ -207,4 +210,31 @@ Deno.test("an archive names the rows of hash partitions by their parent, or else
   assertEquals(presentRows(after(archive(two))), []);
   assertEquals(presentRows(after(announced("1:id", { isArchive: true }))), []);
   assertEquals(presentRows(after(announced("1:id"))), undefined);
+});
+
+Deno.test("an archive doubts all rows once it had too many partitions to list or to remember", () => {
+  const by = { method: "range", columns: ["id"] } as const;
+  const listing = (length: number, missing: "keep" | "drop" = "keep") => {
+    const partitions = Array.from({ length }, (_, n) => ({
+      id: `${n}`,
+      schema: "s",
+      name: `p${n}`,
+      bound: "",
+      rows: [{ column: "id", from: `${2 * n}`, below: `${2 * n + 1}` }],
+    }));
+    return announced("1:id", {
+      isArchive: true,
+      partitioning: { by, partitions, missing },
+    });
+  };
+  const unlisted = announced("1:id", { isArchive: true });
+  const doubts = (first: typeof unlisted, ...later: typeof first[]) =>
+    keepsUnnamedRows(later.reduce(
+      (before, next) => planMigration(before, ...next, "x").after,
+      planStart(...first).after,
+    ));
+  assertEquals(doubts(listing(mirrorKeptPartitionsMax), listing(0)), false);
+  assertEquals(doubts(listing(mirrorKeptPartitionsMax + 1), listing(0)), true);
+  assertEquals(doubts(unlisted, listing(1)), true);
+  assertEquals(doubts(unlisted, listing(1, "drop")), false);
 });
