@@ -4,6 +4,7 @@
  * notices of tables, the rows, the end of a copy, and the start of the next one.
  */
 import type { Log } from "../../base/log.ts";
+import type { StageMemory, TableName } from "../../connector/contract.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import {
   afterRead,
@@ -13,8 +14,9 @@ import {
   type Job,
 } from "./progress.ts";
 import type { CopiedRows, CopiedTable, CopyRecords, Place } from "./records.ts";
+import { SentTables } from "./sent_tables.ts";
 
-interface Identified {
+interface Identified extends TableName {
   readonly id: number;
 }
 
@@ -47,16 +49,19 @@ export class CopySteps<Known extends Identified, Table extends CopiedTable> {
   readonly #source: StepSource<Known, Table>;
   readonly #records: CopyRecords;
   readonly #log: Log;
+  readonly #sent: SentTables;
   readonly #announcedJobs = new WeakSet<Job>();
 
   constructor(
     source: StepSource<Known, Table>,
     records: CopyRecords,
     log: Log,
+    memory?: StageMemory,
   ) {
     this.#source = source;
     this.#records = records;
     this.#log = log;
+    this.#sent = new SentTables(log, memory);
   }
 
   /** The source may store its state when all these records are settled. */
@@ -64,6 +69,7 @@ export class CopySteps<Known extends Identified, Table extends CopiedTable> {
     step: ArrivedStep<Known, Table>,
   ): AsyncGenerator<BatchBuilder> {
     const source = this.#source, records = this.#records, { read } = step;
+    await this.#sent.follow(source.state, step.settled);
     await this.#announceChanges(step);
     if (read) {
       const { table, rows } = read;

@@ -41,6 +41,15 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
     await until(async () => !await difference(sql, target));
   });
 
+  await t.step("the log names the copy of a dropped table", async () => {
+    await sql`drop table "Tags"`;
+    await until(() =>
+      router.process.lines.some((line) =>
+        /copy keeps the old rows.*public.Tags/.test(line)
+      )
+    );
+  });
+
   await t.step("spares only the rows of a partition that is kept", async () => {
     await sql`drop table old_days`;
     file.exec("insert into public_days (at) values ('2026-01-01T00:00:00.5Z')");
@@ -53,17 +62,26 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
     );
   });
 
-  await t.step("a copy spares kept rows that no condition names", async () => {
-    const words = () =>
-      `${file.values("select word, n from public_words order by word")}`;
-    await sql`drop table words_a`;
-    await until(async () =>
-      (await router.ctl("verify", "shop")).stdout.includes("words_a")
-    );
-    await sql`alter table words alter n type int using n::int + 1`;
-    await until(() => words().endsWith("yak,3"));
-    // It waits for the end of the copy.
-    await router.ctl("verify", "shop");
-    assertEquals(words(), "ant,1,yak,3");
-  });
+  await t.step(
+    "a repair spares kept rows that no condition names",
+    async () => {
+      const words = () =>
+        `${file.values("select word, n from public_words order by word")}`;
+      await sql`drop table words_a`;
+      await until(async () =>
+        (await router.ctl("verify", "shop")).stdout.includes("words_a")
+      );
+      await sql`alter table words alter n type int using n::int + 1`;
+      await until(() => words().endsWith("yak,3"));
+      // It waits for the end of the copy.
+      const { stdout } = await router.ctl("verify", "shop", "--repair");
+      assertEquals(words(), "ant,1,yak,3");
+      assertMatch(stdout, /words_a. To let --repair .* old_partitions: remove/);
+      await mirror.apply(target.connector, {
+        source: { old_partitions: "remove" },
+      });
+      assertEquals((await mirror.verify("--repair")).code, 0);
+      assertEquals(words(), "yak,3");
+    },
+  );
 });

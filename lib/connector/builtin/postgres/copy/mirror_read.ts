@@ -100,7 +100,7 @@ export class MirrorRead {
     this.observer = new StreamTables(this.#copier, catalog);
     this.#records = new CopyRecords(stage);
     this.#announcer = new Announcer(catalog, this.#records);
-    this.#steps = new CopySteps(this.#copier, this.#records, log);
+    this.#steps = new CopySteps(this.#copier, this.#records, log, memory);
     this.reporter = new CopyReporter({
       distance: (cursor) => slotDistance(sql, slot, cursor),
       tables: () => catalog.tables.values(),

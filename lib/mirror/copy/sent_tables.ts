@@ -1,0 +1,48 @@
+/** Warns of each table that a source no longer sends, because its copy then looks current and is not. */
+import type { Log } from "../../base/log.ts";
+import type { StageMemory, TableName } from "../../connector/contract.ts";
+import type { CopyProgress } from "./progress.ts";
+
+/** The name of the text in the memory of the stage. */
+const sentName = "sent";
+
+/** The stored form: `schema.table` by id. Later versions must read it. */
+type Names = Readonly<Record<string, string>>;
+
+export class SentTables {
+  readonly #log: Log;
+  readonly #memory: StageMemory | undefined;
+  #text: string | undefined;
+  #followed: CopyProgress["tables"] | undefined;
+
+  /** Without a memory, a table that goes between two reads is not noticed. */
+  constructor(log: Log, memory: StageMemory | undefined) {
+    this.#log = log;
+    this.#memory = memory;
+  }
+
+  /** `found` lacks the tables that are being altered. */
+  async follow(
+    { tables }: Pick<CopyProgress, "tables">,
+    found: readonly (TableName & { readonly id: number })[],
+  ): Promise<void> {
+    if (tables === this.#followed) return;
+    const stored = this.#text ?? await this.#memory?.load(sentName) ?? "{}";
+    const before = Object.entries(JSON.parse(stored) as Names);
+    const now: Names = Object.fromEntries([
+      ...before.filter(([id]) => id in tables),
+      ...found.map(({ id, schema, name }) => [id, `${schema}.${name}`]),
+    ]);
+    const taken = new Set(Object.values(now)), text = JSON.stringify(now);
+    for (const [id, table] of before) {
+      if (id in now || taken.has(table)) continue;
+      this.#log.warn(
+        "Table was dropped or has left the mirror: its copy keeps the old rows",
+        { table },
+      );
+    }
+    if (text !== stored) await this.#memory?.save(sentName, text);
+    this.#text = text;
+    this.#followed = tables;
+  }
+}
