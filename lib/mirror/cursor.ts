@@ -8,7 +8,7 @@ import {
   type Operation,
   type RowReader,
 } from "./changes/rows.ts";
-import { mirrorStop, tableLabel, TableWait } from "./stops.ts";
+import { mirrorStop, recopyCommand, tableLabel, TableWait } from "./stops.ts";
 
 export class ChangeCursor extends ChangeReader {
   index = 0;
@@ -58,9 +58,7 @@ export class ChangeCursor extends ChangeReader {
 
   /** The same if only this table must wait. A new copy then also brings a row that was mended at the source. */
   wait(reason: string, pipelineId: string): TableWait {
-    const { table } = this, name = `${table.schema}.${table.name}`;
-    const command = `conveyor recopy ${pipelineId}` +
-      (/^[\w.]+$/.test(name) ? ` ${name}` : "");
+    const { table } = this, command = recopyCommand(pipelineId, table);
     return new TableWait(
       table,
       `the target refuses a change${this.#withKey()}. If you mend the source, run "${command}". The server says: ${reason}`,

@@ -33,6 +33,14 @@ export class TableWait extends ConveyorError {
   }
 }
 
+/** Names the table only if a shell needs no quotes for it. */
+export function recopyCommand(pipelineId: string, table: TableName): string {
+  const name = `${table.schema}.${table.name}`;
+  return `conveyor recopy ${pipelineId}${
+    /^[\w.]+$/.test(name) ? ` ${name}` : ""
+  }`;
+}
+
 export function tableLabel({ schema, name }: TableName): string {
   return JSON.stringify(`${schema}.${name}`);
 }

@@ -1,10 +1,14 @@
 /** A mirror from PostgreSQL to PostgreSQL in a router, with the pipeline file that a user writes. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import postgres from "postgres";
+import { AdminClient } from "../../../clients/admin_client.ts";
 import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 import { difference, rowsOf, type Table } from "./targets.ts";
+
+/** Many trials run at once, and faster questions would take the processors from their mirrors. */
+const pollMs = 100;
 
 interface Settings {
   readonly source?: object;
@@ -75,7 +79,10 @@ export class Trial implements AsyncDisposable {
   async equal(): Promise<void> {
     const target = { rows: (table: Table) => rowsOf(this.target, table) };
     let differs: string | undefined;
-    await until(async () => !(differs = await difference(this.source, target)))
+    await until(
+      async () => !(differs = await difference(this.source, target)),
+      pollMs,
+    )
       .catch(async () => {
         throw new Error(
           `${differs}\n${(await this.#router.ctl("status")).stdout}`,
@@ -97,12 +104,17 @@ export class Trial implements AsyncDisposable {
     return reason;
   }
 
-  /** Waits until the output of `status` has this text, and returns the rest of its line. */
+  /** Waits until the status of a table has this text, and returns the rest of its line. */
   async shown(text: string): Promise<string> {
+    await using admin = await AdminClient.connect(this.#router.url);
     let all = "";
-    await until(async () =>
-      (all = (await this.#router.ctl("status", this.id)).stdout).includes(text)
-    ).catch(() => assertStringIncludes(all, text));
+    await until(async () => {
+      const { mirrors } = (await admin.getPipeline(this.id))!.status;
+      all = Object.values(mirrors).flatMap(({ tables }) => tables).map((
+        { waitsFor },
+      ) => waitsFor).join("\n");
+      return all.includes(text);
+    }, pollMs).catch(() => assertStringIncludes(all, text));
     return all.split(text)[1]!.split("\n")[0]!;
   }
 

@@ -117,10 +117,19 @@ export class Mirror {
     assert(await this.trial.gaps(), "the status has a gap");
   }
 
-  /** Takes the way out, if the target stops at a field of a function. */
+  /** Takes the way out, if the table waits at a field of a function. */
   async passStop(table: string): Promise<void> {
     const stop = this.copies.stopsAt?.field;
-    await stop?.mend(this.table(table), await this.stopped(stop.reason));
+    if (!stop) return;
+    const { admin, id } = this.trial;
+    let words: string | undefined;
+    await this.trial.until(async () => {
+      words = Object.values((await admin.getPipeline(id))!.status.mirrors)
+        .flatMap(({ tables }) => tables.map(({ waitsFor }) => waitsFor))
+        .find((text) => stop.reason.test(text));
+      return words !== undefined;
+    });
+    await stop.mend(this.table(table), words!);
   }
 
   /** Runs `work` while the pipeline is disabled and its source has stopped reading. */

@@ -5,7 +5,12 @@
  */
 import type postgres from "postgres";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
-import { tableLabel, type TableWait } from "../../../../mirror/stops.ts";
+import {
+  recopyCommand,
+  tableLabel,
+  TableWait,
+} from "../../../../mirror/stops.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { reasonOf } from "./advice.ts";
 import { type Alteration, shownWords } from "./alteration.ts";
 import { queriesOf } from "./ledger.ts";
@@ -13,13 +18,12 @@ import type { Place } from "./place.ts";
 import { relax } from "./rules.ts";
 import type { Statement } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
-import type { TargetTable } from "./target_table.ts";
+import { columnOf, type TargetTable } from "./target_table.ts";
 
 export interface Refusal {
   readonly wait: TableWait;
-  /** The server's words. */
-  readonly message: string;
-  readonly work: (alteration: Alteration, place: Place) => Promise<unknown>;
+  /** True if a new copy would be refused too. */
+  holds(target: PostgresTarget, place: Place): boolean | Promise<boolean>;
 }
 
 /** By the id of the table's claim. It outlives the connections of a mirror. */
@@ -53,9 +57,12 @@ export async function makeWay(
     });
     if (again && !await relax(alteration, again, source.key)) throw again;
   };
-  const waitFor = (reason: string, { message }: Error): TableWait => {
+  const waitFor = (reason: string, error: Error): TableWait => {
     const wait = changes.wait(reason, session.stage.pipelineId);
-    target.refusals.set(place.claim!.id, { wait, message, work });
+    target.refusals.set(place.claim!.id, {
+      wait,
+      holds: refusedWork(error, work),
+    });
     return wait;
   };
   const relaxing = target.alter(
@@ -79,16 +86,47 @@ function mayPrecedeNotice(
     code.startsWith("22") && Boolean(table?.hasExpressions);
 }
 
-/** Throws the wait again if the target still refuses the work. */
-export async function requireMended(
+/** The refusal holds as long as the server answers the work with the same words. */
+export function refusedWork(
+  { message }: Error,
+  work: (alteration: Alteration, place: Place) => Promise<unknown>,
+): Refusal["holds"] {
+  return async (target, place) => {
+    const attempt = (alteration: Alteration) =>
+      alteration.attempt(() => work(alteration, place), "undo");
+    const answer = await target.atNotice(target.alter(place, "", attempt));
+    return answer?.message === message;
+  };
+}
+
+/** The error for a function's field that has no column. Its table waits for that column, or for a new copy. */
+export function unknownField(
   target: PostgresTarget,
-  place: Place,
-  { wait, message, work }: Refusal,
-): Promise<void> {
-  const answer = await target.alter(
-    place,
-    "",
-    (alteration) => alteration.attempt(() => work(alteration, place), "undo"),
+  changes: ChangeCursor,
+  { table, claim, source, state }: Place,
+  field: string,
+): Error {
+  const name = JSON.stringify(field);
+  const [, now] = state.renamed.find(([old]) => old === field) ?? [];
+  const addition = `alter table ${table!.sqlName} add ${
+    identifier(field)
+  } text`;
+  const reason = now === undefined
+    ? `the field ${name} has no column. Run at the target, with the type that it needs: ${addition}`
+    : `a function still writes the field ${name}, but the source has renamed that column to ${
+      JSON.stringify(now)
+    }. Apply a function that uses the new name`;
+  const stop = changes.refusal(reason);
+  if (target.stopsAtMisfit) return stop;
+  const command = recopyCommand(target.session.stage.pipelineId, source);
+  const wait = new TableWait(
+    source,
+    `a function's output does not fit. If you change the function, run "${command}" afterwards. The cause: ${reason}`,
+    stop.message,
   );
-  if (answer?.message === message) throw wait;
+  target.refusals.set(claim!.id, {
+    wait,
+    holds: (_, { table }) => table !== undefined && !columnOf(table, field),
+  });
+  return wait;
 }

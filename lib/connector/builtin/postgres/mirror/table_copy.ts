@@ -11,6 +11,7 @@ import type {
 } from "../../../../data/table_change.ts";
 import { RowReader, withFields } from "../../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import { tableLabel, tableStop } from "../../../../mirror/stops.ts";
 import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
 import { identifier } from "../../../sql/clauses.ts";
@@ -19,7 +20,7 @@ import { type Claim, oldKeysOf } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
 import { isClaimedBy, type Place } from "./place.ts";
 import { beginRebuild, finishRebuild } from "./rebuild.ts";
-import { isOfRow, requireMended } from "./refusals.ts";
+import { isOfRow, refusedWork, unknownField } from "./refusals.ts";
 import { unprovenChecks } from "./rules.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import { fitTable } from "./table_fit.ts";
@@ -110,10 +111,11 @@ export class PostgresCopy implements TableCopy {
     notice: TableNotice,
   ): Promise<void | "copy"> {
     const target = this.#target, place = this.#place, id = place.claim?.id ?? 0;
-    const refusal = target.refusals.get(id);
+    const refusal = target.session.waits.get(idOf(changes.table)) &&
+      target.refusals.get(id);
     this.#epoch = undefined;
-    if (refusal && notice.hasCopy) {
-      await target.atNotice(requireMended(target, place, refusal));
+    if (refusal && notice.hasCopy && await refusal.holds(target, place)) {
+      throw refusal.wait;
     }
     target.refusals.delete(id);
     return await target.atNotice(fitTable(target, place, changes, notice));
@@ -249,21 +251,9 @@ export class PostgresCopy implements TableCopy {
 
   /** The source does not know the type of a function's field, so the target needs its column. */
   async #addField(changes: ChangeCursor, field: string): Promise<TargetColumn> {
-    const { next, state } = this.#place, table = this.#place.table!;
-    const column = columnOf(table, field), name = JSON.stringify(field);
-    if (!column) {
-      const [, now] = state.renamed.find(([old]) => old === field) ?? [];
-      const addition = `alter table ${table.sqlName} add ${
-        identifier(field)
-      } text`;
-      throw changes.refusal(
-        now === undefined
-          ? `the field ${name} has no column. Run at the target, with the type that it needs: ${addition}`
-          : `a function still writes the field ${name}, but the source has renamed that column to ${
-            JSON.stringify(now)
-          }. Apply a function that uses the new name`,
-      );
-    }
+    const place = this.#place, { next } = place;
+    const column = columnOf(place.table!, field);
+    if (!column) throw unknownField(this.#target, changes, place, field);
     await this.#change("", async (alteration) => {
       const fields = including(alteration.state.fields, field);
       alteration.state = { ...alteration.state, fields };
@@ -288,8 +278,10 @@ export class PostgresCopy implements TableCopy {
       const wait = changes.wait(reason, target.session.stage.pipelineId);
       target.refusals.set(claim!.id, {
         wait,
-        message: error.message,
-        work: async (alteration, { next }) => next && await finish(alteration),
+        holds: refusedWork(
+          error,
+          async (alteration, { next }) => next && await finish(alteration),
+        ),
       });
       return wait;
     });
