@@ -130,6 +130,50 @@ export const topicSituations: Situations = {
     }
   },
 
+  "sends all rows for a constant column, unless it may omit them": async (
+    server,
+  ) => {
+    for (const constant_columns of ["copy", "omit"]) {
+      const trial = new Trial(server, constant_columns, { constant_columns });
+      const table = new MigratingTable(
+        constant_columns,
+        (stage) => openSink(driver, trial.options, stage),
+      );
+      await table.copy([{ id: 1, email: "a" }]);
+      await table.migrate(
+        { columns: { ...table.columns, 9: ["role", "text"] }, fill: "user" },
+        { id: 2, email: "b", role: "user" },
+      );
+      assertEquals(await trial.rows(), [[1, "a"], [2, "b", "user"]]);
+      assertEquals(
+        [
+          table.requests,
+          /lack a new column.*user/s.test(`${table.stage.logged}`),
+        ],
+        constant_columns === "copy" ? [1, false] : [0, true],
+      );
+    }
+  },
+
+  "names the old topic after a rename, and advises no copy": async (server) => {
+    const trial = new Trial(server, "later");
+    const table = new MigratingTable(
+      "earlier",
+      (stage) => openSink(driver, trial.options, stage),
+    );
+    await table.copy([]);
+    await table.migrate({});
+    await table.migrate({ name: "later" });
+    // The table waits, so the source announces it again.
+    await table.migrate({});
+    assertEquals(table.requests, 1);
+    await table.copy([{ id: 1, email: "a" }]);
+    assertEquals(await trial.rows(), [[1, "a"]]);
+    const { logged } = table.stage;
+    assertMatch(`${logged}`, /old topic gets no more.*public.earlier/s);
+    assertEquals(logged.filter((line) => line.includes("recopy")), []);
+  },
+
   "stops at a topic that was created again, unless a copy starts": async (
     server,
   ) => {

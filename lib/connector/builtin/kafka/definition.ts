@@ -215,6 +215,11 @@ const givenSinkOptions = group({
     "What a mirror's messages have around the row.",
     { default: "none", since: 3 },
   ),
+  constant_columns: optional(
+    choice("copy", "omit"),
+    "With `omit`, a mirror sends no rows for a new column with a constant default.",
+    { default: "copy", since: 4 },
+  ),
   ...keyedSchemaFields,
 }, (options) => {
   const { mirror, topic, key, idempotency_header, envelope } = options;
@@ -229,6 +234,9 @@ const givenSinkOptions = group({
   if (conflict || mirror) return conflict ?? avroMirrorConflict(options);
   if (topic === "") return 'must have "topic", or mirror: true';
   if (envelope !== "none") return 'has "envelope", which needs mirror: true';
+  if (options.constant_columns !== "copy") {
+    return 'has "constant_columns", which needs mirror: true';
+  }
   return subjectConflict(["topic", topic], options);
 });
 

@@ -11,6 +11,7 @@ import {
   type TableNotice,
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
 import { requireOwnable, sharedCopy } from "../../../../mirror/owners.ts";
 import type { MirrorSession } from "../../../../mirror/session.ts";
@@ -123,6 +124,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     step: MigrationStep,
   ): Promise<"done" | "copy"> {
     const { table } = changes, topic = topicName(this.options, table);
+    const { log } = this.session.stage;
     if (step.kind === "drop partition" && !step.keepsRows) {
       const { rows } = step.partition;
       if (!rows?.every(({ column }) => table.key.includes(column))) {
@@ -133,10 +135,24 @@ export class KafkaTarget implements MirrorTarget, Mirror {
         !await copy.loss(changes);
       if (isWritable) await copy.open(changes).drop(rows);
     } else if (step.kind === "empty column") {
-      this.session.stage.log.warn(
+      log.warn(
         "Earlier messages keep the values of an excluded column until Kafka compacts the topic",
         { topic, column: step.name },
       );
+    } else if (step.kind === "rename table") {
+      log.warn(
+        "Table was renamed, so its old topic gets no more changes of it",
+        { topic: topicName(this.options, step.from), now: topic },
+      );
+    } else if (
+      step.kind === "add column" && step.value !== null &&
+      this.options.constant_columns === "omit"
+    ) {
+      log.warn(
+        "Earlier messages lack a new column, and consumers must use its default",
+        { topic, column: step.column[0], default: step.value },
+      );
+      return "done";
     }
     const isPlainJson = this.options.envelope === "none" && !this.avro;
     return outdatesMessages(step, isPlainJson) ? "copy" : "done";
@@ -222,7 +238,7 @@ class TopicCopy implements TableCopy {
     ];
   }
 
-  async fit(_: ChangeCursor, { hasCopy }: TableNotice): Promise<void> {
+  async fit(changes: ChangeCursor, { hasCopy }: TableNotice): Promise<void> {
     const target = this.#target, { session } = target, table = this.#table;
     if (!this.#topic) {
       this.#topic = await session.takeTime(
@@ -232,9 +248,13 @@ class TopicCopy implements TableCopy {
       // Someone else may have been faster.
       await requireOwnable(session, this);
     }
+    const isKnown = session.history.markOf(table) !== undefined;
     this.#use();
-    // The mirror may have been added after the copy.
-    if (!hasCopy || this.isOwn) return;
+    // The mirror may have been added after the copy. A table that waits, as after a rename, gets its copy anyway.
+    if (
+      !hasCopy || this.isOwn || isKnown ||
+      session.waits.get(idOf(changes.table))
+    ) return;
     session.stage.log.warn(
       'Topic has no message of a table that the source has copied. If the table has rows, run "conveyor recopy"',
       { topic: this.#name, table: `${table.schema}.${table.name}` },
