@@ -84,8 +84,10 @@ export const slowFiles: readonly string[] = [
 /** The files that the gate has no time for. `.ci/run long` runs them. */
 export const extraFiles: readonly string[] = [
   "connectors/loads/tools",
+  "connectors/mirror/clickhouse_mirror",
   "connectors/mirror/failover",
-  "connectors/mirror/stores",
+  "connectors/mirror/opensearch_mirror",
+  "connectors/mirror/sqlite_mirror",
   "connectors/mirror/verify",
   "contract/new_connectors",
   "integration/cluster_letters",

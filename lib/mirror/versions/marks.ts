@@ -13,6 +13,7 @@ export class Marks {
   readonly #intactMs = new Map<string, number>();
   /** The marks of the present batch. A transaction can still take its writes back. */
   readonly #written = new Map<string, readonly [TableName, bigint]>();
+  readonly #identities = new Map<string, string | undefined>();
 
   constructor(store: MirrorStore, history: History) {
     this.#store = store;
@@ -37,6 +38,23 @@ export class Marks {
     return isIntact;
   }
 
+  /**
+   * True if another table has taken the target's name. Later writes give it a mark, so it can look intact. Unless
+   * `isDue`, this only learns an unknown identity.
+   */
+  async isReplaced(target: string, isDue: boolean): Promise<boolean> {
+    const known = this.#identities.get(target);
+    if (known !== undefined && !isDue) return false;
+    const now = await this.#store.identityOf?.(target);
+    this.#identities.set(target, now);
+    return known !== undefined && known !== now;
+  }
+
+  /** The mirror itself may replace the target of this table. */
+  allowReplacement(table: TableName): void {
+    this.#identities.delete(this.#store.targetOf(table));
+  }
+
   wrote(table: TableName, mark: bigint): void {
     const target = this.#store.targetOf(table);
     const highest = this.#written.get(target)?.[1] ??
@@ -46,6 +64,7 @@ export class Marks {
 
   /** All rows of the table follow, so its target may have lost any. */
   forget(table: TableName): void {
+    this.allowReplacement(table);
     this.#written.delete(this.#store.targetOf(table));
     this.#history.mark(table, undefined);
   }

@@ -51,6 +51,8 @@ export interface MirrorStore extends Disposable {
   removeBelow(table: StoreTable, version: bigint): Promise<bigint>;
   /** False if the target has lost that write. Marks grow with later writes, and 0 stands for none. */
   hasMark(target: string, mark: bigint): Promise<boolean>;
+  /** A text that changes if another table or index takes this name. */
+  identityOf?(target: string): Promise<string>;
 }
 
 /** A table of the source with its target. */

@@ -90,10 +90,18 @@ export class StoreCopy implements TableCopy, StoreTable {
     ) {
       return `The ${this.#label} is missing, or has not got the rows that the source has copied`;
     }
-    return notice?.kind === "copy" ||
-        await this.#parent.marks.isIntact(table, this.target, isCopied)
-      ? undefined
-      : `The ${this.#label} has lost changes, as after a restore`;
+    if (notice?.kind === "copy") return undefined;
+    const { marks, session: { stage } } = this.#parent;
+    if (!await marks.isIntact(table, this.target, isCopied)) {
+      return `The ${this.#label} has lost changes, as after a restore`;
+    }
+    // A copy has no source until its first use, and is found again when it is stale.
+    if (!this.#next && await marks.isReplaced(this.target, !this.source)) {
+      stage.log.warn(
+        `The ${this.#label} was replaced, and may lack changes. Run: conveyor verify ${stage.pipelineId} --repair`,
+      );
+    }
+    return undefined;
   }
 
   async fit(changes: ChangeCursor, { hasCopy }: TableNotice): Promise<void> {

@@ -90,6 +90,7 @@ export class StoreWriter implements TableWriter {
       this.#changes.moveTo((result.row as NewRow).record)
         .refusal(`${reason}. Mend ${label}, and the mirror goes on`);
     if (!result.mend) throw refusal(result.reason);
+    marks.allowReplacement(source);
     await session.takeTime(`widening ${label}`, result.mend()).catch(
       (error) => {
         if (hasCode(error, Code.Unavailable)) throw error;

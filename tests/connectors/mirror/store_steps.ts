@@ -6,6 +6,7 @@ import type {
 } from "../../../lib/connector/contract.ts";
 import type { Spec } from "../../../lib/connector/definition.ts";
 import {
+  type DirectSink,
   openSink,
   optionsOf,
   stageOf,
@@ -14,6 +15,7 @@ import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { createEveryType, insertEveryValue } from "./all_types.ts";
+import { Changes } from "./changes.ts";
 import type { StoreTarget } from "./stores.ts";
 import { difference } from "./targets.ts";
 
@@ -40,6 +42,24 @@ export async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
     rows: async (name: string, columns = ["id", "email", "big"]) =>
       (await target.texts({ name, columns })).map((row) => row.join()).sort(),
   };
+}
+
+/** `swap` replaces the copy of the table "swapped" by one that has the last write. */
+export async function assertNoticesSwap(
+  open: (stage: StageContext) => Promise<DirectSink>,
+  swap: () => Promise<void>,
+): Promise<void> {
+  const c = new Changes("swapped"), stage = stageOf("swapped");
+  await using sink = await open(stage);
+  const warnings = async () => {
+    await sink.write([c.announce({ hasCopy: true })]);
+    return stage.logged.filter((line) => line.includes("was replaced"));
+  };
+  // ClickHouse needs a new table for the second key.
+  await sink.write([...c.start(), c.put({ id: 7 }), c.put({ id: "07" })]);
+  assertEquals(await warnings(), []);
+  await swap();
+  assertMatch(`${await warnings()}`, /Run: conveyor verify swapped --repair/);
 }
 
 /** `afterCopy` runs while the odd table has only ordinary values. */

@@ -258,6 +258,10 @@ export class ClickHouseStore implements MirrorStore {
     return rows!.length > 0;
   }
 
+  identityOf(target: string): Promise<string> {
+    return this.tableFact(target, "uuid");
+  }
+
   [Symbol.dispose](): void {
     this.server[Symbol.dispose]();
   }

@@ -302,6 +302,10 @@ export class ElasticsearchStore implements MirrorStore {
     return await has();
   }
 
+  async identityOf(target: string): Promise<string> {
+    return `${(await this.server.index(target))?.settings["index.uuid"]}`;
+  }
+
   [Symbol.dispose](): void {
     this.server[Symbol.dispose]();
   }

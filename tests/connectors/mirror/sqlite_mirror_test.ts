@@ -1,0 +1,152 @@
+/** What is special to a mirror in SQLite. The first steps make their own records, and the last ones run a pipeline. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import { levelName } from "../../../lib/connector/sink/router_level.ts";
+import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { postgresMissing } from "../servers/postgres.ts";
+import { Changes } from "./changes.ts";
+import { Memory } from "./memory.ts";
+import { MigratingTable } from "./migrating_table.ts";
+import { migrationSteps } from "./store_migrations.ts";
+import { pipelineSteps, stop, trialOf } from "./store_steps.ts";
+import { sqliteTarget } from "./stores.ts";
+
+testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
+  await using target = sqliteTarget();
+  const trial = await trialOf(sqliteSink, target), { file } = target;
+  const { open, rows } = trial;
+
+  await t.step("writes nothing of a refused batch, and goes on", async () => {
+    const c = new Changes("refused");
+    await using sink = await open("refused");
+    await sink.write(c.start());
+    file.exec("create unique index one on public_refused (email)");
+    const records = [1, 2].map((id) => c.put({ id, email: "a" }));
+    assertMatch(
+      await stop(sink.write(records)),
+      /"public.refused" with the key {"id":2}.*UNIQUE/,
+    );
+    assertEquals(await rows("refused"), []);
+    file.exec("drop index one");
+    await sink.write(records);
+    assertEquals(await rows("refused", ["id"]), ["1", "2"]);
+  });
+
+  await t.step("keeps the 007 of a function, also in a key", async () => {
+    const c = new Changes("zeros");
+    c.table = { ...c.table, columns: [["id", "bigint"], ["n", "integer"]] };
+    await using sink = await open("zeros");
+    await sink.write(
+      [...c.start(), c.put({ id: 1, n: 7 }), c.put({ id: 2, n: "007" })],
+    );
+    assertEquals(await rows("zeros", ["id", "n"]), ["1,7", "2,007"]);
+    await sink.write([c.put({ id: "01" }), c.remove(2)]);
+    assertEquals(await rows("zeros", ["id", "n"]), ["01,", "1,7"]);
+  });
+
+  await t.step("decimals compare, and widen without a loss", async () => {
+    const c = new Changes("prices");
+    const columns = [["id", "numeric(20,2)"], ["n", "numeric"]] as const;
+    c.table = { ...c.table, columns };
+    await using sink = await open("prices");
+    await sink.write([
+      ...c.start(),
+      c.put({ id: "9.90", n: "0.0000001" }),
+      c.put({ id: "11.00", n: "2" }),
+    ]);
+    file.exec(`create index by_n on public_prices (n);
+      create view best as select max(id), sum(id > 9), max(n) from public_prices`);
+    assertEquals(file.values("select * from best"), [[11, 2n, 2]]);
+    const long = "123456789012345678.91";
+    await sink.write([c.put({ id: long, n: long }), c.put({ id: "11.00" })]);
+    assertEquals(
+      await rows("prices", ["id", "n"]),
+      ["11.00,", `${long},${long}`, "9.90,0.0000001"],
+    );
+    assertEquals(
+      file.values("select count(*) from best, pragma_index_info('by_n')"),
+      [[1n]],
+    );
+  });
+
+  await t.step(
+    "waits at a table with another key until it is dropped",
+    async () => {
+      const c = new Changes("other"),
+        records = [...c.start(), c.put({ id: 1 })];
+      file.exec("create table public_other (id int, email text primary key)");
+      await using sink = await open("other");
+      assertMatch(
+        await stop(sink.write(records)),
+        /another key.*Rename or drop it/,
+      );
+      file.exec("drop table public_other");
+      await sink.write(records);
+      assertEquals(await rows("other", ["id"]), ["1"]);
+    },
+  );
+
+  await t.step("keep_text keeps the zeros of a decimal", async () => {
+    const c = new Changes("texts");
+    c.table = { ...c.table, columns: [["id", "numeric(5,2)"]] };
+    await using sink = await open("texts", { keep_text: true });
+    await sink.write([...c.start(), c.put({ id: "1.50" })]);
+    await using later = await open("texts");
+    await later.write([c.announce({ hasCopy: true }), c.put({ id: "2.00" })]);
+    assertEquals(await rows("texts", ["id"]), ["1.50", "2.00"]);
+  });
+
+  await t.step(
+    "sets a dropped column aside for its name in another case",
+    async () => {
+      const table = new MigratingTable("cased", trial.openFor);
+      await table.copy([{ id: 1, email: "old" }]);
+      await table.migrate({
+        columns: { 1: ["id", "integer"], 3: ["eMail", "text"] },
+      });
+      const [[id, old, , added]] = file.values(
+        "select * from public_cased",
+      ) as [unknown[]];
+      assertEquals([id, old, added], [1n, "old", null]);
+    },
+  );
+
+  await t.step(
+    "keeps text while the cluster has an earlier router",
+    async () => {
+      const c = new Changes("mixed", "mixed"), memory = new Memory();
+      c.table = { ...c.table, columns: [["id", "numeric(5,2)"]] };
+      await memory.save(levelName, "3");
+      await using sink = await trial.openFor({ ...stageOf(), memory });
+      await sink.write([...c.start(), c.put({ id: "1.50" })]);
+      assertEquals(await rows("mixed", ["id"]), ["1.50"]);
+    },
+  );
+
+  await t.step("only one table waits for a swap that fails", async () => {
+    const table = new MigratingTable("held", trial.openFor);
+    await table.copy([{ id: 1, email: "a" }]);
+    await table.migrate({ key: ["email"] });
+    const [[next]] = file.values(
+      "select name from sqlite_schema where name glob 'public_held_new_*' and type = 'table'",
+    ) as [[string]];
+    const aside = next.replace("_new_", "_old_");
+    file.exec(`create table ${aside} (n)`);
+    await table.copy([{ id: 2, email: "b" }]);
+    assertMatch(await table.waitsFor(), /already another table.*Mend that/);
+    await table.migrate({});
+    assertEquals([await rows("held", ["id"]), table.requests], [["1"], 1]);
+    file.exec(`drop table ${aside}`);
+    await table.migrate({});
+    assertEquals([await rows("held", ["id"]), table.requests], [["2"], 2]);
+    await table.copy([{ id: 3, email: "c" }]);
+    assertEquals([await rows("held", ["id"]), await table.waitsFor()], [
+      ["3"],
+      "",
+    ]);
+  });
+
+  await migrationSteps(t, sqliteSink, target);
+  await pipelineSteps(t, target);
+});
