@@ -107,17 +107,8 @@ async function measure(round: number): Promise<void> {
     `create subscription bench connection '${source.url}' publication bench
     with (copy_data = false, enabled = false)`,
   );
-  // Each transaction counts itself in a column of few rows, which is quick to ask for.
-  const script = `${router.folder}/script.sql`;
-  await Deno.writeTextFile(
-    script,
-    (await shell("pgbench --show-script=tpcb-like 2>&1"))
-      .replace("bbalance + :delta", "bbalance + 1"),
-  );
+  await writeBacklog();
   const counted = "select sum(bbalance) from pgbench_branches";
-  await shell(
-    `PGOPTIONS='-c synchronous_commit=off' pgbench -n -M prepared -s ${flags.scale} -f ${script} -t ${flags.transactions} ${source.url}`,
-  );
   const total = await numberOf(source.sql, counted);
   const nativeRate = await rateOf(
     native.sql,
@@ -145,6 +136,31 @@ async function measure(round: number): Promise<void> {
   assertEquals((await router.ctl("delete", id, "--force")).code, 0);
 }
 
+/**
+ * Runs pgbench's transactions inside the server, because its round trips take much longer than the measurement.
+ * Each transaction counts itself in a column of few rows, which is quick to ask for.
+ */
+async function writeBacklog(): Promise<void> {
+  const { scale, transactions } = flags;
+  print("stderr", `Writing a backlog of ${transactions} transactions\n`);
+  await source.sql.unsafe(`do $$
+    declare account int; teller int; branch int; amount int;
+    begin
+      for n in 1..${transactions} loop
+        account := 1 + floor(random() * ${accounts});
+        teller := 1 + floor(random() * 10 * ${scale});
+        branch := 1 + floor(random() * ${scale});
+        amount := floor(random() * 10001) - 5000;
+        set local synchronous_commit = off;
+        update pgbench_accounts set abalance = abalance + amount where aid = account;
+        update pgbench_tellers set tbalance = tbalance + amount where tid = teller;
+        update pgbench_branches set bbalance = bbalance + 1 where bid = branch;
+        insert into pgbench_history values (teller, branch, account, amount, now());
+        commit;
+      end loop;
+    end $$`).simple();
+}
+
 /** An empty database of the target with pgbench's tables and their primary keys. */
 async function database(name: string) {
   await target.sql.unsafe(`create database ${name}`);
@@ -158,18 +174,27 @@ async function database(name: string) {
   return { url, sql, [Symbol.asyncDispose]: drop };
 }
 
-/** The growth of a number in a second, from its first change until it reaches `end`. */
+/** The growth of a number in a second, from its first change until it reaches `end`. Fails if it stands still. */
 async function rateOf(
   sql: postgres.Sql,
   query: string,
   end: number,
   starting: Promise<unknown>,
 ): Promise<number> {
-  const before = await numberOf(sql, query);
-  let first = before;
-  await until(async () => (first = await numberOf(sql, query)) > before);
+  const above = async (last: number): Promise<number> => {
+    let now = last;
+    await until(async () => (now = await numberOf(sql, query)) > last).catch(
+      (cause) => {
+        const what =
+          `Database ${sql.options.database} stands at ${last} of ${end}`;
+        throw new Error([what, ...router.process.lines].join("\n"), { cause });
+      },
+    );
+    return now;
+  };
+  const first = await above(await numberOf(sql, query));
   const startMs = performance.now();
-  for (let now = first; now < end; now = await numberOf(sql, query)) {
+  for (let now = first; now < end; now = await above(now)) {
     // A question takes CPU time from what is measured, so most are asked near the end.
     const leftMs = (performance.now() - startMs) * (end - now) / (now - first);
     await pause(now > first ? Math.max(10, Math.min(leftMs / 4, 500)) : 25);
