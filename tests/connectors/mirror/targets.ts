@@ -47,7 +47,7 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
   sqlite: () => Promise.resolve(sqliteTarget()),
 };
 
-/** Older servers send no generated columns. */
+/** A mirror leaves a table without a key out, and older servers send no generated columns. */
 export async function tablesOf(
   sql: postgres.Sql,
   prefix = "",
@@ -57,6 +57,7 @@ export async function tablesOf(
     from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0 and not attisdropped
     where relnamespace = 'public'::regnamespace and relkind in ('r', 'p') and not relispartition
       and starts_with(relname, ${prefix})
+      and exists(select from pg_index where indrelid = c.oid and (indisprimary or indisreplident))
       and (attgenerated = '' or current_setting('server_version_num')::int >= 180000)
     group by relname`;
 }
