@@ -64,7 +64,12 @@ export class MirrorRead {
     this.#stage = stage;
     this.#changed = new ChangedValues(stage);
     this.#records = new CopyRecords(stage);
-    this.#steps = new CopySteps(this.copier, this.#records, stage.log);
+    this.#steps = new CopySteps(
+      this.copier,
+      this.#records,
+      stage.log,
+      stage.memory,
+    );
     this.#positions = new StepPositions(stage.memory);
   }
 
