@@ -2,7 +2,7 @@
  * Goal: `cutover` mends the target after any migration. Method: each kind of migration of the random test
  * of mirrors runs on tables of its own, before or after `--prepare`. It runs only with `-- long`.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { churnSql, kinds, Scene } from "../mirror/migrations/scene.ts";
@@ -34,6 +34,10 @@ for (const flag of Deno.args.includes("long") ? ["--check", "--prepare"] : []) {
   );
 }
 
+const logs = `create table logs (day int primary key) partition by range (day);
+  create table old partition of logs for values from (0) to (10);
+  create table rest partition of logs default; insert into logs values (1), (20)`;
+
 for (const isPrepared of Deno.args.includes("long") ? [false, true] : []) {
   testOrSkip(
     postgresMissing,
@@ -44,11 +48,7 @@ for (const isPrepared of Deno.args.includes("long") ? [false, true] : []) {
       await using server = await PostgresServer.start();
       await using router = await HostedRouter.start();
       await using moving = await Moving.create("shop", router, server);
-      await moving.source.unsafe(
-        `create table logs (day int primary key) partition by range (day);
-      create table old partition of logs for values from (0) to (10);
-      create table rest partition of logs default; insert into logs values (1), (20)`,
-      );
+      await moving.source.unsafe(logs);
       await moving.mirror({ old_partitions: "keep" });
       await moving.cutover(
         isPrepared ? 0 : 1,
@@ -60,6 +60,31 @@ for (const isPrepared of Deno.args.includes("long") ? [false, true] : []) {
       assertEquals([...await moving.target`table conveyor.kept_logs_old_1`], [{
         day: 1,
       }]);
+    },
+  );
+}
+
+if (Deno.args.includes("long")) {
+  testOrSkip(
+    postgresMissing,
+    "cutover's advice removes old rows among new ones",
+    async () => {
+      await using server = await PostgresServer.start();
+      await using router = await HostedRouter.start();
+      await using moving = await Moving.create("shop", router, server);
+      await moving.source.unsafe(logs);
+      await moving.mirror({ old_partitions: "keep" });
+      await moving.cutover(0, "--prepare");
+      await moving.source.unsafe("drop table old; insert into logs values (2)");
+      const { stdout, stderr } = await router.ctl("cutover", "shop");
+      assertStringIncludes(
+        stdout + stderr,
+        "Set old_partitions: remove, and run conveyor recopy",
+      );
+      await moving.mirror({ old_partitions: "remove" });
+      await router.ctl("recopy", "shop");
+      await moving.cutover(0);
+      await moving.assertEqualData();
     },
   );
 }

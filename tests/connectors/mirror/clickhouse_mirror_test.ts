@@ -97,6 +97,22 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     );
   });
 
+  await t.step("the advice mends a type that may change values", async () => {
+    const c = new Changes("padded");
+    await using sink = await open("padded");
+    await sink.write(c.start());
+    await sql(
+      "ALTER TABLE public_padded MODIFY COLUMN email Nullable(FixedString(9))",
+    );
+    const records = [
+      c.announce({ hasCopy: true }),
+      c.put({ id: 1, email: "a" }),
+    ];
+    await sql(/ALTER TABLE .*/.exec(await stop(sink.write(records)))![0]);
+    await sink.write(records);
+    assertEquals(await rows("padded", ["id", "email"]), ["1,a"]);
+  });
+
   await t.step("keep_text gives the columns of text", async () => {
     const c = new Changes("texts");
     c.table = { ...c.table, columns: [["id", "date"], ["n", "numeric"]] };

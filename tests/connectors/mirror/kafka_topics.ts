@@ -156,16 +156,15 @@ export const topicSituations: Situations = {
   },
 
   "names the old topic after a rename, and advises no copy": async (server) => {
-    const trial = new Trial(server, "later");
+    const trial = new Trial(server, "later"), memory = new Memory();
+    // With this memory no router dies, so the first notice reaches the new topic.
     const table = new MigratingTable(
       "earlier",
-      (stage) => openSink(driver, trial.options, stage),
+      (stage) => openSink(driver, trial.options, { ...stage, memory }),
     );
     await table.copy([]);
     await table.migrate({});
     await table.migrate({ name: "later" });
-    // The table waits, so the source announces it again.
-    await table.migrate({});
     assertEquals(table.requests, 1);
     await table.copy([{ id: 1, email: "a" }]);
     assertEquals(await trial.rows(), [[1, "a"]]);

@@ -56,6 +56,26 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
   );
 
   await t.step(
+    "the advice frees the table of a mirror that has ended",
+    async () => {
+      await withEmails("freed");
+      await sql`create table freed_notes (id int references freed on delete cascade)`;
+      const c = new Changes("freed");
+      await using ended = await open("ended");
+      await ended.write([...c.start(), c.copied({ id: 1 }), c.end()]);
+      await sql`insert into freed_notes values (1)`;
+      await using sink = await open("freed", { replace_rows: true });
+      const copy = [...c.start(), c.copied({ id: 2 }), c.end()];
+      await sql.unsafe(/delete from .*/.exec(await stop(sink.write(copy)))![0]);
+      await sink.write(copy);
+      assertEquals([await rows("freed"), await rows("freed_notes")], [
+        ["(2,,)"],
+        ["(1)"],
+      ]);
+    },
+  );
+
+  await t.step(
     "applies a swap of unique values, and the parts of a split record",
     async () => {
       await withEmails("swaps");
