@@ -992,6 +992,8 @@ export type PipelineConnector = {
     replace_rows?: boolean | undefined;
     /** What a mirror's messages have around the row. @default "none" */
     envelope?: "none" | "debezium" | "debezium_with_schema" | undefined;
+    /** With `omit`, a mirror sends no rows for a new column with a constant default. @default "copy" */
+    constant_columns?: "copy" | "omit" | undefined;
     /** Values have Confluent's framing, with the id of their schema. */
     registry?: {
       /** The URL of a registry with Confluent's interface. */
