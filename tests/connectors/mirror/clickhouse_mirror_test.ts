@@ -68,15 +68,18 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     ]);
   });
 
-  await t.step(
-    "warns of a busy table that was swapped",
-    () =>
-      assertNoticesSwap(trial.openFor, async () => {
-        await sql("CREATE TABLE twin AS public_swapped");
-        await sql("INSERT INTO twin SELECT * FROM public_swapped");
-        await sql("EXCHANGE TABLES twin AND public_swapped");
-      }),
-  );
+  await t.step("warns of a busy table that was swapped", async () => {
+    // Unlike a real server, this one gives the tables of its default database no UUID.
+    await sql("CREATE DATABASE shop ENGINE Atomic");
+    await assertNoticesSwap(
+      (stage) => trial.openFor(stage, { database: "shop" }),
+      async () => {
+        await sql("CREATE TABLE shop.twin AS shop.public_swapped");
+        await sql("INSERT INTO shop.twin SELECT * FROM shop.public_swapped");
+        await sql("EXCHANGE TABLES shop.twin AND shop.public_swapped");
+      },
+    );
+  });
 
   await t.step("refuses a table that cannot be a copy", async () => {
     await sql(
