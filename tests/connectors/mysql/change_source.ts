@@ -2,7 +2,11 @@
 import { assertMatch } from "@std/assert";
 import { driver } from "../../../lib/connector/builtin/mysql/changes/source.ts";
 import { mysqlSource } from "../../../lib/connector/builtin/mysql/source_definition.ts";
-import type { Reader, ReadGap } from "../../../lib/connector/contract.ts";
+import type {
+  Reader,
+  ReadGap,
+  ReadRecords,
+} from "../../../lib/connector/contract.ts";
 import {
   optionsOf,
   stageOf,
@@ -31,6 +35,7 @@ export class Source {
   gaps: ReadGap[] = [];
   /** Of the last read, also if it has failed. */
   payloads: string[] = [];
+  lastEvent: ReadRecords | undefined;
   readonly stage = { ...stageOf(), memory: new Memory() };
 
   constructor(public server: MySqlServer, public options: object = {}) {}
@@ -62,6 +67,7 @@ export class Source {
       if (event.kind === "gap") this.gaps.push(event);
       if (event.kind === "progress") this.cursor = event.cursor;
       if (event.kind !== "records") continue;
+      this.lastEvent = event;
       const { count, borders, payload } = event.batch;
       for (let i = 0; i < count; i++) {
         payloads.push(

@@ -2,7 +2,12 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { driver } from "../../../lib/connector/builtin/mysql/changes/source.ts";
 import { mysqlSource } from "../../../lib/connector/builtin/mysql/source_definition.ts";
-import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { recordsOf } from "../../fixtures/drivers/batches.ts";
+import {
+  optionsOf,
+  stageOf,
+  textOf,
+} from "../../fixtures/drivers/direct_stage.ts";
 import { Source, testOnBoth } from "./change_source.ts";
 
 testOnBoth("the source of changes", async (server, t) => {
@@ -26,6 +31,30 @@ testOnBoth("the source of changes", async (server, t) => {
         '{"op":"update","table":"shop.t","before":{"id":1,"v":"a"},"after":{"id":1,"v":"b"}}',
         '{"op":"delete","table":"shop.t","before":{"w":null,"id":1,"v":"b"},"after":null}',
         '{"op":"truncate","table":"shop.t","before":null,"after":null}',
+      ]);
+    },
+  );
+
+  await t.step(
+    "gives a record the GTID and the time of its transaction",
+    async () => {
+      const micros = isMySql ? 123_456 : 0, stamp = 17e14 + micros;
+      await source.after(
+        "insert t values (1, 'a'), (2, 'b')",
+        isMySql
+          ? `set original_commit_timestamp = ${stamp}`
+          : "set timestamp = 17e8",
+        "delete from t",
+      );
+      const gtid = (await server.value(
+        `select @@global.gtid_${isMySql ? "executed" : "binlog_pos"}`,
+      )).replace(":1-", ":");
+      const { id, metadata, eventTime } = recordsOf(source.lastEvent!).at(-1)!;
+      const { pipelineId, stageId } = source.stage;
+      assertEquals([textOf(id!.idempotencyKey!), metadata, eventTime], [
+        `${pipelineId}/${stageId}/0/mysql:${gtid}@${stamp}:2`,
+        { "mysql.gtid": gtid },
+        { seconds: 1_700_000_000n, nanos: 1_000 * micros },
       ]);
     },
   );

@@ -85,6 +85,12 @@ export class GtidSet {
   }
 
   with({ source, server, number }: Gtid): GtidSet {
+    const [latest] = this.#entries, range = latest?.ranges.at(-1);
+    // The usual case. Each record in flight keeps such a set, and these arrays have no spare room.
+    if (latest?.source === source && range![1] + 1n === number) {
+      const ranges = latest.ranges.with(-1, [range![0], number]);
+      return new GtidSet(this.#entries.with(0, { source, server, ranges }));
+    }
     return server === undefined
       ? this.#adding(source, [number, number])
       : this.#replacing({ source, server, ranges: [[1n, number]] });

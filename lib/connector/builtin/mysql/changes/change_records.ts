@@ -1,5 +1,5 @@
 /** Writes the records of changes, with the payload of the `postgres` source. A row allocates nothing. */
-import { BatchBuilder, sharedFields } from "../../../../data/batch_builder.ts";
+import { BatchBuilder, metadataName } from "../../../../data/batch_builder.ts";
 import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import type {
   ReadRecords,
@@ -23,11 +23,11 @@ import {
 } from "./stream_table.ts";
 import type { Transaction } from "./transactions.ts";
 
+const gtidName = viewOf(metadataName("mysql.gtid"));
 const letterN = 110;
 const afterLabel = constant(',"after":');
 
 export class ChangeRecords {
-  readonly #stage: StageContext;
   readonly #observer: ChangeObserver | undefined;
   readonly #watchedKey = new ByteWriter();
   /** For an observer, the columns of the last row whose `null` is a JSON value. */
@@ -37,12 +37,16 @@ export class ChangeRecords {
   #transactions: Transaction[] = [];
   #numbers: number[] = [];
   /** What the records of one transaction share. */
-  #shared: { of: Transaction; keyHead: DataView; fields: DataView } | undefined;
+  readonly #keyHead = new ByteWriter();
+  readonly #gtid = new ByteWriter();
+  #sharedOf: Transaction | undefined;
+  /** The bytes of `#keyHead` that all transactions share. */
+  readonly #stageBytes: number;
   readonly #changed: ChangedValues;
 
   constructor(stage: StageContext, observer?: ChangeObserver) {
     this.#observer = observer;
-    this.#stage = stage;
+    this.#stageBytes = this.#keyHead.raw(sourceKey(stage, "0/mysql:")).length;
     this.#changed = new ChangedValues(stage);
   }
 
@@ -127,24 +131,25 @@ export class ChangeRecords {
   }
 
   #end(transaction: Transaction, head: RecordHead, table?: StreamTable): void {
-    if (this.#shared?.of !== transaction) {
-      const { gtid, micros } = transaction;
-      this.#shared = {
-        of: transaction,
-        // A reset binlog uses a GTID again, but not its time.
-        keyHead: viewOf(sourceKey(this.#stage, `0/mysql:${gtid}@${micros}:`)),
-        fields: viewOf(sharedFields({
-          metadata: { "mysql.gtid": gtid },
-          eventTime: {
-            seconds: BigInt(Math.floor(micros / 1e6)),
-            nanos: micros % 1e6 * 1_000,
-          },
-        })),
-      };
+    const batch = this.#batch!, keyHead = this.#keyHead, gtid = this.#gtid;
+    const { micros } = transaction, seconds = Math.floor(micros / 1e6);
+    if (this.#sharedOf !== transaction) {
+      this.#sharedOf = transaction;
+      gtid.length = 0;
+      gtid.text(transaction.gtid);
+      keyHead.length = this.#stageBytes;
+      // A reset binlog uses a GTID again, but not its time.
+      keyHead.range(gtid.view, 0, gtid.length).text("@").decimal(micros).text(
+        ":",
+      );
     }
-    const batch = this.#batch!, { keyHead, fields } = this.#shared;
-    append(batch.idempotencyKey, keyHead).decimal(transaction.rows);
-    append(append(batch.fields, head.type), fields);
+    batch.idempotencyKey.range(keyHead.view, 0, keyHead.length).decimal(
+      transaction.rows,
+    );
+    const { fields } = batch, entry = append(fields, head.type).open(0x2a);
+    const value = append(fields, gtidName).open(0x12);
+    fields.range(gtid.view, 0, gtid.length).close(value).close(entry);
+    batch.eventTime(seconds, (micros - seconds * 1e6) * 1_000 | 0);
     if (table) this.#observer?.finish(batch, table, transaction);
     batch.end();
     this.#transactions.push(transaction);

@@ -111,12 +111,17 @@ export class Transactions {
   commit(): void {
     const open = this.open!, { gtid } = this.#begin!, { start } = open;
     const isDone = open.skips === Infinity;
-    const passed = this.passed.with(gtid);
+    const before = this.passed;
+    this.passed = before.with(gtid);
     if (!isDone || !this.#isCatchingUp) {
-      const done = isDone ? start.done : start.done.with(gtid);
+      let done = this.passed;
+      // When the read has caught up, one set serves as both.
+      if (start.done !== before) {
+        done = isDone ? start.done : start.done.with(gtid);
+        if (`${done}` === `${this.passed}`) this.passed = done;
+      }
       this.cursor = open.after = { ...start, done };
     }
-    this.passed = passed;
     this.abandon();
   }
 
