@@ -71,7 +71,7 @@ export function afterReset(
 }
 
 /** In MariaDB a number can be that of another server's transaction, so each server counts alone. */
-function compared(
+export function compared(
   read: GtidSet,
   { executed, lasts }: ServerLog,
 ): { lacking: string; shared: GtidSet } {

@@ -22,14 +22,17 @@ import type {
   StageContext,
 } from "../../../contract.ts";
 import { ChangedValues } from "../changed_values.ts";
+import { GtidSet } from "../binlog/gtid_set.ts";
 import type { ChangeStream } from "../changes/change_stream.ts";
-import { cursorText } from "../changes/cursor.ts";
+import { cursorIn, cursorText } from "../changes/cursor.ts";
+import { serverLogOf } from "../changes/server_log.ts";
 import type { Connection } from "../connection.ts";
 import { serverOf } from "../faults.ts";
 import { mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { Copier, type KnownTable } from "./copier.ts";
 import type { CopyState, Rules } from "./copy_state.ts";
+import { Delivered } from "./delivered.ts";
 import type { DescribedTable } from "./described_table.ts";
 import { commitOf, StepPositions } from "./positions.ts";
 import { StreamTables } from "./stream_tables.ts";
@@ -37,11 +40,13 @@ import { StreamTables } from "./stream_tables.ts";
 export class MirrorRead {
   readonly copier: Copier;
   readonly observer: StreamTables;
+  readonly #db: Connection;
   readonly #options: SourceOptions;
   readonly #stage: StageContext;
   readonly #records: CopyRecords;
   readonly #steps: CopySteps<KnownTable, DescribedTable>;
   readonly #positions: StepPositions;
+  readonly #delivered: Delivered;
   /** The text of each table's last notice. */
   readonly #announced = new Map<
     number,
@@ -60,6 +65,7 @@ export class MirrorRead {
   ) {
     this.copier = new Copier(state, db, options, rules, stage);
     this.observer = new StreamTables(this.copier, rules, db.serverId);
+    this.#db = db;
     this.#options = options;
     this.#stage = stage;
     this.#changed = new ChangedValues(stage);
@@ -71,6 +77,7 @@ export class MirrorRead {
       stage.memory,
     );
     this.#positions = new StepPositions(stage.memory);
+    this.#delivered = new Delivered(stage.memory);
   }
 
   /** `cursor` has the state with which this read was made. */
@@ -78,16 +85,28 @@ export class MirrorRead {
     stream: ChangeStream,
     { cursor, signal, until }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
-    const { copier, observer } = this;
-    await this.#positions.load(copier.state);
-    yield* this.#passGaps(stream, stream.open(cursor));
-    this.#cursor = cursorWith(copier.state, cursorText(stream.cursor));
+    const { copier, observer } = this, stored = copier.state;
     const inTime = <T>(work: Promise<T>): Promise<T> =>
       answerOf(
         serverOf(this.#options),
         copyStepTimeoutMs,
         abortable(work, signal),
       );
+    await this.#positions.load(stored);
+    yield* this.#passGaps(stream, stream.open(cursor));
+    const log = await inTime(serverLogOf(this.#db));
+    const isAhead = await this.#delivered.begin(stored, log);
+    await using ending = new AsyncDisposableStack();
+    ending.defer(() => this.#delivered.end(this.#sent(stream)));
+    // After a gap, the copy has begun already.
+    if (isAhead && copier.state.offset === stored.offset) {
+      this.#stage.log.warn(
+        "All tables are copied again, because the server may lack transactions that were delivered before a failover",
+        { server_id: log.server },
+      );
+      this.#copyAll(stream);
+    }
+    this.#cursor = cursorWith(copier.state, cursorText(stream.cursor));
     // The rest of this transaction comes before the first step, and can start a cascade.
     if (stream.isInTransaction) await inTime(copier.loadGraph());
     const hasArrived = (): boolean =>
@@ -126,7 +145,17 @@ export class MirrorRead {
         yield mirrorGap(event, this.#stage);
       }
     }
-    if (!hasGap) return;
+    if (hasGap) this.#copyAll(stream);
+  }
+
+  /** The transactions that were read, and one that was sent in part. */
+  #sent(stream: ChangeStream): GtidSet {
+    const { last } = cursorIn(this.#cursor) ?? {};
+    return stream.cursor.done.union(GtidSet.parse(last?.gtid ?? ""));
+  }
+
+  #copyAll(stream: ChangeStream): void {
+    this.#delivered.forget();
     // An earlier read may have passed this gap, and died before it stored its cursor.
     const { state } = this.copier;
     this.copier.restart(
