@@ -22,6 +22,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       micro: ["bench", "-A", "tests/bench"],
       mirror: run("tests/bench/mirror_bench.ts"),
       "mirror-memory": run("tests/bench/mirror_memory.ts"),
+      mysql: run("tests/bench/mysql_bench.ts"),
       once: run("tests/bench/once_bench.ts"),
       parquet: run("tests/bench/parquet_bench.ts"),
       raft: run("tests/bench/raft_bench.ts"),

@@ -102,17 +102,27 @@ export async function changesJob(
       from generate_series(low, least(low + ${transactionRows}, ${total}) - 1) n;
       commit;
     end loop; end $$`);
+  await using router = await HostedRouter.start();
+  await applyLines(router, [
+    { connector: { postgres: { url, publication: name, slot: name } } },
+    { connector: { kafka: { brokers: [kafka.address], topic: name } } },
+  ]);
+  return await watchTopic(router, kafka, name, total);
+}
+
+/** Waits until the topic has the first orders, and checks them. */
+export async function watchTopic(
+  router: HostedRouter,
+  kafka: KafkaServer,
+  name: string,
+  total: number,
+): Promise<Figures> {
   const consumer = new Consumer({
     ...kafka.client,
     groupId: name,
     deserializers: stringDeserializers,
   });
   try {
-    await using router = await HostedRouter.start();
-    await applyLines(router, [
-      { connector: { postgres: { url, publication: name, slot: name } } },
-      { connector: { kafka: { brokers: [kafka.address], topic: name } } },
-    ]);
     const topics = [name];
     const figures = await watch(
       router,

@@ -55,6 +55,12 @@ export function mysqlMissing(flavor: Flavor): string | undefined {
   return existsSync(kinds[flavor].server) ? undefined : kinds[flavor].missing;
 }
 
+/** A table for `from`, whose column `n` has the numbers from 0 to `end - 1`. */
+export function numbersBelow(end: number): string {
+  const list = Array.from({ length: end }, (_, n) => n);
+  return `json_table('[${list}]', '$[*]' columns (n int path '$')) numbers`;
+}
+
 /** None of this is in the binlog, so a new server has no transactions. */
 const firstStatements = `set sql_log_bin = 0;
 create user if not exists admin identified by 'dolphin';
@@ -169,14 +175,21 @@ export class MySqlServer implements AsyncDisposable {
     return Number(await this.value(`select count(*) from ${table}`));
   }
 
+  /** The words that start the server's own client in batch mode, without an address. */
+  get clientCommand(): string[] {
+    return [
+      ...[kinds[this.flavor].client, "--no-defaults", "-uadmin", "-pdolphin"],
+      ...["--default-character-set=utf8mb4", "-BN", "shop"],
+    ];
+  }
+
   /** The output of the server's own client for a script, with tabs and without names of columns. */
   async client(script: string): Promise<string> {
     const path = `${this.folder}/${crypto.randomUUID()}.sql`;
     await Deno.writeTextFile(path, script);
     return await run("sh", [
-      ...["-c", `exec "$@" <${path}`, "sh", kinds[this.flavor].client],
-      ...["--no-defaults", `--socket=${this.socket}`, "-uadmin", "-pdolphin"],
-      ...["--default-character-set=utf8mb4", "-BN", "shop"],
+      ...["-c", `exec "$@" <${path}`, "sh", ...this.clientCommand],
+      `--socket=${this.socket}`,
     ]);
   }
 
