@@ -1,8 +1,9 @@
 /** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
 import { Connection, fetchV12, metadataV10 } from "@platformatic/kafka";
 import { identifier } from "../../../lib/connector/sql/clauses.ts";
+import type { Texts } from "../../contract/acceptance/mirror_subject.ts";
 import { KafkaServer } from "../servers/kafka.ts";
-import type { Target } from "./targets.ts";
+import type { Table, Target } from "./targets.ts";
 
 export interface Message {
   readonly partition: number;
@@ -82,6 +83,19 @@ export function compacted(messages: readonly Message[]): Message[] {
   return [...last.values()].filter(({ value }) => value !== undefined);
 }
 
+/** Numbers keep their digits. */
+function textsOf(json: string, columns: readonly string[]): Texts {
+  const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown };
+  const row = JSON.parse(
+    json,
+    (_, value, context?: { source: string }) =>
+      typeof value === "number" ? rawJSON(context!.source) : value,
+  );
+  return columns.map((column) => row[column] ?? null).map((value) =>
+    value === null || typeof value === "string" ? value : JSON.stringify(value)
+  );
+}
+
 export async function kafkaTarget(): Promise<Target> {
   const server = await KafkaServer.start();
   // The mirror creates the other topics. In these the broker compacts while the test runs.
@@ -92,15 +106,19 @@ export async function kafkaTarget(): Promise<Target> {
   };
   await server.createTopic("public.people", 3, settings);
   await server.createTopic("public.events", 2, settings);
+  const rowsOf = async ({ schema = "public", name }: Table) =>
+    compacted(
+      await messagesOf(server, `${schema}.${name.replace(/\W/g, "_")}`),
+    );
   return {
     connector: { kafka: { brokers: [server.address], mirror: true } },
     crash: () => server.restart(),
     // The only advice is a new copy.
     obey: () => Promise.resolve(false),
-    rows: async ({ name, columns }, source) => {
-      const messages = compacted(
-        await messagesOf(server, `public.${name.replace(/\W/g, "_")}`),
-      );
+    texts: async (table) =>
+      (await rowsOf(table)).map(({ value }) => textsOf(value!, table.columns)),
+    rows: async (table, source) => {
+      const { name, columns } = table, messages = await rowsOf(table);
       // The source's server turns the JSON into its own texts.
       const texts = columns.map((column) => `${identifier(column)}::text`);
       const rows = await source.unsafe(

@@ -8,17 +8,21 @@
  * Each round has `--scenes` groups of tables, and five kinds of migration for each.
  * With `--kinds PATTERN [--dumped] [--behind] [--18]`, each kind of migration whose name matches runs alone
  * and without crashes.
+ *
+ * `--source mysql` or `mariadb` reads that server instead, and adds failovers. It takes `--routers N`, and
+ * `--kinds PATTERN` limits its migrations.
  */
 import { parseArgs } from "node:util";
 import { assertEquals } from "@std/assert";
 import { type Random, seededRandom } from "../../../lib/base/random.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
-import { until } from "../../fixtures/time/until.ts";
+import { flavors, mysqlMissing } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
+import { runFromMySql } from "./from_mysql/rounds.ts";
 import { runEachKind } from "./migrations/each_kind.ts";
 import { churnSql, drawScenes, type Scene } from "./migrations/scene.ts";
-import { RunningMirror } from "./running_mirror.ts";
+import { postgresSource, RunningMirror, type Step } from "./running_mirror.ts";
 import { targets } from "./targets.ts";
 import { Workload } from "./workload.ts";
 
@@ -28,6 +32,8 @@ const { values: flags } = parseArgs({
     rounds: { type: "string", default: "2" },
     rows: { type: "string", default: "12000" },
     scenes: { type: "string", default: "4" },
+    source: { type: "string", default: "postgres" },
+    routers: { type: "string", default: "1" },
     target: { type: "string" },
     kinds: { type: "string" },
     dumped: { type: "boolean", default: false },
@@ -36,13 +42,31 @@ const { values: flags } = parseArgs({
   },
 });
 const transactionsInRound = 600;
-const writers = 3;
 
-const missing = postgresMissing ?? postgres18Missing;
+const flavor = flavors.find((it) => it === flags.source);
+if (!flavor && flags.source !== "postgres") {
+  throw new Error(
+    `--source must be postgres, mysql or mariadb, not "${flags.source}"`,
+  );
+}
+if (!flavor && flags.routers !== "1") {
+  throw new Error("--routers needs --source mysql or mariadb");
+}
+const missing = flavor
+  ? mysqlMissing(flavor)
+  : postgresMissing ?? postgres18Missing;
 if (missing) throw new Error(missing);
 console.log(`SEED ${flags.seed}`);
 for (const name of flags.target ? [flags.target] : Object.keys(targets)) {
-  if (flags.kinds) await runKinds(name, flags[18] ? 18 : undefined);
+  if (flavor) {
+    await runFromMySql(flavor, name, {
+      seed: Number(flags.seed),
+      rounds: Number(flags.rounds),
+      rows: Number(flags.rows),
+      routers: Number(flags.routers),
+      kinds: new RegExp(flags.kinds ?? ""),
+    });
+  } else if (flags.kinds) await runKinds(name, flags[18] ? 18 : undefined);
   else for (const version of [undefined, 18] as const) await run(name, version);
 }
 
@@ -85,7 +109,12 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   await target.restore?.(await source.dumpSchema());
   await create(1);
   await workload.create();
-  const mirror = new RunningMirror("shop", source, target, router);
+  const mirror = new RunningMirror(
+    "shop",
+    postgresSource(source),
+    target,
+    router,
+  );
   await mirror.apply();
   await mirror.begun();
   const crashes = [
@@ -97,21 +126,8 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   for (let round = 1; round <= Number(flags.rounds); round++) {
     const playing = scenes.splice(0, inRound);
     const steps = stepsOf(random, workload, playing, crashes, mirror);
-    const queue = steps.values();
-    let crashing = Promise.resolve();
-    await Promise.all(Array.from({ length: writers }, async () => {
-      for (const step of queue) {
-        if (typeof step !== "string") {
-          await (crashing = crashing.then(step));
-          continue;
-        }
-        await workload.run(step);
-        // Without this wait, the writes would be over before a crashed part is back.
-        await crashing;
-        await until(() => mirror.isStreaming());
-      }
-    }));
     try {
+      await mirror.play(steps, (text) => workload.run(text));
       await mirror.equal();
     } catch (error) {
       console.error(router.process.lines.join("\n"));
@@ -128,9 +144,6 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   const { stdout } = await router.ctl("letters", "list", "-o", "json");
   assertEquals(JSON.parse(stdout), []);
 }
-
-/** A text is a transaction that may fail. The other steps run one after the other. */
-type Step = string | (() => Promise<void>);
 
 function stepsOf(
   random: Random,

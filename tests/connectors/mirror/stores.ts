@@ -16,8 +16,6 @@ import { SqliteFile } from "../sqlite/file.ts";
 import type { Table, Target } from "./targets.ts";
 
 export interface StoreTarget extends Target {
-  /** The stored texts of a table of the schema `public`. */
-  texts(table: Table): Promise<readonly Texts[]>;
   /** The highest value of a column, by a query of the target. */
   highest(table: string, column: string): Promise<string>;
 }
@@ -80,8 +78,8 @@ function storeOf(
   connector: string,
   copies: Copies,
 ): Pick<StoreTarget, "connector" | "texts" | "rows" | "obey"> {
-  const texts = async ({ name, columns }: Table) =>
-    await copies.read({ schema: "public", name }, columns);
+  const texts = async ({ schema = "public", name, columns }: Table) =>
+    await copies.read({ schema, name }, columns);
   return {
     connector: { [connector]: { ...copies.options, mirror: true } },
     texts,

@@ -1,13 +1,16 @@
 /** The targets of the random test. A new mirror needs one more entry in `targets`. */
 import type postgres from "postgres";
 import { identifier } from "../../../lib/connector/sql/clauses.ts";
+import type { Texts } from "../../contract/acceptance/mirror_subject.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { kafkaTarget } from "./kafka.ts";
 import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 import { constrainedTables } from "./workload.ts";
 
-/** A table of the source's schema `public`, as it is now. */
+/** A table of the source, as it is now. */
 export interface Table {
+  /** @default "public" */
+  readonly schema?: string;
   readonly name: string;
   readonly columns: readonly string[];
 }
@@ -21,6 +24,8 @@ export interface Target extends AsyncDisposable {
   crash(): Promise<void>;
   /** The rows in any order, each as in `rowsOf`. It may reject while the table is missing. */
   rows(table: Table, source: postgres.Sql): Promise<readonly string[]>;
+  /** The same rows with the texts that the target has. */
+  texts(table: Table): Promise<readonly Texts[]>;
   /** Takes the advice of a stop. False if it has none. A target without this method must never stop. */
   obey?(trouble: string): Promise<boolean>;
   /** Runs the output of `pg_dump --schema-only`. */
@@ -37,6 +42,14 @@ export const targets: Record<string, (version?: 18) => Promise<Target>> = {
       connector: { postgres: { url: server.url, mirror: true } },
       crash: () => server.crash(),
       rows: (table) => rowsOf(server.sql, table),
+      texts: ({ schema = "public", name, columns }) =>
+        server.sql.begin(async (sql) => {
+          await sql`set local timezone = 'UTC'`;
+          const texts = columns.map((column) => `${identifier(column)}::text`);
+          return await sql.unsafe(
+            `select ${texts} from ${schema}.${identifier(name)}`,
+          ).values();
+        }),
       restore: (script) => server.restore(script),
       [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
     };
@@ -87,20 +100,27 @@ export async function difference(
   const plain = (row: string): string =>
     target.lacksNegativeZero ? row.replaceAll('"-0"', '"0"') : row;
   for (const table of await tablesOf(sql, prefix)) {
-    const wanted = new Set((await rowsOf(sql, table)).map(plain));
+    const wanted = (await rowsOf(sql, table)).map(plain);
     const rows = await target.rows(table, sql).catch((error: Error) => error);
     if (rows instanceof Error) return `${table.name}: ${rows.message}`;
-    const found = new Set(rows.map(plain));
-    const missing = wanted.difference(found), extra = found.difference(wanted);
-    if (missing.size + extra.size === 0 && rows.length === wanted.size) {
-      continue;
-    }
-    const some = (set: Set<string>) =>
-      [set.size, ...set.values().take(3).map((row) => row.slice(0, 300))].join(
-        "\n  ",
-      );
-    return `${table.name} has ${rows.length} of ${wanted.size} rows\nmissing: ${
-      some(missing)
-    }\nextra: ${some(extra)}`;
+    const differs = rowDifference(table.name, wanted, rows.map(plain));
+    if (differs) return differs;
   }
+}
+
+/** Undefined if both lists have the same rows, in any order. */
+export function rowDifference(
+  table: string,
+  sourceRows: readonly string[],
+  rows: readonly string[],
+): string | undefined {
+  const wanted = new Set(sourceRows), found = new Set(rows);
+  const missing = wanted.difference(found), extra = found.difference(wanted);
+  if (missing.size + extra.size === 0 && rows.length === wanted.size) return;
+  const some = (set: Set<string>) =>
+    [set.size, ...[...set].sort().slice(0, 3).map((row) => row.slice(0, 300))]
+      .join("\n  ");
+  return `${table} has ${rows.length} of ${wanted.size} rows\nmissing: ${
+    some(missing)
+  }\nextra: ${some(extra)}`;
 }

@@ -1,4 +1,4 @@
-/** MySQL and MariaDB as the source of a mirror. `SEED` chooses the random writes, and the argument `long` makes more. */
+/** MySQL and MariaDB as the source of a mirror. `SEED` chooses the random writes, and the argument `long` runs `verify` 20 times. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -36,10 +36,9 @@ for (const flavor of flavors) {
     mysqlMissing(flavor) ?? postgresMissing,
     `a mirror of ${flavor}`,
     async (t) => {
-      await using primary = await MySqlServer.start(flavor);
+      await using source = await MySqlServer.start(flavor);
       await using target = await PostgresServer.start();
       await using router = await HostedRouter.start();
-      let source = primary;
       let cascades: string | undefined;
       const apply = () =>
         router.apply(JSON.stringify({
@@ -298,43 +297,6 @@ for (const flavor of flavors) {
           );
           assertEquals((await verify())[1], []);
           assertEquals(await atTarget(query), ["2,"]);
-        },
-      );
-
-      await t.step(
-        `ends equal after kills and a failover, with seed ${seed}`,
-        async () => {
-          await using replica = await source.startReplica();
-          const failOver = async () => {
-            await replica.catchUp(source);
-            await source.kill();
-            await replica.promote();
-            source = replica;
-            await apply();
-          };
-          const crashes = [
-            () => router.restart(),
-            () => source.restart(),
-            () => target.crash(),
-          ];
-          for (
-            const crash of [
-              ...Array(isLong ? 5 : 1).fill(crashes).flat(),
-              failOver,
-            ]
-          ) {
-            await source.query("alter table items modify n bigint");
-            for (
-              let count = 20 + below(60);
-              count > 0;
-              count--
-            ) {
-              await write();
-            }
-            await crash();
-          }
-          for (let count = 0; count < 20; count++) await write();
-          await has(items);
         },
       );
     },

@@ -3,7 +3,7 @@
 import { messageOf } from "../../../../lib/base/errors.ts";
 import type { HostedRouter } from "../../../fixtures/routers/hosted_router.ts";
 import type { PostgresServer } from "../../servers/postgres.ts";
-import { RunningMirror } from "../running_mirror.ts";
+import { postgresSource, RunningMirror } from "../running_mirror.ts";
 import type { Target } from "../targets.ts";
 import { churnSql, kinds, Scene } from "./scene.ts";
 
@@ -34,7 +34,12 @@ export async function runEachKind(
   await Promise.all(Array.from({ length: pipelinesAtOnce }, async () => {
     for (const scene of queue) {
       const { name: id, kindNames: [kind] } = scene;
-      const mirror = new RunningMirror(id, source, target, router, id);
+      const mirror = new RunningMirror(
+        id,
+        postgresSource(source, id),
+        target,
+        router,
+      );
       const churn = async () => {
         for (const seed of [2, 3, 4, 6]) await run(scene.churn(seed));
       };
