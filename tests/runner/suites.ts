@@ -89,6 +89,8 @@ export const extraFiles: readonly string[] = [
   "connectors/mirror/opensearch_mirror",
   "connectors/mirror/sqlite_mirror",
   "connectors/mirror/verify",
+  "connectors/mysql/targets",
+  "connectors/mysql/traps",
   "contract/new_connectors",
   "integration/cluster_letters",
 ].map((name) => `tests/${name}_test.ts`);

@@ -131,6 +131,7 @@ async function assertValues(
   const wrong: string[] = [];
   for (const [n, [type, json]] of all.entries()) {
     const rows = await server.query<{ v: string }>(
+      "set sql_mode = ''",
       `select convert(concat(${json}) using utf8mb4) v from v${n} order by n`,
     );
     const pairs = rows.flatMap(({ v }, i) => [
@@ -156,6 +157,10 @@ async function assertValues(
 }
 
 testOnBoth("the values of a source", async (server, t) => {
+  // The server's defaults must not reach a value.
+  await server.query(
+    "set global time_zone = '+05:30', global sql_mode = 'ansi_quotes,pad_char_to_full_length'",
+  );
   const source = await Source.started(server), { flavor } = server;
 
   await t.step("gives each type the value of select", async () => {

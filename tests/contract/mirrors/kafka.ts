@@ -30,7 +30,13 @@ export function kafkaCopies(server: KafkaServer): Copies {
     named: (table) => ({ topic: topicOf(table) }),
     read: async (table, columns) =>
       compacted(await messagesOf(server, topicOf(table))).map(({ value }) => {
-        const row = JSON.parse(value!);
+        const row = JSON.parse(
+          value!,
+          (_, each, context?: { source?: string }) =>
+            typeof each === "number" && Math.abs(each) >= 2 ** 53
+              ? context!.source
+              : each,
+        );
         return columns.map((column) => row[column]?.toString() ?? null);
       }),
     occupy: (table) =>
