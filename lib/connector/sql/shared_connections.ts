@@ -2,6 +2,7 @@
 import type { Code } from "../../base/errors.ts";
 import type { Connections } from "../connection/pool.ts";
 import { type Session, sessionWrite } from "../connection/session_writer.ts";
+import type { StageContext, Writer } from "../contract.ts";
 import type { TargetDriver } from "../names/target_writer.ts";
 import { FieldWarnings } from "./field_warnings.ts";
 
@@ -43,4 +44,19 @@ export function sharedConnections<Options, Connection extends object>(
     },
     close: () => connections.close(),
   };
+}
+
+/** The writer of a stage with one table. It owns the connections. */
+export async function openOneTable<Options>(
+  tables: Required<TargetDriver<Options>>,
+  options: Options,
+  stage: StageContext,
+): Promise<Writer> {
+  try {
+    await tables.check(options, stage);
+    return { ...await tables.open(options, stage), close: tables.close };
+  } catch (error) {
+    await tables.close();
+    throw error;
+  }
 }

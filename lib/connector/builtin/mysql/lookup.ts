@@ -6,6 +6,7 @@ import type { FieldPacket } from "mysql2";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type Log, warningOnce } from "../../../base/log.ts";
 import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
+import { inHalves } from "../../sql/halves.ts";
 import { severalRows } from "../../sql/lookup_options.ts";
 import { parametersIn, subquery } from "../../sql/lookup_query.ts";
 import { zeroDateWarning } from "./changed_values.ts";
@@ -103,11 +104,7 @@ class LookupSession {
         ];
       }
     }
-    const half = keys.length >> 1;
-    return [
-      ...await this.#inHalves(keys.slice(0, half)),
-      ...await this.#inHalves(keys.slice(half)),
-    ];
+    return (await inHalves(keys, (half) => this.#inHalves(half))).flat();
   }
 
   async #rows(keys: readonly LookupKey[]): Promise<Found[]> {

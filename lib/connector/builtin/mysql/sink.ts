@@ -3,7 +3,10 @@ import { Code } from "../../../base/errors.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
 import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
 import { withReplace } from "../../sql/replace/draft_writer.ts";
-import { sharedConnections } from "../../sql/shared_connections.ts";
+import {
+  openOneTable,
+  sharedConnections,
+} from "../../sql/shared_connections.ts";
 import { keyWarnings } from "../../sql/table.ts";
 import { TableKeeper } from "../../sql/table_keeper.ts";
 import { type Connection, quoted, withConnection } from "./connection.ts";
@@ -27,16 +30,7 @@ const oneTable: SinkDriver<SinkOptions> = {
       await tables.close();
     }
   },
-  async open(options, stage) {
-    const tables = share(options, stage);
-    try {
-      await tables.check(options, stage);
-      return { ...await tables.open(options, stage), close: tables.close };
-    } catch (error) {
-      await tables.close();
-      throw error;
-    }
-  },
+  open: (options, stage) => openOneTable(share(options, stage), options, stage),
 };
 
 export const driver: SinkDriver<SinkOptions> = withTargets(

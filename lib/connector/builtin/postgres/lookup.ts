@@ -6,6 +6,7 @@ import postgres from "postgres";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type Log, warningOnce } from "../../../base/log.ts";
 import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
+import { inHalves } from "../../sql/halves.ts";
 import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";
 import {
@@ -97,11 +98,8 @@ class LookupSession {
       if (keys.length === 0 || !isOfKey(error)) throw error;
       if (keys.length === 1) return [await this.#verdict(keys, error)];
     }
-    const half = keys.length >> 1;
-    return [
-      ...await this.#inHalves(keys.slice(0, half), timeoutMs),
-      ...await this.#inHalves(keys.slice(half), timeoutMs),
-    ];
+    return (await inHalves(keys, (half) => this.#inHalves(half, timeoutMs)))
+      .flat();
   }
 
   /** No row has a key that its type cannot hold, so that is a miss. */

@@ -3,14 +3,18 @@
  * If the server refuses a row, the sink inserts the batch in halves until that row fails alone.
  */
 import { systemClock } from "../../../base/clock.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
+import { Code } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { SessionCall } from "../../connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
 import type { TargetDriver } from "../../names/target_writer.ts";
 import type { FieldWarnings } from "../../sql/field_warnings.ts";
-import { sharedConnections } from "../../sql/shared_connections.ts";
+import { inHalves } from "../../sql/halves.ts";
+import {
+  openOneTable,
+  sharedConnections,
+} from "../../sql/shared_connections.ts";
 import { TableChanged, type TableKeeper } from "../../sql/table_keeper.ts";
 import { BatchCopy, isLarge } from "./copied_rows.ts";
 import {
@@ -45,16 +49,7 @@ import { type PostgresColumn, type Rows, versionSql } from "./table.ts";
 export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage) =>
     withDatabase(options, (sql) => checkSink(sql, options, stage)),
-  open: async (options, stage) => {
-    const tables = share(options, stage);
-    try {
-      await tables.check(options, stage);
-      return { ...await tables.open(options, stage), close: tables.close };
-    } catch (error) {
-      await tables.close();
-      throw error;
-    }
-  },
+  open: (options, stage) => openOneTable(share(options, stage), options, stage),
 };
 
 export function share(
@@ -205,13 +200,11 @@ class TableSession {
         throw isChanged ? new TableChanged(indexes[0]) : fault;
       }
       if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
-      const half = indexes.length >> 1;
-      await this.#writeInHalves(rows, indexes.slice(0, half), call);
-      // A timeout could cut a COMMIT, and the rows of that transaction would be written again.
-      if (systemClock.monotonicMs() > this.#searchEndMs) {
-        throw new ConveyorError(Code.Unavailable, "The batch needs more time");
-      }
-      await this.#writeInHalves(rows, indexes.slice(half), call);
+      await inHalves(
+        indexes,
+        (half) => this.#writeInHalves(rows, half, call),
+        this.#searchEndMs,
+      );
     }
   }
 

@@ -5,6 +5,7 @@ import type { BatchView } from "../../../../data/batch_view.ts";
 import type { SessionCall } from "../../../connection/session_writer.ts";
 import type { StageContext } from "../../../contract.ts";
 import type { FieldWarnings } from "../../../sql/field_warnings.ts";
+import { inHalves } from "../../../sql/halves.ts";
 import type { Rows } from "../../../sql/rows.ts";
 import { TableChanged, TableKeeper } from "../../../sql/table_keeper.ts";
 import type { Connection } from "../connection.ts";
@@ -109,13 +110,11 @@ export class TableSession {
           ),
         );
       }
-      const half = indexes.length >> 1;
-      await this.#writeInHalves(rows, indexes.slice(0, half), call);
-      // A timeout could cut a COMMIT, and the rows of that transaction would be written again.
-      if (systemClock.monotonicMs() > this.#searchEndMs) {
-        throw new ConveyorError(Code.Unavailable, "The batch needs more time");
-      }
-      await this.#writeInHalves(rows, indexes.slice(half), call);
+      await inHalves(
+        indexes,
+        (half) => this.#writeInHalves(rows, half, call),
+        this.#searchEndMs,
+      );
     }
   }
 
