@@ -255,6 +255,8 @@ export interface WriteCall {
    * or commits records.
    */
   readonly checkLease?: (() => Promise<void>) | undefined;
+  /** A driver calls it if it gives up a request that the server may still apply, as after a cut connection. */
+  readonly lostAnswer?: (() => void) | undefined;
 }
 
 /** The records from index `from` to before `to` were not written. */

@@ -1,7 +1,12 @@
 /**
- * Goal: a write that its target applies after newer ones is not silent. Its router has died, or the write has timed out.
+ * Goal: a write that its target applies after newer ones is not silent. Its router has died, the write has timed out,
+ * or its connection was cut.
  * Method: three routers send numbers to HTTP servers. Each server applies one request only after the last number.
  */
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { json } from "node:stream/consumers";
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { onLoopback } from "../fixtures/routers/hosted_router.ts";
@@ -19,19 +24,30 @@ class LateTarget implements AsyncDisposable {
   /** True once the delayed request has arrived. */
   hasDelayed = false;
   readonly #lastApplied = Promise.withResolvers<void>();
-  readonly #server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    async (request) => {
-      const { n } = await request.json();
+  readonly #server: Server;
+
+  private constructor(cuts: boolean) {
+    this.#server = createServer(async (request, response) => {
+      const { n } = await json(request) as { n: number };
       if (n === delayed && !this.hasDelayed) {
         this.hasDelayed = true;
+        if (cuts) request.socket.destroy();
         await this.#lastApplied.promise;
       }
       this.applied.push(n);
       if (n === count) this.#lastApplied.resolve();
-      return new Response();
-    },
-  );
+      // If a reused connection is cut, the runtime repeats the request by itself.
+      if (cuts) response.setHeader("connection", "close");
+      response.end();
+    });
+  }
+
+  /** With `cuts`, the connection of the delayed request ends at once. */
+  static async start({ cuts = false } = {}): Promise<LateTarget> {
+    const target = new LateTarget(cuts);
+    await once(target.#server.listen(0, "127.0.0.1"), "listening");
+    return target;
+  }
 
   /** The numbers from the first arrival of the last one on. */
   get ending(): readonly number[] {
@@ -41,7 +57,8 @@ class LateTarget implements AsyncDisposable {
 
   /** `linger` decides whether the delayed request has others in its call, so that the connector still answers. */
   pipeline(id: string, timeout: string, linger = "0s"): string {
-    const url = `http://127.0.0.1:${this.#server.addr.port}`;
+    const { port } = this.#server.address() as AddressInfo;
+    const url = `http://127.0.0.1:${port}`;
     return `
       id: ${id}
       enabled: true
@@ -56,7 +73,8 @@ class LateTarget implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#lastApplied.resolve();
-    await this.#server.shutdown();
+    this.#server.close().closeAllConnections();
+    await once(this.#server, "close");
   }
 }
 
@@ -85,9 +103,14 @@ async function withLateWrites(
         ),
     );
   };
-  await using slow = new LateTarget(), killed = new LateTarget();
+  await using slow = await LateTarget.start(),
+    killed = await LateTarget.start();
+  await using cut = await LateTarget.start({ cuts: true });
   await cluster.apply(slow.pipeline("slow", "3s", "1s"));
+  await cluster.apply(cut.pipeline("cut", "3s"));
   await judged(slow, "slow");
+  await judged(cut, "cut");
+  await cluster.ctl("disable", "cut");
   await cluster.ctl("disable", "slow");
   await until(async () => (await readersOf(cluster)).length === 0);
 

@@ -16,7 +16,8 @@ export interface Session {
   close(): void | Promise<void>;
 }
 
-export interface SessionCall extends Pick<WriteCall, "checkLease"> {
+export interface SessionCall
+  extends Pick<WriteCall, "checkLease" | "lostAnswer"> {
   /** The session is closed if the write takes longer. */
   readonly timeoutMs: number;
   /** Reports that these records are durable already. The list must not change afterwards. */
@@ -47,11 +48,12 @@ export function sessionWrite<Connection>(
   sessionOn: (connection: Connection) => Pick<Session, "write">,
   lateCode?: Code,
 ): Writer["write"] {
-  return async (batch, { timeoutMs, signal, checkLease }) => {
+  return async (batch, { timeoutMs, signal, checkLease, lostAnswer }) => {
     const settled: (readonly number[])[] = [];
     const refusals: Failure[] = [];
     const reports: Omit<SessionCall, "timeoutMs"> = {
       checkLease,
+      lostAnswer,
       written: (indexes) => void settled.push(indexes),
       refuse: (i, refusal) => {
         settled.push([i]);

@@ -230,7 +230,8 @@ export class DriverHost implements DriverCalls {
     if (checkLease) await checkLease();
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
-    const call = { ...callOf(request, signal), checkLease };
+    const lostAnswer = () => this.#router.notify("lostAnswer", undefined);
+    const call = { ...callOf(request, signal), checkLease, lostAnswer };
     const failures = await this.#fallback!.write(writer, batch, call).catch(
       (thrown) => {
         if (thrown instanceof ConveyorError) throw thrown;

@@ -179,6 +179,8 @@ export interface RouterCalls {
   offer(batches: readonly OfRead<SentBatch>[]): void;
   /** 0 or less if the lease has ended. */
   leaseLeftMs(id: string): number;
+  /** As in WriteCall. It comes before the answer of the write. */
+  lostAnswer(): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   advanceCursors(

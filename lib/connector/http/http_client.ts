@@ -32,8 +32,9 @@ export interface HttpRequest {
   readonly signal?: AbortSignal;
   /** On the monotonic clock. @default 30 s from now */
   readonly deadlineMs?: number;
-  /** As in WriteCall. */
+  /** These two are those of WriteCall. */
   readonly checkLease?: (() => Promise<void>) | undefined;
+  readonly lostAnswer?: (() => void) | undefined;
 }
 
 const pools = new Shared<HttpPool>();
@@ -70,6 +71,8 @@ export class HttpClient implements Disposable {
     using _ = await takeTurn(url.origin, httpRequestsAtOnceMax, request.signal);
     if (request.checkLease) await request.checkLease();
     const answer = await this.#exchange(url, request);
+    // A proxy has given up, and the server behind it may go on.
+    if (answer.status === 502 || answer.status === 504) request.lostAnswer?.();
     if (isTemporary(answer.status)) {
       const asked = answer.headers.get("retry-after");
       const untilMs = systemClock.monotonicMs() +
@@ -140,6 +143,9 @@ export class HttpClient implements Disposable {
           /^error sending request.*?: /,
           "",
         );
+      // The runtime names the step only in its message.
+      const isUnsent = reason.includes("client error (Connect)");
+      if (!isUnsent) request.lostAnswer?.();
       throw new ConveyorError(
         over.signal.aborted ? Code.DeadlineExceeded : Code.Unavailable,
         `Cannot reach ${origin}: ${reason}`,

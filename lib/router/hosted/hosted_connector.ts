@@ -44,9 +44,10 @@ export class HostedConnector {
   async call<Name extends keyof DriverCalls>(
     name: Name,
     request: Parameters<DriverCalls[Name]>[0],
-    { timeoutMs, signal }: {
+    { timeoutMs, signal, lostAnswer }: {
       readonly timeoutMs: number | undefined;
       readonly signal?: AbortSignal;
+      readonly lostAnswer?: () => void;
     },
   ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
     const started = this.#started();
@@ -66,12 +67,14 @@ export class HostedConnector {
       });
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
+    const { lostAnswers } = driver;
     try {
       return await driver.call(name, request, call.signal);
     } catch (error) {
       await this.#followSecrets(driver, error);
       throw error;
     } finally {
+      if (driver.lostAnswers > lostAnswers) lostAnswer?.();
       signal?.removeEventListener("abort", abort);
       if (cancel) cancel();
     }

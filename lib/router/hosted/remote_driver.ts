@@ -76,6 +76,8 @@ export type ConnectorStage = StageName & ConnectorSettings;
 
 export class RemoteDriver implements Tenant {
   readonly secrets: Secrets;
+  /** Counts the requests that the driver has given up, and that its server may still apply. */
+  lostAnswers = 0;
   readonly pool: string | undefined;
   readonly #worker: ConnectorWorker;
   readonly #link: Link<RouterCalls, DriverCalls>;
@@ -113,6 +115,7 @@ export class RemoteDriver implements Tenant {
     }
     this.crashed = (crash) => {
       if (this.#endedBy) return;
+      this.lostAnswers++;
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
@@ -145,6 +148,7 @@ export class RemoteDriver implements Tenant {
         ),
       countValues: ({ kind, count }) => values.add(stage, kind, count),
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
+      lostAnswer: () => void this.lostAnswers++,
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

@@ -38,6 +38,8 @@ interface Backlog {
   failure?: unknown;
   /** True if the broker may have stored that chunk anyway. */
   isInDoubt?: boolean;
+  /** True if a request with the first chunk may still be on its way. */
+  isUnanswered?: boolean;
   /** Times in a row that the broker closed the connection at the chunk. */
   cuts?: number;
   /** Ends the write, once the answers for the other partitions are noted. */
@@ -118,6 +120,13 @@ export class IdempotentProducer implements Session {
         { topic, chunks },
       ) => [topic.name, messages.timesMs[chunks[0]![0]!]!]),
     );
+    // Only this producer's numbers keep a broker from appending a late chunk.
+    using ending = new DisposableStack();
+    ending.defer(() => {
+      if (backlogs.some(({ isUnanswered }) => isUnanswered)) {
+        call.lostAnswer?.();
+      }
+    });
     while (backlogs.length > 0) {
       const byLeader = Map.groupBy(
         backlogs,
@@ -224,6 +233,7 @@ export class IdempotentProducer implements Session {
       for (const backlog of backlogs) {
         backlog.failure = error;
         backlog.isInDoubt ||= isSent;
+        backlog.isUnanswered ||= isSent;
         const isCut = isSent && silenceOf(error) === "closed";
         backlog.cuts = isCut ? (backlog.cuts ?? 0) + 1 : 0;
         if (backlog.cuts < kafkaCutsMax) continue;
@@ -251,7 +261,7 @@ export class IdempotentProducer implements Session {
     if (errorCode === 0) {
       const next = (this.#sequences.get(backlog.key) ?? 0) + chunk.length;
       this.#sequences.set(backlog.key, next % 2 ** 31);
-      backlog.isInDoubt = false;
+      backlog.isInDoubt = backlog.isUnanswered = false;
       return written(chunk);
     }
     const error = new ProtocolError(

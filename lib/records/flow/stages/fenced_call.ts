@@ -22,16 +22,22 @@ export function fencedCall(
   if (cancel) signal.addEventListener("abort", cancel);
   const end = beginCall(stage, instance, fences, cancel);
   const startMs = clock.monotonicMs();
+  let isLost = false;
   const ended = (how: CallEnd): void => {
     if (cancel) signal.removeEventListener("abort", cancel);
     const share = (clock.monotonicMs() - startMs) / timeoutMs;
-    end(hasTimedOut(stage, how === "answered", share) ? "unanswered" : how);
+    isLost ||= hasTimedOut(stage, how === "answered", share);
+    end(isLost ? "unanswered" : how);
   };
   // All open fences of a router have the same lease.
   const { lease } = fences[0]!;
   const answer = instance.port.call(request, {
     ...limits,
     signal: untimed?.signal ?? signal,
+    lostAnswer: () => {
+      isLost = true;
+      limits.lostAnswer?.();
+    },
     ...lease.leftMs() < Infinity && { lease },
   });
   answer.then(
@@ -56,7 +62,7 @@ export function hasTimedOut(
 }
 
 /** A service goes on with a call although its connection is lost, or a proxy has given up. */
-function mayStillRun(error: unknown): boolean {
+export function mayStillRun(error: unknown): boolean {
   return error instanceof UnansweredError &&
     (error.reason === "lost" || error.reason === "proxy");
 }

@@ -59,14 +59,14 @@ export function warnOfLate(
   );
 }
 
-/** Warns of the first write that has timed out, and again whenever their number has grown tenfold. */
-export function warnOfTimeouts(
+/** Warns of the first write without an answer, and again whenever their number has grown tenfold. */
+export function warnOfUnanswered(
   { run: { context, pipeline }, settings }: StageScope,
   writes: number,
 ): void {
   if (!Number.isInteger(Math.log10(writes))) return;
   (context.ports.warn ?? log.warn)(
-    "Write timed out: its target can still apply it, after newer records",
+    "Write got no answer: its target can still apply it, after newer records",
     { pipeline: pipeline.id, stage: settings.id, writes },
   );
 }

@@ -5,8 +5,13 @@
  */
 import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
-import type { Fence } from "../acks/fence.ts";
-import { fencedCall, hasTimedOut, isWrite } from "./fenced_call.ts";
+import type { CallEnd, Fence } from "../acks/fence.ts";
+import {
+  fencedCall,
+  hasTimedOut,
+  isWrite,
+  mayStillRun,
+} from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
@@ -21,7 +26,7 @@ import {
   busyPauseMs,
   unavailableAfterFailures,
 } from "../../limits.ts";
-import { warnOfTimeouts } from "./record_reports.ts";
+import { warnOfUnanswered } from "./record_reports.ts";
 import type { StageScope } from "./stage_scope.ts";
 
 /** The instance to call, the time to wait for one that failed or is busy, or none if no instance is registered. */
@@ -56,7 +61,7 @@ export class StageService<Kind extends ServedKind> {
   #recordsMax = Infinity;
   /** The limit before calls failed. It is restored if a record was the cause and not the size. */
   #recordsMaxBefore: number | undefined;
-  #timedOutWrites = 0;
+  #unansweredWrites = 0;
   /** Dead letters without proof since the last success. */
   unproven = 0;
 
@@ -200,35 +205,41 @@ export class StageService<Kind extends ServedKind> {
     const lastPass = this.#passes.get(id);
     const call = { instance, startMs: clock.monotonicMs(), lastPass };
     const number = calls.begin(id);
+    let isLost = false;
     fencedCall(this.#stage, instance, request, {
       records,
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: run.signalFor(hasTimeout),
+      lostAnswer: () => isLost = true,
     }, fences).then((answer) => {
       calls.end(id);
-      this.#noteTimeout(call, true);
+      this.#noteEnd(call, isLost ? "unanswered" : "answered");
       answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
-      this.#noteTimeout(call, false);
+      this.#noteEnd(
+        call,
+        isLost || mayStillRun(error) ? "unanswered" : "failed",
+      );
       failed(error, call, mayBeOthers);
     });
   }
 
-  #noteTimeout(
+  #noteEnd(
     { instance, startMs }: EndedCall<Kind>,
-    isAnswered: boolean,
+    how: CallEnd,
   ): void {
     const stage = this.#stage, { run, settings, hasTimeout } = stage;
     if (!hasTimeout || settings.onlyAppends || !isWrite(stage, instance)) {
       return;
     }
     const ms = run.context.ports.clock.monotonicMs() - startMs;
-    if (hasTimedOut(stage, isAnswered, ms / settings.retry.attemptTimeoutMs)) {
-      warnOfTimeouts(stage, ++this.#timedOutWrites);
+    const share = ms / settings.retry.attemptTimeoutMs;
+    if (how === "unanswered" || hasTimedOut(stage, how === "answered", share)) {
+      warnOfUnanswered(stage, ++this.#unansweredWrites);
     }
   }
 

@@ -233,7 +233,7 @@ Deno.test("Flow warns of a write that has timed out, unless the sink drops repea
     world.time.pass(120_000);
     assertEquals(source.outcomes(), ["Accepted"]);
     assertEquals(
-      world.warnings.filter(({ message }) => /timed out/.test(`${message}`))
+      world.warnings.filter(({ message }) => /got no answer/.test(`${message}`))
         .map(({ writes }) => writes),
       exactlyOnce ? [] : [1],
     );
