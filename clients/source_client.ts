@@ -146,7 +146,7 @@ export class SourceClient implements AsyncDisposable {
     this.#stall = new StallNotice(() =>
       log.info("Waiting for acks", {
         source: sourceId,
-        reason: this.refusal ?? '"ctl status" shows why the records wait',
+        reason: this.refusal ?? '"conveyor status" shows why the records wait',
       })
     );
   }

@@ -16,7 +16,7 @@ export const accessSettings: readonly Setting[] = [
     option: "access.tokens",
     rule: { kind: "file" },
     help:
-      'roles of tokens and certificates; "ctl token create" writes the file',
+      'roles of tokens and certificates; "conveyor token create" writes the file',
   },
   {
     key: "access.tokens",

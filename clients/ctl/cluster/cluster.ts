@@ -127,7 +127,9 @@ async function moveLetters(
   } catch (error) {
     const { code, message } = asConveyorError(error);
     if (code === Code.FailedPrecondition && mayLose) {
-      note(`Warning: dead letters are lost; "ctl gaps" lists them. ${message}`);
+      note(
+        `Warning: dead letters are lost; "conveyor gaps" lists them. ${message}`,
+      );
     } else if (code === Code.Unimplemented) {
       note(
         "Warning: the router is too old to move dead letters; an old leader removes a node with them",

@@ -57,7 +57,7 @@ export async function trace(
     `Cannot find record ${sequenceNumber} in partition ${partition} of source ${
       quote(sourceId)
     }: ` +
-      'it is neither in flight nor settled. "ctl offsets" shows the partitions of a source',
+      'it is neither in flight nor settled. "conveyor offsets" shows the partitions of a source',
   );
 }
 

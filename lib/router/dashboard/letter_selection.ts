@@ -115,6 +115,6 @@ export async function onRouters(
 export function routerFailure(nodeId: number, error: unknown): string {
   const { code, message } = asConveyorError(error);
   return code === Code.Unimplemented
-    ? `Router ${nodeId} runs an older version: use "ctl letters" for its dead letters`
+    ? `Router ${nodeId} runs an older version: use "conveyor letters" for its dead letters`
     : `Router ${nodeId} failed: ${message}`;
 }

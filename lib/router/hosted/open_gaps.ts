@@ -89,7 +89,7 @@ function ofStage(
     `${count === 1 ? "Gap" : `${count} gaps, the latest`}: ${what}`,
     wayOut,
     waits ? "The source waits" : "The source reads on",
-    `To accept the loss, run: ctl gaps accept ${pipelineId}`,
+    `To accept the loss, run: conveyor gaps accept ${pipelineId}`,
   ].filter(Boolean).join(". ");
   const counts = found.map(({ partition, gaps }) => [partition, gaps.count]);
   return {
