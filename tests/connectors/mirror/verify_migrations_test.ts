@@ -84,4 +84,26 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
       assertEquals(words(), "yak,3");
     },
   );
+
+  await t.step(
+    "the log tells how to remove the row of a dropped update",
+    async () => {
+      const first = () =>
+        file.values("select min(id) from public_orders").join();
+      await mirror.apply(target.connector, {
+        source: { old_partitions: "remove" },
+        code: 'export default (r) => r.json.after?.login === "gone" ? null : r',
+      });
+      await mirror.assertSound();
+      await sql`update orders set login = 'gone' where id = 1`;
+      await until(() =>
+        router.process.lines.some((line) =>
+          /Update was dropped.*conveyor recopy shop.*public.orders/.test(line)
+        )
+      );
+      assertEquals(first(), "1");
+      await router.ctl("recopy", "shop");
+      await until(() => first() === "2");
+    },
+  );
 });

@@ -10,6 +10,7 @@ import {
   LaneBatch,
   RecordStatus,
 } from "../calls/lane_batch.ts";
+import { countEnded } from "./ended_records.ts";
 import { LaneQueue } from "./lane_queue.ts";
 import { RecordBuffer, type Records } from "../record_buffer.ts";
 import type { ServedKind } from "../ports.ts";
@@ -322,9 +323,7 @@ export class Lane<Kind extends ServedKind> {
   /** Counts and settles records that end here without reaching a sink. */
   #end(positions: Uint32Array, how: "filtered" | "dropped"): void {
     if (positions.length === 0) return;
-    const { run, counters } = this.#stage;
-    counters[how] += positions.length;
-    run.context.counters[how] += positions.length;
+    countEnded(this.#stage, this.batch, positions, how);
     this.#settle(positions);
   }
 
