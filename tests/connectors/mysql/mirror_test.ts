@@ -223,11 +223,13 @@ for (const flavor of flavors) {
       );
 
       await t.step(
-        "keeps a table of exclude out, also by way of another database",
+        "keeps a table of exclude out, also by way of another database or a shadow table",
         async () => {
           await source.query(
             "create database other",
             "create table secrets (id int primary key)",
+            "create table _secrets_gho like secrets",
+            "insert into _secrets_gho values (1)",
             "rename table secrets to other.parked",
             "create table later (id int primary key)",
           );
@@ -237,6 +239,9 @@ for (const flavor of flavors) {
             /shop.back.*"exclude" has "secrets"/s.test(await status())
           );
           await has("select to_regclass('shop.back') is null", ["true"]);
+          await has("select to_regclass('shop._secrets_gho') is null", [
+            "true",
+          ]);
           await source.query(
             "drop table back",
             "alter table people drop pin_new",

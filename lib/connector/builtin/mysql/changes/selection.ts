@@ -26,6 +26,9 @@ export async function schemasOf(
   return new Set(tables.filter(isSelected).map(({ schema }) => schema));
 }
 
+/** gh-ost and pt-online-schema-change copy the rows of a table into a table with such a name. */
+const shadowName = /^_(.+)_(?:gho|new)$/;
+
 /** Letters match as they do on the server. The server's own databases are never read. */
 export async function selectionOf(
   db: Connection,
@@ -49,5 +52,6 @@ export async function selectionOf(
   const excludes = matcherOf(exclude, letters);
   return ({ schema, name }) =>
     includes(schema, name) && !excludes(schema, name) &&
+    !excludes(schema, shadowName.exec(name)?.[1] ?? name) &&
     !isOfServer({ schema, name });
 }
