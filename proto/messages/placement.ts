@@ -176,6 +176,8 @@ export interface CallStageResponse {
   answer: Uint8Array;
   /** Why the call has failed; absent if it has not. */
   error?: StageError | undefined;
+  /** True if the server of the stage may still apply a request of the call. */
+  hasLostAnswer: boolean;
 }
 
 /** The error of a stage, which is no error of the call between the routers. */

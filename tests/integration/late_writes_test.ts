@@ -107,7 +107,13 @@ async function withLateWrites(
     killed = await LateTarget.start();
   await using cut = await LateTarget.start({ cuts: true });
   await cluster.apply(slow.pipeline("slow", "3s", "1s"));
-  await cluster.apply(cut.pipeline("cut", "3s"));
+  // Its calls pass from one router to another.
+  await cluster.apply(
+    cut.pipeline("cut", "3s").replace("id: read,", "$& routers: [1],").replace(
+      /( +)batch:/,
+      "$1routers: [2]\n$&",
+    ),
+  );
   await judged(slow, "slow");
   await judged(cut, "cut");
   await cluster.ctl("disable", "cut");

@@ -230,7 +230,7 @@ export class DriverHost implements DriverCalls {
     if (checkLease) await checkLease();
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
-    const lostAnswer = () => this.#router.notify("lostAnswer", undefined);
+    const lostAnswer = () => this.#router.notify("lostAnswer", request.id);
     const call = { ...callOf(request, signal), checkLease, lostAnswer };
     const failures = await this.#fallback!.write(writer, batch, call).catch(
       (thrown) => {

@@ -76,6 +76,8 @@ export interface WriteAnswer {
 }
 
 export interface WriteRequest {
+  /** The stage numbers its requests. */
+  readonly id: number;
   /** A serialized WriteBatchRequest, or BatchLookupRequest. */
   readonly bytes: Uint8Array;
   readonly timeoutMs: number;
@@ -180,7 +182,7 @@ export interface RouterCalls {
   /** 0 or less if the lease has ended. */
   leaseLeftMs(id: string): number;
   /** As in WriteCall. It comes before the answer of the write. */
-  lostAnswer(): void;
+  lostAnswer(writeId: number): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   advanceCursors(

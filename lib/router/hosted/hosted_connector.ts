@@ -44,10 +44,10 @@ export class HostedConnector {
   async call<Name extends keyof DriverCalls>(
     name: Name,
     request: Parameters<DriverCalls[Name]>[0],
-    { timeoutMs, signal, lostAnswer }: {
+    { timeoutMs, signal, write }: {
       readonly timeoutMs: number | undefined;
       readonly signal?: AbortSignal;
-      readonly lostAnswer?: () => void;
+      readonly write?: { readonly id: number; readonly lostAnswer: () => void };
     },
   ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
     const started = this.#started();
@@ -67,14 +67,14 @@ export class HostedConnector {
       });
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
-    const { lostAnswers } = driver;
+    if (write) driver.openWrites.set(write.id, write.lostAnswer);
     try {
       return await driver.call(name, request, call.signal);
     } catch (error) {
       await this.#followSecrets(driver, error);
       throw error;
     } finally {
-      if (driver.lostAnswers > lostAnswers) lostAnswer?.();
+      if (write) driver.openWrites.delete(write.id);
       signal?.removeEventListener("abort", abort);
       if (cancel) cancel();
     }

@@ -29,6 +29,7 @@ const unlimited = { timeoutMs: undefined };
 export class HostedSink {
   readonly #connector: HostedConnector;
   readonly #isLookup: boolean;
+  #requests = 0;
 
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#connector = new HostedConnector(stage, host);
@@ -38,6 +39,7 @@ export class HostedSink {
   async call(bytes: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
     try {
       const request = {
+        id: ++this.#requests,
         bytes,
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
         leaseId: limits.lease?.id,
@@ -45,7 +47,12 @@ export class HostedSink {
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);
       }
-      const answer = await this.#connector.call("write", request, limits);
+      const { timeoutMs, signal, lostAnswer = () => {} } = limits;
+      const answer = await this.#connector.call("write", request, {
+        timeoutMs,
+        signal,
+        write: { id: request.id, lostAnswer },
+      });
       if (answer.bytes) keepBuffer(answer.bytes.buffer as ArrayBuffer);
       return answer.response ?? written;
     } catch (thrown) {

@@ -3,6 +3,7 @@ import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
+import { PassingMap } from "../../base/passing_map.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
@@ -76,8 +77,8 @@ export type ConnectorStage = StageName & ConnectorSettings;
 
 export class RemoteDriver implements Tenant {
   readonly secrets: Secrets;
-  /** Counts the requests that the driver has given up, and that its server may still apply. */
-  lostAnswers = 0;
+  /** The `lostAnswer` of each open write, by the id of its request. */
+  readonly openWrites: PassingMap<number, () => void> = new PassingMap();
   readonly pool: string | undefined;
   readonly #worker: ConnectorWorker;
   readonly #link: Link<RouterCalls, DriverCalls>;
@@ -115,7 +116,7 @@ export class RemoteDriver implements Tenant {
     }
     this.crashed = (crash) => {
       if (this.#endedBy) return;
-      this.lostAnswers++;
+      for (const lostAnswer of this.openWrites.values()) lostAnswer();
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
@@ -148,7 +149,7 @@ export class RemoteDriver implements Tenant {
         ),
       countValues: ({ kind, count }) => values.add(stage, kind, count),
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
-      lostAnswer: () => void this.lostAnswers++,
+      lostAnswer: (id) => this.openWrites.get(id)?.(),
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

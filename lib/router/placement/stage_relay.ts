@@ -85,6 +85,7 @@ export class StageRelay implements Placement {
     hosted: Pick<HostedStages, "callHere">,
     { leaseLeftMs = () => 0 }: Pick<ConnectorHost, "leaseLeftMs">,
   ): Promise<MessageInit<CallStageResponse>> {
+    let hasLostAnswer = false;
     try {
       const placed = this.#places.latest(pipelineId);
       await placed?.looking;
@@ -105,12 +106,13 @@ export class StageRelay implements Placement {
           records,
           timeoutMs,
           signal,
+          lostAnswer: () => hasLostAnswer = true,
           ...id && { lease: { id, leftMs: () => leaseLeftMs(id) } },
         },
       );
-      return { answer };
+      return { answer, hasLostAnswer };
     } catch (error) {
-      return { error: stageError(asConveyorError(error)) };
+      return { error: stageError(asConveyorError(error)), hasLostAnswer };
     }
   }
 
@@ -151,12 +153,12 @@ export class StageRelay implements Placement {
     nodeId: number,
     own: PlacedStage,
     request: Uint8Array,
-    { records, timeoutMs, signal, lease }: CallLimits,
+    { records, timeoutMs, signal, lease, lostAnswer }: CallLimits,
   ): Promise<Uint8Array> {
     const { pipelineId, stageId } = own.stage;
     const settings = digestOf(own);
     // The other router keeps the time, and pings show if that router is gone.
-    const { answer, error } = await this.#peers.call(
+    const { answer, error, hasLostAnswer } = await this.#peers.call(
       nodeId,
       placementService.methods.callStage,
       {
@@ -170,6 +172,7 @@ export class StageRelay implements Placement {
       },
       { timeoutMs: undefined, signal, channels: this.#channels },
     ).catch((thrown) => Promise.reject(notRelayed(nodeId, thrown)));
+    if (hasLostAnswer) lostAnswer?.();
     if (error) throw errorOf(nodeId, error);
     return answer.slice();
   }

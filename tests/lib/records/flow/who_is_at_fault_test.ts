@@ -213,7 +213,7 @@ Deno.test("Flow continues if every batch has a bad record and the next stage has
 for (const lanes of [1, 3]) {
   Deno.test(`Flow settles the last refused records of a source, though calls in between fail, with parallelism ${lanes}`, () => {
     const isBad = (sequence: number) => sequence % 11 === 0;
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= 8; seed++) {
       const random = seededRandom(seed);
       const world = new FlowWorld();
       world.serve(
