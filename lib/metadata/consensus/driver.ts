@@ -229,6 +229,8 @@ export class Driver<Event> implements TransportEvents {
       this.#processReady();
       if (this.#applier.slice()) this.#wake();
       this.requests.applied(this.#applier.applied);
+      // Only a turn applies entries and answers reads, and a single node has no tick that would bring one.
+      if (this.#node.hasReady()) this.#wake();
       this.#processReady();
       this.#applier.saveSnapshot((error) => this.fail(error));
     } catch (error) {

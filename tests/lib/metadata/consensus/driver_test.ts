@@ -67,3 +67,34 @@ Deno.test("Driver answers the first requests of a large commit before it applies
   assert(appliedAtAnswer[0]! <= applySliceAnswers, `${appliedAtAnswer}`);
   assertEquals(appliedAtAnswer.at(-1), 4 * applySliceAnswers);
 });
+
+Deno.test("Driver of a single node answers a read that has waited for another one, without a tick", async () => {
+  const disk = Promise.withResolvers<void>();
+  const open = storesInMemory();
+  await using cluster = await MetadataCluster.start(
+    1,
+    () => new ListMachine(),
+    silent,
+    async (identity, first) => {
+      const store = await open(identity, first);
+      const persist = store.persist.bind(store);
+      store.persist = async (job) => {
+        if (job.entries?.length) await disk.promise;
+        await persist(job);
+      };
+      return store;
+    },
+  );
+  const metadata = cluster.metadata(1);
+  let answers = 0;
+  for (let read = 0; read < 2; read++) {
+    await settled();
+    metadata.read().then(() => answers++, () => {});
+  }
+  await settled();
+  // A new leader answers no read before its first entry is committed.
+  assertEquals(answers, 0);
+  disk.resolve();
+  await settled();
+  assertEquals(answers, 2);
+});
