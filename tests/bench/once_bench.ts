@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
  * Measures `conveyor once` from a CSV file into SQLite: 100 rows beside the start of an empty router, and
- * 5 million rows beside `.import` of the `sqlite3` shell. It fails if a bar is missed.
+ * 5 million rows beside `.import` of the `sqlite3` shell. That start is measured beside a program that
+ * only loads grpc-js. It fails if a bar is missed.
  */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
@@ -13,7 +14,12 @@ import { cpuMsOf, rssOf } from "./process_usage.ts";
 const args = parseArgs(Deno.args, { string: ["rows", "rounds"] });
 const largeRows = Number(args.rows ?? 5_000_000);
 const rounds = Number(args.rounds ?? 3);
-const bars = { startRatioMax: 2, rateRatioMin: 0.5, growthMax: 1.25 };
+const bars = {
+  routerRatioMax: 4,
+  startRatioMax: 2,
+  rateRatioMin: 0.5,
+  growthMax: 1.25,
+};
 
 function folderWith(rows: number): OnceFolder {
   const sqlite = { path: "out.db", table: "t", create: true };
@@ -59,8 +65,14 @@ function median(values: readonly number[]): number {
 
 async function small(): Promise<boolean> {
   using folder = folderWith(100);
-  const once: number[] = [], router: number[] = [];
+  const once: number[] = [], router: number[] = [], bare: number[] = [];
+  const loadGrpc = new Deno.Command(Deno.execPath(), {
+    args: ["eval", 'import "@grpc/grpc-js"'],
+  });
   for (let round = 0; round < 3 * rounds; round++) {
+    bare.push(
+      await msOf(async () => assertEquals((await loadGrpc.output()).code, 0)),
+    );
     once.push(await msOf(() => folder.once()));
     clear(folder, 100);
     const startMs = performance.now();
@@ -79,7 +91,13 @@ async function small(): Promise<boolean> {
       median(router) | 0
     } ms; ratio ${ratio.toFixed(2)}, at most ${bars.startRatioMax}`,
   );
-  return ratio <= bars.startRatioMax;
+  const routerRatio = median(router) / median(bare);
+  console.log(
+    `That start beside a load of grpc-js: ratio ${
+      routerRatio.toFixed(2)
+    }, at most ${bars.routerRatioMax}`,
+  );
+  return ratio <= bars.startRatioMax && routerRatio <= bars.routerRatioMax;
 }
 
 /** The CPU time of a run, and its peak memory in the first and in the second half. */

@@ -4,7 +4,6 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
-import { cpuMsOf } from "../bench/process_usage.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import {
   runServer,
@@ -61,18 +60,6 @@ for (
       assert(ended.stderr.includes(says), ended.stderr);
     }));
 }
-
-Deno.test("server.ts is ready within a second", () =>
-  inFolder(async (folder) => {
-    await using server = new ServerProcess([
-      ...loopback,
-      ...["--data-dir", folder],
-    ]);
-    await server.url();
-    // CPU time, because the elapsed time depends on other load.
-    const ms = cpuMsOf(server.pid);
-    assert(ms < 1_000, `${ms} ms`);
-  }));
 
 Deno.test("server.ts names the missing permission for its configuration file", () =>
   inFolder(async (folder) => {
