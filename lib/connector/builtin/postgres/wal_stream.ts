@@ -9,14 +9,11 @@ import { nextTurn } from "../../../base/pause.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import { socketReadBytes } from "../../connection/limits.ts";
 import type { PacedSocket } from "../../connection/paced_socket.ts";
-import { Pace } from "../../source/pace.ts";
 import {
   postgresBusyChanges,
   postgresBusyWindowMs,
   postgresFloodChanges,
   postgresGatherMs,
-  postgresPaceMs,
-  postgresPaceSlackMs,
   postgresReadAheadBytes,
   postgresReadPauseMs,
   postgresSilenceMs,
@@ -56,9 +53,7 @@ export class WalStream {
   /** A count that fades with time, and the time of its last update. */
   #recentChanges = 0;
   #countedAtMs = 0;
-  readonly #batches = new Pace(postgresPaceMs);
-  /** Until this time, new messages do not end the wait for data. */
-  #gathersUntilMs = 0;
+  #isGathering = false;
 
   /** `command` starts the replication. The stream ends when the socket is closed. */
   constructor(
@@ -84,13 +79,10 @@ export class WalStream {
     const kept = Math.exp((this.#countedAtMs - nowMs) / postgresBusyWindowMs);
     this.#recentChanges = this.#recentChanges * kept + changes;
     this.#countedAtMs = nowMs;
-    const restMs = changes > 0 ? this.#batches.restMsAfter(changes, nowMs) : 0;
-    if ((this.#isBusy || restMs > 0) && !this.#hasFrame && !this.#failure) {
-      this.#gathersUntilMs = this.#isBusy ? Infinity : nowMs + restMs;
-      await this.#forData.start(
-        this.#isBusy ? postgresGatherMs : restMs + postgresPaceSlackMs,
-      );
-      this.#gathersUntilMs = 0;
+    if (this.#isBusy && !this.#hasFrame && !this.#failure) {
+      this.#isGathering = true;
+      await this.#forData.start(postgresGatherMs);
+      this.#isGathering = false;
     }
     while (!this.#hasFrame) {
       if (this.#failure) throw this.#failure;
@@ -165,8 +157,7 @@ export class WalStream {
     if (size > postgresReadAheadBytes && size > left) {
       received.reserve(size - left + socketReadBytes);
     }
-    const isDue = systemClock.monotonicMs() >= this.#gathersUntilMs;
-    if (isDue || this.#isFull) this.#forData.end();
+    if (!this.#isGathering || this.#isFull) this.#forData.end();
   }
 
   #makeRoom(): void {
