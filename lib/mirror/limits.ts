@@ -41,6 +41,8 @@ export const chunkRowsMax = 50_000;
 export const chunkRetryMs = 500;
 /** Time for a chunk or a look at the catalog. Then the source reconnects. */
 export const copyStepTimeoutMs = 120_000;
+/** Time for the cluster to store what an ending read has sent. Without that, a failover costs a copy. */
+export const deliveredSaveMs = 2_000;
 /** Pause between two reports of a mirror's source for the status. */
 export const copyReportMs = 2_000;
 /** Keys that a cursor names to be read again. With more, their table is copied again. */

@@ -10,6 +10,40 @@ import { until } from "../../fixtures/time/until.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
 
+function pipelineOf(
+  { url }: PostgresServer,
+  ...targets: PostgresServer[]
+): string {
+  const postgres = { url, tables: ["items"], existing_rows: true };
+  const copies = targets.map(({ url }, n) => ({
+    id: `copy${n}`,
+    connector: { postgres: { url, mirror: true } },
+  }));
+  return JSON.stringify({
+    id: "shop",
+    enabled: true,
+    stages: [{ id: "read", connector: { postgres } }, ...copies],
+    edges: copies.map(({ id }) => `read -> ${id}`),
+  });
+}
+
+const sumOf = async ({ sql }: PostgresServer) =>
+  (await sql`select sum(hashtext(items::text))::text from items`)[0]!.sum;
+
+/** Returns a standby whose copy of the slot is ready for a failover. */
+async function standbyOf(primary: PostgresServer): Promise<PostgresServer> {
+  const standby = await primary.startStandby();
+  await until(async () => {
+    await primary.sql`select pg_log_standby_snapshot()`;
+    // With sync_replication_slots, the standby would do this after pauses of up to 30 s.
+    await standby.sql`select pg_sync_replication_slots()`;
+    return (await standby
+      .sql`select from pg_replication_slots where synced and not temporary`)
+      .length > 0;
+  });
+  return standby;
+}
+
 testOrSkip(postgres18Missing, "a mirror survives", async (t) => {
   await using first = await PostgresServer.start(18);
   await using target = await PostgresServer.start(18);
@@ -18,29 +52,11 @@ testOrSkip(postgres18Missing, "a mirror survives", async (t) => {
     insert into items select generate_series(1, 300000), 0`);
   await target.sql`create table items (id int primary key, n int)`;
 
-  const mirror = ({ url }: PostgresServer) =>
-    routers.apply(JSON.stringify({
-      id: "shop",
-      enabled: true,
-      stages: [
-        {
-          id: "read",
-          connector: {
-            postgres: { url, tables: ["items"], existing_rows: true },
-          },
-        },
-        {
-          id: "copy",
-          connector: { postgres: { url: target.url, mirror: true } },
-        },
-      ],
-      edges: ["read -> copy"],
-    }));
+  const mirror = (source: PostgresServer) =>
+    routers.apply(pipelineOf(source, target));
   const write = ({ sql }: PostgresServer, n: number) =>
     sql.unsafe(`update items set n = ${n} where id % 5000 = ${n};
       delete from items where id % 50000 = ${n + 10}`);
-  const sumOf = async ({ sql }: PostgresServer) =>
-    (await sql`select sum(hashtext(items::text))::text from items`)[0]!.sum;
   const equals = (source: PostgresServer) =>
     until(async () => await sumOf(source) === await sumOf(target));
   const status = async () => (await routers.ctl("status", "shop")).stdout;
@@ -49,19 +65,6 @@ testOrSkip(postgres18Missing, "a mirror survives", async (t) => {
       process.lines
     )
       .filter((line) => line.includes("Table copied")).length;
-  /** Returns a standby whose copy of the slot is ready for a failover. */
-  const standbyOf = async (primary: PostgresServer) => {
-    const standby = await primary.startStandby();
-    await until(async () => {
-      await primary.sql`select pg_log_standby_snapshot()`;
-      // With sync_replication_slots, the standby would do this after pauses of up to 30 s.
-      await standby.sql`select pg_sync_replication_slots()`;
-      return (await standby
-        .sql`select from pg_replication_slots where synced and not temporary`)
-        .length > 0;
-    });
-    return standby;
-  };
 
   await t.step("the loss of the router that copies", async () => {
     await target.sql.unsafe(
@@ -127,3 +130,46 @@ testOrSkip(postgres18Missing, "a mirror survives", async (t) => {
     await equals(third);
   });
 });
+
+testOrSkip(
+  postgres18Missing,
+  "a mirror drops lost changes that are beyond its cursor",
+  async () => {
+    await using source = await PostgresServer.start(18);
+    await using target = await PostgresServer.start(18);
+    await using behind = await PostgresServer.start(18);
+    await using routers = await RouterCluster.start(1, { deno: onLoopback });
+    const ids = async ({ sql }: PostgresServer) =>
+      (await sql`select id from items order by id`).map(({ id }) => id).join();
+    for (const { sql } of [source, target, behind]) {
+      await sql`create table items (id int primary key)`;
+    }
+    await source.sql`insert into items values (1)`;
+    await routers.apply(pipelineOf(source, target, behind));
+    await until(async () => await ids(behind) === "1");
+    await using standby = await standbyOf(source);
+
+    // The second target keeps the cursor before the next change.
+    await behind.kill();
+    await source.sql`insert into items values (2)`;
+    await until(async () => await ids(standby) === "1,2");
+    await standby.sql`select pg_promote()`;
+    await source.sql`insert into items values (3)`;
+    await until(async () => await ids(target) === "1,2,3");
+    const router = routers.nodes[0]!;
+    await router.kill();
+    await source.kill();
+
+    router.start({ deno: onLoopback });
+    await router.ready();
+    await behind.restart();
+    await standby.sql`insert into items values (4)`;
+    await routers.apply(pipelineOf(standby, target, behind));
+    await until(async () => await ids(target) === "1,2,4");
+    await until(async () => await ids(behind) === "1,2,4");
+    assertStringIncludes(
+      router.process.lines.join(),
+      "All tables are copied again",
+    );
+  },
+);

@@ -32,8 +32,6 @@ export const mysqlCatalogCheckMs = 5_000;
 export const mysqlCatalogCheckShare = 0.1;
 /** Pause between the end of the copies for `cascades: copy` and the next ones. */
 export const mysqlCascadePauseMs = 2_000;
-/** Time for the cluster to store what an ending read has sent. Without that, a failover costs a copy. */
-export const mysqlLastSaveMs = 2_000;
 /** Pause between two looks for requests of `recopy`. */
 export const mysqlRequestPollMs = 500;
 /** Characters of the keys of one request. With more, the table is copied again. */

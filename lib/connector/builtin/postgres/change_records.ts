@@ -163,6 +163,11 @@ export class ChangeRecords {
     return commitLsnOf(this.#complete) >= lsn;
   }
 
+  /** Each transaction that was read, even in part, committed before this LSN. */
+  get readLsn(): bigint {
+    return commitLsnOf(this.#position) + 1n;
+  }
+
   /** The cursor after all that was read. */
   cursor(slotStart: Position): string {
     const position = firstPosition();

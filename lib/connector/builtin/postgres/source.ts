@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
+import { Delivered } from "../../../mirror/copy/delivered.ts";
 import { mirrorGap } from "../../../mirror/copy/operator.ts";
 import { streamCursorOf } from "../../../mirror/copy/progress.ts";
 import { PacedSocket } from "../../connection/paced_socket.ts";
@@ -183,7 +184,7 @@ class SlotReader implements Reader {
     socket: PacedSocket,
     read: ReadStart,
   ): AsyncGenerator<ReadEvent> {
-    const { cursor, signal, keepGap, until } = read;
+    const { signal, keepGap, until } = read;
     /** The gaps that were found beside the stream, and are not yielded yet. */
     const gaps: ReadGap[] = [];
     this.#keeper.report = async (found) => {
@@ -192,7 +193,8 @@ class SlotReader implements Reader {
       if (gaps.at(-1)?.id !== gap.id) gaps.push(gap);
     };
     await this.#keeper.resume(this.#stage.memory);
-    const prepared = yield* this.#prepare(sql, cursor, signal);
+    const delivered = new Delivered(this.#stage.memory);
+    const prepared = yield* this.#prepare(sql, read, delivered);
     const { origin, start, slotStart, endLsn, checksText, copy } = prepared;
     const slot = this.#slot;
     const { primaryKeys } = this.#keeper;
@@ -269,15 +271,15 @@ class SlotReader implements Reader {
       }
     } finally {
       ended.abort();
-      await watching;
+      await Promise.all([watching, delivered.end(`${changes.readLsn}`)]);
     }
   }
 
   /** Makes the slot and the connection ready, and yields a gap between the cursor and the slot. */
   async *#prepare(
     sql: Sql,
-    whole: string | undefined,
-    signal: AbortSignal,
+    { cursor: whole, signal }: ReadStart,
+    delivered: Delivered,
   ): AsyncGenerator<ReadGap, Prepared> {
     const cursor = whole && streamCursorOf(whole);
     const options = this.#options;
@@ -309,13 +311,14 @@ class SlotReader implements Reader {
       : firstPosition();
     const slotLsn = prepared.confirmedLsn;
     const copy = options.existing_rows
-      ? stateAtStart(stage, {
+      ? await answer(stateAtStart(stage, sql, {
         cursor: whole,
         server,
         slot,
         slotLsn,
         hasGap: !!gap,
-      })
+        delivered,
+      }))
       : undefined;
     return {
       origin,

@@ -1,4 +1,5 @@
 /** Compares a cursor with the binlog of a server. Both servers would accept some cursors that skip changes. */
+import type { Primary } from "../../../../mirror/copy/delivered.ts";
 import type { ReadGap } from "../../../contract.ts";
 import { GtidSet, gtidText } from "../binlog/gtid_set.ts";
 import type { Cursor } from "./cursor.ts";
@@ -70,8 +71,18 @@ export function afterReset(
   };
 }
 
+export function primaryOf(log: ServerLog): Primary {
+  return {
+    id: log.server,
+    transactions: `${log.executed}`,
+    has: (gtids) => !compared(GtidSet.parse(gtids), log).lacking,
+    union: (first, second) =>
+      `${GtidSet.parse(first).union(GtidSet.parse(second))}`,
+  };
+}
+
 /** In MariaDB a number can be that of another server's transaction, so each server counts alone. */
-export function compared(
+function compared(
   read: GtidSet,
   { executed, lasts }: ServerLog,
 ): { lacking: string; shared: GtidSet } {

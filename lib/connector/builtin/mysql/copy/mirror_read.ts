@@ -5,6 +5,7 @@
 import { abortable } from "../../../../base/abortable.ts";
 import { systemClock } from "../../../../base/clock.ts";
 import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import { aheadWarning, Delivered } from "../../../../mirror/copy/delivered.ts";
 import { mirrorGap } from "../../../../mirror/copy/operator.ts";
 import {
   afterGap,
@@ -25,6 +26,7 @@ import { ChangedValues } from "../changed_values.ts";
 import { GtidSet } from "../binlog/gtid_set.ts";
 import type { ChangeStream } from "../changes/change_stream.ts";
 import { cursorIn, cursorText } from "../changes/cursor.ts";
+import { primaryOf } from "../changes/gaps.ts";
 import { serverLogOf } from "../changes/server_log.ts";
 import type { Connection } from "../connection.ts";
 import { serverOf } from "../faults.ts";
@@ -32,7 +34,6 @@ import { mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { Copier, type KnownTable } from "./copier.ts";
 import type { CopyState, Rules } from "./copy_state.ts";
-import { Delivered } from "./delivered.ts";
 import type { DescribedTable } from "./described_table.ts";
 import { commitOf, StepPositions } from "./positions.ts";
 import { StreamTables } from "./stream_tables.ts";
@@ -95,15 +96,12 @@ export class MirrorRead {
     await this.#positions.load(stored);
     yield* this.#passGaps(stream, stream.open(cursor));
     const log = await inTime(serverLogOf(this.#db));
-    const isAhead = await this.#delivered.begin(stored, log);
+    const isAhead = await this.#delivered.begin(stored, primaryOf(log));
     await using ending = new AsyncDisposableStack();
-    ending.defer(() => this.#delivered.end(this.#sent(stream)));
+    ending.defer(() => this.#delivered.end(`${this.#sent(stream)}`));
     // After a gap, the copy has begun already.
     if (isAhead && copier.state.offset === stored.offset) {
-      this.#stage.log.warn(
-        "All tables are copied again, because the server may lack transactions that were delivered before a failover",
-        { server_id: log.server },
-      );
+      this.#stage.log.warn(aheadWarning, { server_id: log.server });
       this.#copyAll(stream);
     }
     this.#cursor = cursorWith(copier.state, cursorText(stream.cursor));

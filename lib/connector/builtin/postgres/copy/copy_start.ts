@@ -1,10 +1,15 @@
 /** Decides whether a read goes on with the copy of its cursor, or must copy all tables again. */
 import {
+  aheadWarning,
+  type Delivered,
+  type Primary,
+} from "../../../../mirror/copy/delivered.ts";
+import {
   afterGap,
   firstState,
   streamCursorOf,
 } from "../../../../mirror/copy/progress.ts";
-import type { ReadGap, StageName } from "../../../contract.ts";
+import type { ReadGap, StageContext } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
 import type { ServerIdentity } from "../cursor_gap.ts";
 import type { Sql } from "../database.ts";
@@ -17,21 +22,37 @@ export interface CopyStart {
   readonly slot: string;
   readonly slotLsn: bigint;
   readonly hasGap: boolean;
+  readonly delivered: Delivered;
 }
 
-export function stateAtStart(
-  { pipelineId, stageId }: StageName,
-  { cursor, server, slot, slotLsn, hasGap }: CopyStart,
-): CopyState {
-  const state = stateOf(cursor), last = partsOf(cursor);
-  if (!state || !last) {
-    // The slot stays here until a cursor is stored, so each attempt finds the same origin.
-    const parts = [pipelineId, stageId, server.systemId, `${slotLsn}`];
-    return firstState(digest(parts).slice(0, 16));
-  }
-  return hasGap || last.slot !== slot
-    ? afterGap(state, Number(last.lsn - slotLsn))
-    : state;
+/** It also begins `delivered`. */
+export async function stateAtStart(
+  { pipelineId, stageId, log }: StageContext,
+  replication: Sql,
+  { cursor, server, slot, slotLsn, hasGap, delivered }: CopyStart,
+): Promise<CopyState> {
+  const last = partsOf(cursor), stored = last && stateOf(cursor);
+  // The slot stays here until a cursor is stored, so each attempt finds the same origin.
+  const parts = [pipelineId, stageId, server.systemId, `${slotLsn}`];
+  const state: CopyState = stored ?? firstState(digest(parts).slice(0, 16));
+  const isAhead = await delivered.begin(state, primaryOf(replication, server));
+  if (stored && (hasGap || last.slot !== slot)) delivered.forget();
+  else if (isAhead) log.warn(aheadWarning, { timeline: server.timeline });
+  else return state;
+  return afterGap(state, Number((last?.lsn ?? slotLsn) - slotLsn));
+}
+
+/** An LSN stands for the transactions that committed before it. */
+function primaryOf(replication: Sql, server: ServerIdentity): Primary {
+  const id = Number(server.timeline);
+  return {
+    id,
+    transactions: `${server.endLsn}`,
+    has: async (lsn, timeline) =>
+      timeline === id ||
+      lsnOf(await forkOf(replication, server, timeline)) >= BigInt(lsn),
+    union: (first, second) => BigInt(first) > BigInt(second) ? first : second,
+  };
 }
 
 /** Finds a failover to a standby that lacked changes which the source had read. */
@@ -42,17 +63,27 @@ export async function forkGap(
 ): Promise<ReadGap | undefined> {
   const last = partsOf(cursor);
   if (!last || last.timeline === `${server.timeline}`) return undefined;
-  const [history] = Number(server.timeline) > 1
-    ? await replication.unsafe(`TIMELINE_HISTORY ${Number(server.timeline)}`)
-    : [];
-  const line = new RegExp(`^${last.timeline}\\t(\\S+)`, "m");
-  const [, fork = "0/0"] = line.exec(`${history?.content}`) ?? [];
+  const fork = await forkOf(replication, server, Number(last.timeline));
   return lsnOf(fork) >= last.lsn ? undefined : {
     kind: "gap",
     id: `fork at ${fork} of timeline ${server.timeline}`,
     what:
       `Server has lost changes in a failover: the source had read beyond LSN ${fork}, where the new primary took over`,
   };
+}
+
+/** The LSN up to which the server has the WAL of an earlier timeline. */
+async function forkOf(
+  replication: Sql,
+  server: ServerIdentity,
+  timeline: number,
+): Promise<string> {
+  const [history] = Number(server.timeline) > 1
+    ? await replication.unsafe(`TIMELINE_HISTORY ${Number(server.timeline)}`)
+    : [];
+  const line = new RegExp(`^${timeline}\\t(\\S+)`, "m");
+  const [, fork = "0/0"] = line.exec(`${history?.content}`) ?? [];
+  return fork;
 }
 
 export function partsOf(

@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { GtidSet } from "../../../../../../lib/connector/builtin/mysql/binlog/gtid_set.ts";
-import type { ServerLog } from "../../../../../../lib/connector/builtin/mysql/changes/server_log.ts";
-import { Delivered } from "../../../../../../lib/connector/builtin/mysql/copy/delivered.ts";
-import { Memory } from "../../../../../connectors/mirror/memory.ts";
+import { GtidSet } from "../../../../lib/connector/builtin/mysql/binlog/gtid_set.ts";
+import { primaryOf } from "../../../../lib/connector/builtin/mysql/changes/gaps.ts";
+import type { ServerLog } from "../../../../lib/connector/builtin/mysql/changes/server_log.ts";
+import { Delivered } from "../../../../lib/mirror/copy/delivered.ts";
+import { Memory } from "../../../connectors/mirror/memory.ts";
 
 /** The server has `has` transactions. Without `sent`, the router dies. */
 interface Read {
@@ -20,8 +21,8 @@ async function doubtsOf(...reads: readonly Read[]): Promise<boolean[]> {
   for (const { server, has, sent, offset = 0 } of reads) {
     const delivered = new Delivered(memory);
     const log = { server, executed: upTo(has) } as ServerLog;
-    doubts.push(await delivered.begin({ origin: "a", offset }, log));
-    if (sent) await delivered.end(upTo(sent));
+    doubts.push(await delivered.begin({ origin: "a", offset }, primaryOf(log)));
+    if (sent) await delivered.end(`${upTo(sent)}`);
   }
   return doubts;
 }
