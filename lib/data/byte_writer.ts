@@ -9,6 +9,11 @@ const loopBytesMax = 400;
 const loopCharsMax = 48;
 /** A longer text is encoded separately, to avoid reserving three bytes for each character. */
 const inPlaceCharsMax = 65_536;
+/** The two digits of each number below 100, with the first in the low byte. */
+const digitPairs = Uint16Array.from(
+  { length: 100 },
+  (_, n) => 0x3030 | n / 10 | n % 10 << 8,
+);
 
 export class ByteWriter {
   /** The whole buffer, in two forms. Both are replaced when it grows. */
@@ -83,9 +88,10 @@ export class ByteWriter {
       const high = Math.floor(value / 1e9);
       return this.decimal(high).#digits(value - high * 1e9 | 0, 9);
     }
+    const small = value | 0;
     let count = 1;
-    for (let next = 10; next <= value; next *= 10) count++;
-    return this.#digits(value | 0, count);
+    for (let next = 10; next <= small; next *= 10) count++;
+    return this.#digits(small, count);
   }
 
   /** An integer from 0 to 2^53 - 1 as a varint. */
@@ -118,13 +124,15 @@ export class ByteWriter {
   }
 
   #digits(value: number, count: number): this {
-    const bytes = this.reserve(count);
-    const to = this.length;
-    for (let at = to + count - 1, rest = value; at >= to; at--) {
-      const next = rest / 10 | 0;
-      bytes[at] = 48 + rest - next * 10;
+    this.reserve(count);
+    const { view, length: to } = this;
+    let rest = value;
+    for (let at = to + count - 2 | 0; at >= to; at = at - 2 | 0) {
+      const next = (rest >>> 0) / 100 | 0;
+      view.setUint16(at, digitPairs[rest - Math.imul(next, 100) | 0]!, true);
       rest = next;
     }
+    if (count & 1) view.setUint8(to, 48 + rest);
     this.length = to + count;
     return this;
   }
@@ -158,23 +166,41 @@ export function copyRange(
   end: number,
 ): number {
   const size = end - start | 0;
-  if (size > loopBytesMax) {
-    new Uint8Array(target.buffer, target.byteOffset + to, size)
-      .set(new Uint8Array(source.buffer, source.byteOffset + start, size));
-  } else if (size < 4) {
-    for (let i = 0; i < size; i++) {
-      target.setUint8(to + i, source.getUint8(start + i));
+  if (size > loopBytesMax) copyLong(target, to, source, start, size);
+  else if (size >= 8) {
+    // The last step overlaps the step before it. With `| 0`, V8 checks for no overflow.
+    const shift = to - start | 0, last = end - 8 | 0;
+    for (let at = start | 0; at < last; at = at + 8 | 0) {
+      target.setBigInt64(at + shift | 0, source.getBigInt64(at, true), true);
     }
-  } else if (size <= 8) {
+    target.setBigInt64(last + shift | 0, source.getBigInt64(last, true), true);
+  } else if (size >= 4) {
     target.setInt32(to, source.getInt32(start, true), true);
     target.setInt32(to + size - 4, source.getInt32(end - 4, true), true);
-  } else {
-    // The last step overlaps the step before it.
-    const last = size - 8;
-    for (let i = 0; i < last; i += 8) {
-      target.setBigInt64(to + i, source.getBigInt64(start + i, true), true);
-    }
-    target.setBigInt64(to + last, source.getBigInt64(start + last, true), true);
+  } else copyShort(target, to, source, start, size);
+  return to + size | 0;
+}
+
+// The rare cases stand apart, because V8 inlines only a small function.
+function copyLong(
+  target: DataView,
+  to: number,
+  source: DataView,
+  start: number,
+  size: number,
+): void {
+  new Uint8Array(target.buffer, target.byteOffset + to, size)
+    .set(new Uint8Array(source.buffer, source.byteOffset + start, size));
+}
+
+function copyShort(
+  target: DataView,
+  to: number,
+  source: DataView,
+  start: number,
+  size: number,
+): void {
+  for (let i = 0; i < size; i++) {
+    target.setUint8(to + i, source.getUint8(start + i));
   }
-  return to + size;
 }

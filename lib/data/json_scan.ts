@@ -112,7 +112,7 @@ function hasWords(
 ): boolean {
   const last = to - 4 | 0;
   for (let at = from | 0; at < last; at = at + 4 | 0) {
-    if (view.getInt32(at + shift, true) !== own.getInt32(at, true)) {
+    if (view.getInt32(at + shift | 0, true) !== own.getInt32(at, true)) {
       return false;
     }
   }

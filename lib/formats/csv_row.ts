@@ -109,9 +109,9 @@ function writePlain(
   const target = out.view, shift = out.length - start | 0;
   const stops = Math.imul(stop, 0x01010101);
   let at = start | 0;
-  for (; at + 4 <= end; at = at + 4 | 0) {
+  for (const last = end - 4 | 0; at <= last; at = at + 4 | 0) {
     const word = view.getInt32(at, true);
-    target.setInt32(at + shift, word, true);
+    target.setInt32(at + shift | 0, word, true);
     // The XOR makes the quote a neighbour of the control characters.
     const marks = ((word ^ 0x02020202) - 0x21212121 |
       (word ^ 0x5c5c5c5c) - 0x01010101 | (word ^ stops) - 0x01010101) &

@@ -21,7 +21,7 @@ export interface SessionCall
   /** The session is closed if the write takes longer. */
   readonly timeoutMs: number;
   /** Reports that these records are durable already. The list must not change afterwards. */
-  written(indexes: readonly number[]): void;
+  written(indexes: Iterable<number>): void;
   /** Reports that record `i` can never be written. */
   refuse(i: number, refusal: Error): void;
 }
@@ -49,7 +49,7 @@ export function sessionWrite<Connection>(
   lateCode?: Code,
 ): Writer["write"] {
   return async (batch, { timeoutMs, signal, checkLease, lostAnswer }) => {
-    const settled: (readonly number[])[] = [];
+    const settled: Iterable<number>[] = [];
     const refusals: Failure[] = [];
     const reports: Omit<SessionCall, "timeoutMs"> = {
       checkLease,
@@ -68,7 +68,7 @@ export function sessionWrite<Connection>(
       );
       return refusals;
     } catch (error) {
-      const done = new Set(settled.flat());
+      const done = new Set(settled.flatMap((indexes) => [...indexes]));
       if (done.size === 0) throw error;
       const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
       return refusals.concat(rest.map((i) => failureAt(i)));

@@ -4,6 +4,9 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { movedBytesMin } from "./limits.ts";
 
+// When the first buffer of a thread moves, V8 discards all compiled code that reads bytes. There is none yet.
+new ArrayBuffer(1).transfer();
+
 /** The signal of a method aborts when its caller no longer waits. */
 type Method = (request: never, signal: AbortSignal) => unknown;
 type Methods<T> = { readonly [Name in keyof T]: Method };

@@ -29,6 +29,8 @@ import { doubtOf, isPlainTime } from "./times.ts";
 import { deletedKey } from "./tombstones.ts";
 
 const encoder = new TextEncoder();
+/** The layout of a table's last rows. Without it, the first rows of each batch would be read slowly. */
+const layouts = new WeakMap<Table, JsonLayout | undefined>();
 
 export class Rows<C extends StoredColumn = StoredColumn> {
   readonly table: Table<C>;
@@ -66,6 +68,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     this.#payload = payloadOf(table);
     this.#others = table.columns.filter(({ jsonPath }) => !jsonPath);
     this.#after = table.hidesDeletes ? this.#payload.named("after") : undefined;
+    this.#parts.expected = layouts.get(table);
     for (let i = 0; i < batch.count; i++) {
       try {
         this.#read(i);
@@ -74,6 +77,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         this.refusals.set(i, encodingFault(error));
       }
     }
+    layouts.set(table, this.#parts.layout);
   }
 
   /** Refuses records that were accepted. */

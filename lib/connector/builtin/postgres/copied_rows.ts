@@ -60,12 +60,10 @@ export class BatchCopy {
   }
 
   /** The indexes of the records that are rows. */
-  get accepted(): number[] {
-    const indexes: number[] = [];
+  *accepted(): Generator<number> {
     for (const [n, { accepted }] of this.slices.entries()) {
-      for (const i of accepted) indexes.push(n * sliceRows + i);
+      for (const i of accepted) yield n * sliceRows + i;
     }
-    return indexes;
   }
 
   get refusals(): (readonly [number, Error])[] {
@@ -142,9 +140,13 @@ function* piecesOf(
   { cells, accepted: indexes }: Rows,
   columns: readonly Column[],
 ): Generator<Uint8Array> {
+  const fields = columns.map((column) => ({
+    firstCell: cells.cell(column, 0),
+    isJson: column.input === "json",
+  }));
   for (let k = 0; k < indexes.length; out.length = 0) {
     while (k < indexes.length && out.length < postgresCopyPieceBytes) {
-      writeLine(out, cells, columns, indexes[k++]!);
+      writeLine(out, cells, fields, indexes[k++]!);
     }
     yield out.written;
   }
@@ -153,18 +155,17 @@ function* piecesOf(
 function writeLine(
   out: ByteWriter,
   cells: Cells,
-  columns: readonly Column[],
+  fields: readonly { readonly firstCell: number; readonly isJson: boolean }[],
   i: number,
 ): void {
   const { ranges, batch, made } = cells;
   const hasEscapes = cells.flags[i]! & JsonFlag.Escapes;
-  for (let n = 0; n < columns.length; n++) {
-    const column = columns[n]!, cell = cells.cell(column, i);
+  for (let n = 0; n < fields.length; n++) {
+    const { firstCell, isJson } = fields[n]!, cell = firstCell + 2 * i | 0;
     const start = ranges[cell]!, signedEnd = ranges[cell + 1]!;
     const end = Math.abs(signedEnd) | 0;
     const view = signedEnd < 0 ? made.view : batch.view;
     const first = end === 0 ? char.n : view.getUint8(start);
-    const isJson = column.input === "json";
     const quotes = first === char.quote ? 1 : 0;
     if (first === char.n) out.byte(char.backslash).byte(0x4e).byte(tab);
     else if (

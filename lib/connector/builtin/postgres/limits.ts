@@ -3,7 +3,7 @@
 /** Rows of a table from which COPY is used. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
 /** The data of COPY is sent in pieces of this size, so the server works while the next is encoded. */
-export const postgresCopyPieceBytes = 64 * 1024;
+export const postgresCopyPieceBytes = 256 * 1024;
 /** Records that a sink reads at a time for COPY. The server stores them while the sink reads the next ones. */
 export const postgresCopySliceRows = 1_000;
 /** Batches that are inserted after a COPY has failed, as for an existing row. Then COPY is tried again. */
@@ -78,13 +78,9 @@ export const postgresDetailedTablesMax = 5_000;
 export const postgresChunkLockTimeoutMs = 100;
 /** Pause between two looks at the transactions that a copy waits for. */
 export const postgresWriterPollMs = 20;
-/** With this many changes in about this time, a source is busy. */
+/** With this many changes in about this time, a source is busy. Below it, no change waits. */
 export const postgresBusyChanges = 250;
 export const postgresBusyWindowMs = 100;
-/** Time between the batches of a source whose changes keep coming. After it, the next change ends the batch. */
-export const postgresPaceMs = 10;
-/** Time for which the batch waits for that change. */
-export const postgresPaceSlackMs = 6;
 /** Time for which a busy source collects changes. Then it yields them. */
 export const postgresGatherMs = 25;
 /** A busy source pauses after a read below this size, so that packets collect in the kernel. */

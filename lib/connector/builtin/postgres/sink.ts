@@ -145,10 +145,10 @@ class TableSession {
       }
       return false;
     }
-    const { accepted } = copy;
-    call.written(accepted);
-    this.#newRows += accepted.length;
-    for (const [i, refusal] of copy.refusals) call.refuse(i, refusal);
+    const { refusals } = copy;
+    call.written(copy.accepted());
+    this.#newRows += batch.count - refusals.length;
+    for (const [i, refusal] of refusals) call.refuse(i, refusal);
     for (const rows of copy.slices) this.#warnings.add(rows);
     return true;
   }
