@@ -1,7 +1,7 @@
 /** The extreme values of MySQL at each target of mirrors, read by the target's own reader. */
 import { assertEquals } from "@std/assert";
 import type { Copies } from "../../contract/acceptance/mirror_subject.ts";
-import { clickHouseCopies } from "../../contract/mirrors/clickhouse.ts";
+import { clickHouseCopies, sqlAt } from "../../contract/mirrors/clickhouse.ts";
 import { kafkaCopies } from "../../contract/mirrors/kafka.ts";
 import { openSearchCopies } from "../../contract/mirrors/opensearch.ts";
 import { postgresCopies } from "../../contract/mirrors/postgres.ts";
@@ -16,17 +16,36 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { pythonMissing, PythonServer } from "../servers/python_server.ts";
 import { SqliteFile } from "../sqlite/file.ts";
 
+interface Target extends Copies {
+  /** Returns a value that a target with SQL computes from the rows after the second. */
+  readonly ask?: (expression: string) => unknown;
+}
+
 const targets: Record<
   string,
-  (stack: AsyncDisposableStack) => Copies | Promise<Copies>
+  (stack: AsyncDisposableStack) => Target | Promise<Target>
 > = {
-  postgres: async (stack) =>
-    postgresCopies(stack.use(await PostgresServer.start())),
-  sqlite: (stack) => sqliteCopies(stack.use(new SqliteFile())),
+  async postgres(stack) {
+    const server = stack.use(await PostgresServer.start());
+    const ask = (it: string) =>
+      server.sql.unsafe(`select (${it})::text from shop.postgres where id > 2`)
+        .values();
+    return { ...postgresCopies(server), ask };
+  },
+  sqlite(stack) {
+    const file = stack.use(new SqliteFile());
+    const ask = (it: string) =>
+      file.values(`select ${it} from shop_sqlite where id > 2`);
+    return { ...sqliteCopies(file), ask };
+  },
   async clickhouse(stack) {
     const server = stack.use(new PythonServer("clickhouse_server.py"));
     await server.restart();
-    return clickHouseCopies(server.url);
+    const ask = (it: string) =>
+      sqlAt(server.url)(
+        `select ${it} from shop_clickhouse final where id > 2 format TSV`,
+      );
+    return { ...clickHouseCopies(server.url), ask };
   },
   kafka: async (stack) => kafkaCopies(stack.use(await KafkaServer.start())),
   async elasticsearch(stack) {
@@ -69,6 +88,19 @@ const samples:
     ["json", "[18446744073709551615]", /^\W*18446744073709551615\W*$/],
   ];
 
+/** As text, each column of these rows would have another maximum. */
+const usualColumns =
+  "price decimal(10,2), stock bigint unsigned, weight double";
+const usualRows =
+  "(id, price, stock, weight) values (3, 9.25, 9, 9.5), (4, 11.5, 10, 10.25)";
+const firstQueries = {
+  "max(price)": 11.5,
+  "sum(price)": 20.75,
+  "max(stock)": 10,
+  "sum(stock)": 19,
+  "max(weight)": 10.25,
+};
+
 const missing = mysqlMissing("mysql") ?? postgresMissing ?? pythonMissing ??
   kafkaMissing ?? openSearchMissing;
 
@@ -86,7 +118,7 @@ testOrSkip(
         const insert = (id: number) =>
           source.query(
             "set sql_mode = ''",
-            `insert ${name} values (${id}, ${
+            `insert ${name} (id, ${columns}) values (${id}, ${
               samples.map(([, it]) => `'${it}'`)
             })`,
           );
@@ -101,7 +133,7 @@ testOrSkip(
               throw new Error((await router.ctl("status", name)).stdout);
             });
         await source.query(
-          `create table ${name} (id int primary key, ${
+          `create table ${name} (id int primary key, ${usualColumns}, ${
             samples.map(([type], n) => `c${n} ${type}`)
           })`,
         );
@@ -137,6 +169,13 @@ testOrSkip(
           )
         );
         assertEquals(wrong, []);
+
+        if (!copies.ask) return;
+        await source.query(`insert ${name} ${usualRows}`);
+        await has(4);
+        for (const [query, answer] of Object.entries(firstQueries)) {
+          assertEquals(Number(`${await copies.ask(query)}`), answer, query);
+        }
       });
     }
   },
