@@ -364,6 +364,11 @@ export interface ReadStart {
    * could not find the gap again. It still yields the gap.
    */
   readonly keepGap?: (gap: ReadGap) => Promise<void>;
+  /**
+   * Sets a step that the host runs after the last record of this read, and before the next read. The step must end
+   * soon, and must not reject. A `finally` of the read is no place for it, because the host does not wait for that.
+   */
+  readonly atEnd?: (step: () => Promise<void>) => void;
 }
 
 /** A source that receives records on a port. It runs on every router. */

@@ -168,7 +168,7 @@ export function copyRange(
   const size = end - start | 0;
   if (size > loopBytesMax) copyLong(target, to, source, start, size);
   else if (size >= 8) {
-    // The last step overlaps the step before it. With `| 0`, V8 checks for no overflow.
+    // The last step overlaps the step before it. With `| 0`, V8 skips overflow checks.
     const shift = to - start | 0, last = end - 8 | 0;
     for (let at = start | 0; at < last; at = at + 8 | 0) {
       target.setBigInt64(at + shift | 0, source.getBigInt64(at, true), true);
@@ -181,7 +181,7 @@ export function copyRange(
   return to + size | 0;
 }
 
-// The rare cases stand apart, because V8 inlines only a small function.
+// The rare cases are separate functions, because V8 inlines only a small function.
 function copyLong(
   target: DataView,
   to: number,

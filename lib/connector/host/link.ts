@@ -4,7 +4,7 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { movedBytesMin } from "./limits.ts";
 
-// When the first buffer of a thread moves, V8 discards all compiled code that reads bytes. There is none yet.
+// When the first buffer of a thread moves, V8 discards all compiled code that reads bytes. So one moves now.
 new ArrayBuffer(1).transfer();
 
 /** The signal of a method aborts when its caller no longer waits. */

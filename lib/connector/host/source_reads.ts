@@ -38,6 +38,8 @@ export class SourceReads {
   readonly #source: Reader | Listener;
   readonly #parts: SourceParts;
   readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
+  /** The steps of `atEnd`, by their reads. */
+  readonly #lastSteps: Map<number, () => Promise<void>> = new Map();
   /** The latest read of a listener. Undefined until its port is open. */
   #deliveries: Deliveries | undefined;
   readonly #queue: BatchQueue;
@@ -71,8 +73,12 @@ export class SourceReads {
   }
 
   async endRead(read: number): Promise<void> {
-    await this.#reads.get(read)?.close();
+    await Promise.all([
+      this.#reads.get(read)?.close(),
+      this.#lastSteps.get(read)?.(),
+    ]);
     this.#reads.delete(read);
+    this.#lastSteps.delete(read);
     // A batch of the read can still be in the queue.
     void this.#queue.admitted.then(() => this.#queue.forget(read));
   }
@@ -93,7 +99,10 @@ export class SourceReads {
     const read = await CursorRead.start({ ...request, source, store, report });
     if (signal.aborted) return;
     this.#reads.set(request.read, read);
-    const more = { until: request.until, wasReset: read.wasReset };
+    const atEnd: ReadStart["atEnd"] = (step) => {
+      if (!read.isEnding) this.#lastSteps.set(request.read, step);
+    };
+    const more = { until: request.until, wasReset: read.wasReset, atEnd };
     const gated = {
       read: (at: ReadStart) => gatedEvents(source, { ...at, ...more }, gaps),
     };

@@ -30,6 +30,19 @@ function pipelineOf(
 const sumOf = async ({ sql }: PostgresServer) =>
   (await sql`select sum(hashtext(items::text))::text from items`)[0]!.sum;
 
+const ids = async ({ sql }: PostgresServer) =>
+  (await sql`select id from items order by id`).map(({ id }) => id).join();
+
+async function createItems(
+  source: PostgresServer,
+  ...targets: PostgresServer[]
+): Promise<void> {
+  for (const { sql } of [source, ...targets]) {
+    await sql`create table items (id int primary key)`;
+  }
+  await source.sql`insert into items values (1)`;
+}
+
 /** Returns a standby whose copy of the slot is ready for a failover. */
 async function standbyOf(primary: PostgresServer): Promise<PostgresServer> {
   const standby = await primary.startStandby();
@@ -139,12 +152,7 @@ testOrSkip(
     await using target = await PostgresServer.start(18);
     await using behind = await PostgresServer.start(18);
     await using routers = await RouterCluster.start(1, { deno: onLoopback });
-    const ids = async ({ sql }: PostgresServer) =>
-      (await sql`select id from items order by id`).map(({ id }) => id).join();
-    for (const { sql } of [source, target, behind]) {
-      await sql`create table items (id int primary key)`;
-    }
-    await source.sql`insert into items values (1)`;
+    await createItems(source, target, behind);
     await routers.apply(pipelineOf(source, target, behind));
     await until(async () => await ids(behind) === "1");
     await using standby = await standbyOf(source);
@@ -173,3 +181,38 @@ testOrSkip(
     );
   },
 );
+
+for (const how of ["disable", "SIGTERM", "apply"]) {
+  testOrSkip(
+    postgres18Missing,
+    `a planned switch after ${how} costs no copy`,
+    async () => {
+      await using source = await PostgresServer.start(18);
+      await using target = await PostgresServer.start(18);
+      await using routers = await RouterCluster.start(1, { deno: onLoopback });
+      const router = routers.nodes[0]!;
+      await createItems(source, target);
+      await routers.apply(pipelineOf(source, target));
+      await until(async () => await ids(target) === "1");
+      await using standby = await standbyOf(source);
+      await source.sql`alter system set synchronized_standby_slots = standby`;
+      await source.sql`select pg_reload_conf()`;
+
+      if (how === "disable") await routers.ctl("disable", "shop");
+      if (how === "SIGTERM") await router.stop();
+      await standby.sql`select pg_promote()`;
+      if (how === "SIGTERM") {
+        await source.kill();
+        router.start({ deno: onLoopback });
+        await router.ready();
+      }
+      await standby.sql`insert into items values (2)`;
+      await routers.apply(pipelineOf(standby, target));
+      await until(async () => await ids(target) === "1,2");
+      assertEquals(
+        router.process.lines.filter((it) => /copied again/.test(it)),
+        [],
+      );
+    },
+  );
+}

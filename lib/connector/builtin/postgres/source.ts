@@ -212,6 +212,7 @@ class SlotReader implements Reader {
       primaryKeys,
       mirror?.observer,
     );
+    read.atEnd?.(() => delivered.end(`${changes.readLsn}`));
     const publication = this.#options.publication ?? slot;
     const command = startCommand(
       slot,
@@ -271,7 +272,7 @@ class SlotReader implements Reader {
       }
     } finally {
       ended.abort();
-      await Promise.all([watching, delivered.end(`${changes.readLsn}`)]);
+      await watching;
     }
   }
 

@@ -84,7 +84,7 @@ export class MirrorRead {
   /** `cursor` has the state with which this read was made. */
   async *events(
     stream: ChangeStream,
-    { cursor, signal, until }: ReadStart,
+    { cursor, signal, until, atEnd }: ReadStart,
   ): AsyncGenerator<ReadEvent> {
     const { copier, observer } = this, stored = copier.state;
     const inTime = <T>(work: Promise<T>): Promise<T> =>
@@ -97,8 +97,7 @@ export class MirrorRead {
     yield* this.#passGaps(stream, stream.open(cursor));
     const log = await inTime(serverLogOf(this.#db));
     const isAhead = await this.#delivered.begin(stored, primaryOf(log));
-    await using ending = new AsyncDisposableStack();
-    ending.defer(() => this.#delivered.end(`${this.#sent(stream)}`));
+    atEnd?.(() => this.#delivered.end(`${this.#sent(stream)}`));
     // After a gap, the copy has begun already.
     if (isAhead && copier.state.offset === stored.offset) {
       this.#stage.log.warn(aheadWarning, { server_id: log.server });

@@ -25,7 +25,7 @@ export interface CopyStart {
   readonly delivered: Delivered;
 }
 
-/** It also begins `delivered`. */
+/** Returns the state of the copy for a new read, and notes that read in `delivered`. */
 export async function stateAtStart(
   { pipelineId, stageId, log }: StageContext,
   replication: Sql,
@@ -48,9 +48,13 @@ function primaryOf(replication: Sql, server: ServerIdentity): Primary {
   return {
     id,
     transactions: `${server.endLsn}`,
-    has: async (lsn, timeline) =>
-      timeline === id ||
-      lsnOf(await forkOf(replication, server, timeline)) >= BigInt(lsn),
+    has: async (lsn, timeline) => {
+      // The last read can have ended after `server` was asked.
+      const end = timeline === id
+        ? (await replication.unsafe("IDENTIFY_SYSTEM"))[0]!.xlogpos
+        : await forkOf(replication, server, timeline);
+      return lsnOf(end) >= BigInt(lsn);
+    },
     union: (first, second) => BigInt(first) > BigInt(second) ? first : second,
   };
 }
