@@ -1,8 +1,6 @@
 import tls from "node:tls";
-import { assertEquals } from "@std/assert";
-import { Code } from "../../../../lib/base/errors.ts";
+import { assertEquals, assertRejects } from "@std/assert";
 import { installHandshakeDeadlines } from "../../../../lib/net/runtime/handshake_deadlines.ts";
-import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 
 // Installed before any client or server installs the defaults.
@@ -14,6 +12,21 @@ const { identityHandlers, startTransform, transformService } = await import(
   "../../../fixtures/services/transform_server.ts"
 );
 
+/** Returns the server's end of a connection whose channel was closed after it had dialled. */
+async function abandonedAt(
+  silent: Deno.Listener,
+  url: string,
+): Promise<Deno.Conn> {
+  const channel = await Channel.open(url);
+  const refused = assertRejects(() =>
+    channel.unary(transformService.methods.getCapabilities, {})
+  );
+  const connection = await silent.accept();
+  await channel.close();
+  await refused;
+  return connection;
+}
+
 for (const scheme of ["http", "https"]) {
   Deno.test({
     name:
@@ -24,14 +37,10 @@ for (const scheme of ["http", "https"]) {
     fn: async () => {
       using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
       const { port } = silent.addr as Deno.NetAddr;
-      const refused = rejection(
-        Channel.connect(`${scheme}://localhost:${port}`, {
-          connectTimeoutMs: 50,
-        }),
-        Code.Unavailable,
+      using connection = await abandonedAt(
+        silent,
+        `${scheme}://localhost:${port}`,
       );
-      using connection = await silent.accept();
-      await refused;
       let bytes = 0;
       const read = new Uint8Array(1_000);
       for (;;) {
@@ -76,14 +85,8 @@ Deno.test({
     other.getConnectivityState(true);
     for (let n = 0; n < 3; n++) open.use(await silent.accept());
     // This connection begins later, so the others are past the deadline when it ends.
-    const refused = rejection(
-      Channel.connect(`http://${address}`, { connectTimeoutMs: 50 }),
-      Code.Unavailable,
-    );
-    await (await silent.accept()).readable.pipeTo(new WritableStream()).catch(
-      () => {},
-    );
-    await refused;
+    const own = await abandonedAt(silent, `http://${address}`);
+    await own.readable.pipeTo(new WritableStream()).catch(() => {});
     assertEquals(
       [secure.destroyed, session.destroyed, other.getConnectivityState(false)],
       [false, false, grpc.connectivityState.CONNECTING],
