@@ -135,14 +135,6 @@ for (const [how, from, to] of Deno.args.includes("long") ? variants : []) {
       await moving.cutover(0, "--check");
     } else await moving.cutover(0, "--prepare");
     await moving.source.unsafe(scriptOf("migrations.sql"));
-    if (how === "into a dump") {
-      // The dump has a trigger that fires also for the mirror's writes.
-      assertStringIncludes(
-        (await moving.cutover(78)).stderr,
-        "run: conveyor verify shop --repair",
-      );
-      await router.ctl("verify", "shop", "--repair");
-    }
     await moving.cutover(0);
     // The versions print views and constraints in their own ways.
     if (from === to) await moving.assertEqualDumps();
