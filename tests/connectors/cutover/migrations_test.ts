@@ -1,6 +1,6 @@
 /**
  * Goal: `cutover` mends the target after any migration. Method: each kind of migration of the random test
- * of mirrors runs on tables of its own, before or after `--prepare`. It runs only with `-- long`.
+ * of mirrors runs on tables of its own, before or after `--prepare`. All but one run only with `-- long`.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -88,3 +88,22 @@ if (Deno.args.includes("long")) {
     },
   );
 }
+
+testOrSkip(
+  postgresMissing,
+  "cutover follows a partitioned table that was replaced",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using router = await HostedRouter.start();
+    await using moving = await Moving.create("shop", router, server);
+    const kind = "new type of a partition key", scene = new Scene("k", [kind]);
+    await moving.source.unsafe(churnSql);
+    await moving.source.unsafe(scene.setupSql);
+    await moving.mirror();
+    await moving.cutover(0, "--prepare");
+    for (const step of scene.migrate(kind)) await moving.source.unsafe(step);
+    await moving.cutover(0);
+    await moving.assertEqualDumps();
+    await moving.assertEqualData();
+  },
+);

@@ -115,19 +115,29 @@ export class Alteration {
     }
   }
 
-  /** Gives a table another name, in the schema `conveyor` if its indexes can have their names there. */
+  /** Gives a table and its partitions other names, in the schema `conveyor` if their indexes can have their names there. */
   async moveAside(table: TableName, reason: string): Promise<void> {
-    const name = await this.freeName(table);
-    const renamed = sqlNameOf({ ...table, name });
-    await this.run(
-      `alter table ${sqlNameOf(table)} rename to ${identifier(name)}`,
-    );
+    const partitions = await this.sql<TableName[]>`
+      select nspname as schema, relname as name from pg_partition_tree(to_regclass(${
+      sqlNameOf(table)
+    }))
+      join pg_class c on c.oid = relid join pg_namespace n on n.oid = relnamespace
+      where level > 0 and nspname <> 'conveyor'`;
+    const renamed: TableName[] = [];
+    for (const each of [table, ...partitions]) {
+      const free = { ...each, name: await this.freeName(each) };
+      await this.renameTable(each, free);
+      renamed.push(free);
+    }
     const stays = await this.attempt(
-      `alter table ${renamed} set schema conveyor`,
+      renamed.map((each) =>
+        `alter table ${sqlNameOf(each)} set schema conveyor`
+      ).join("; "),
     );
+    const { schema, name } = renamed[0]!;
     await this.setAside({
       kind: "table",
-      name: stays ? renamed : sqlNameOf({ schema: "conveyor", name }),
+      name: sqlNameOf({ schema: stays ? schema : "conveyor", name }),
       reason,
     });
   }
