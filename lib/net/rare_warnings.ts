@@ -1,4 +1,4 @@
-/** Logs warnings that clients cause, without repeats, so that no client can fill the log. */
+/** Logs warnings that clients or records cause, without repeats, so that they cannot fill the log. */
 import { type Clock, systemClock } from "../base/clock.ts";
 import { type Log, log } from "../base/log.ts";
 import { warningsMax, warningsPeriodMs } from "./limits.ts";

@@ -65,6 +65,31 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
     assert(Math.abs(Number(eventTime!.seconds) - Date.now() / 1_000) < 600);
   });
 
+  await t.step("warns of an update of a key", async () => {
+    for (const identity of ["default", "full"]) {
+      const table = `keyed_${identity}`;
+      const warnings = () =>
+        stage.logged.filter((line) =>
+          /^Key of a row/.test(line) && line.includes(table)
+        ).length;
+      await sql.unsafe(
+        `create table ${table} (v int, a int, b text, primary key (a, b));
+        alter table ${table} replica identity ${identity};
+        insert into ${table} values (0, 1, 'x'), (0, 2, 'x')`,
+      );
+      await using source = await open({ tables: [table] });
+      await using reading = await source.read();
+      await sql`update ${sql(table)} set v = 1`;
+      await reading.take(2);
+      assertEquals(warnings(), 0);
+      await sql`update ${sql(table)} set b = 'y'`;
+      const oldKeys = (await reading.take(2)).map((each) =>
+        jsonOf(each).before.b
+      );
+      assertEquals([oldKeys, warnings()], [["x", "x"], 1]);
+    }
+  });
+
   await t.step("gives times in the zone that the URL names", async () => {
     await sql`create table zoned (at timestamptz primary key)`;
     await using source = await open({

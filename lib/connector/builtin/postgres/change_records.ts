@@ -4,7 +4,11 @@
  */
 import { BatchBuilder, metadataName } from "../../../data/batch_builder.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
-import type { ReadEvent, ReadRecords, StageName } from "../../contract.ts";
+import type { ReadEvent, ReadRecords, StageContext } from "../../contract.ts";
+import {
+  type KeyUpdateWarning,
+  keyUpdateWarning,
+} from "../../source/key_updates.ts";
 import { sourceKey } from "../../source/source_key.ts";
 import { postgresEventBytes, postgresEventRecords } from "./limits.ts";
 import { hasValues, PartitionIdentities } from "./partition_identities.ts";
@@ -12,6 +16,7 @@ import {
   type Column,
   constant,
   epochMicros,
+  hasChanged,
   notSent,
   type PrimaryKeys,
   readRelation,
@@ -88,6 +93,7 @@ export class ChangeRecords {
   readonly #origin: string;
   readonly #keyHead: DataView;
   readonly #primaryKeys: PrimaryKeys;
+  readonly #warnOfKey: KeyUpdateWarning;
   /** The server describes each table before its first change. */
   readonly #relations = new Map<number, Table>();
   /** Outlives the descriptions of a table, which the server repeats for each new partition. */
@@ -108,7 +114,7 @@ export class ChangeRecords {
   readonly #positions = new ByteWriter();
 
   constructor(
-    stage: StageName,
+    stage: StageContext,
     origin: string,
     start: Position,
     primaryKeys: PrimaryKeys,
@@ -118,6 +124,7 @@ export class ChangeRecords {
     this.#origin = origin;
     this.#keyHead = viewOf(sourceKey(stage, `0/${origin}@`));
     this.#primaryKeys = primaryKeys;
+    this.#warnOfKey = keyUpdateWarning(stage.log);
     advance(this.#returned, start);
   }
 
@@ -286,6 +293,9 @@ export class ChangeRecords {
     // An update omits large values (TOAST) that it did not change. The old row may have them.
     for (let i = 0; i < after.length; i++) {
       if (after[i] === notSent) after[i] = before[i]!;
+    }
+    if (!this.#observer && hasChanged(view, key, before, after)) {
+      this.#warnOfKey(relation);
     }
     this.#record(view, relation, relation.update, before, after);
   }

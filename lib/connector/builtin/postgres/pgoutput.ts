@@ -1,5 +1,6 @@
 /** Reads the tables and rows in version 1 of PostgreSQL's logical replication messages. */
 import { Buffer } from "node:buffer";
+import { sameRange } from "../../../base/same_bytes.ts";
 import { sharedFields } from "../../../data/batch_builder.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 
@@ -130,4 +131,23 @@ export function readTuple(view: DataView, start: number, tuple: Tuple): number {
     } else tuple[i] = form === letter.null ? sqlNull : notSent;
   }
   return at;
+}
+
+/** True if one of the columns has a value in both rows, and the values differ. */
+export function hasChanged(
+  view: DataView,
+  columns: readonly Column[],
+  before: Tuple,
+  after: Tuple,
+): boolean {
+  for (let i = 0; i < columns.length; i++) {
+    const { index } = columns[i]!, old = before[index]!, at = after[index]!;
+    if (old <= 0 || at <= 0) continue;
+    const size = view.getInt32(at);
+    if (
+      size !== view.getInt32(old) ||
+      !sameRange(view, old + 4, view, at + 4, size)
+    ) return true;
+  }
+  return false;
 }

@@ -1,4 +1,5 @@
 /** Finds the values in an event of rows. It allocates nothing for a row, and converts no value. */
+import { sameRange } from "../../../../base/same_bytes.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { Bytes, DamagedBinlog, hasBit, littleEndian } from "./bytes.ts";
 import { type TableMap, Type } from "./table_map.ts";
@@ -110,4 +111,22 @@ export function readPresent(
   return n === count
     ? undefined
     : [...Array(count).keys()].filter((n) => hasBit(view, at, n));
+}
+
+/** True if one of the columns has a value in both rows, and the values differ. */
+export function hasChanged(
+  view: DataView,
+  columns: readonly { readonly index: number }[],
+  before: Cells,
+  after: Cells,
+): boolean {
+  for (let i = 0; i < columns.length; i++) {
+    const n = 2 * columns[i]!.index, old = before[n]!, at = after[n]!;
+    if (old === sqlNull || at === sqlNull) continue;
+    const size = after[n + 1]! - at;
+    if (
+      size !== before[n + 1]! - old || !sameRange(view, old, view, at, size)
+    ) return true;
+  }
+  return false;
 }

@@ -6,10 +6,14 @@ import type {
   StageContext,
   TableName,
 } from "../../../contract.ts";
+import {
+  type KeyUpdateWarning,
+  keyUpdateWarning,
+} from "../../../source/key_updates.ts";
 import { sourceKey } from "../../../source/source_key.ts";
 import { Bytes, DamagedBinlog } from "../binlog/bytes.ts";
 import { writeJson } from "../binlog/json_value.ts";
-import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
+import { type Cells, hasChanged, type Rows, sqlNull } from "../binlog/rows.ts";
 import { ChangedValues, replaceZeroBytes } from "../changed_values.ts";
 import { mysqlEventBytes, mysqlEventRecords } from "../limits.ts";
 import { typeNames } from "../type_names.ts";
@@ -43,11 +47,13 @@ export class ChangeRecords {
   /** The bytes of `#keyHead` that all transactions share. */
   readonly #stageBytes: number;
   readonly #changed: ChangedValues;
+  readonly #warnOfKey: KeyUpdateWarning;
 
   constructor(stage: StageContext, observer?: ChangeObserver) {
     this.#observer = observer;
     this.#stageBytes = this.#keyHead.raw(sourceKey(stage, "0/mysql:")).length;
     this.#changed = new ChangedValues(stage);
+    this.#warnOfKey = keyUpdateWarning(stage.log);
   }
 
   get isFull(): boolean {
@@ -107,6 +113,10 @@ export class ChangeRecords {
         op === "delete" ? before : after,
       );
     }
+    if (
+      op === "update" && !this.#observer &&
+      hasChanged(rows.view, keyColumns, before, after)
+    ) this.#warnOfKey(table);
     const watcher = this.#observer?.keyWatcher(table);
     if (watcher) {
       for (
