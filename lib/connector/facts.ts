@@ -19,6 +19,8 @@ export interface Facts extends SourceFacts, SinkFacts {
    * driver's `update`, `kept`, `exists`, `holds` and `remove` called.
    */
   readonly creates?: string;
+  /** Says what harm that does when no stage uses it, and how to remove it. */
+  readonly ifUnused?: string;
   /** Names a pool whose size the options set. Its stages run in one Worker, so the size holds for the router. */
   readonly pool?: string | undefined;
   /** With `schemaFields`: the name of its default subjects, without `-key` and `-value`. */

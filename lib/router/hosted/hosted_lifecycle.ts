@@ -23,6 +23,7 @@ import {
   creatorsOf,
   hostedStages,
   mirrorFeeds,
+  unusedWarnings,
 } from "../../plan/hosted_stages.ts";
 import { keyWarnings } from "../../plan/key_collisions.ts";
 import { mirrorSource } from "../../plan/mirror_paths.ts";
@@ -61,17 +62,13 @@ export class HostedLifecycle {
       ? await this.holds(before)
       : [];
     const stranding = before ? bufferUpdateFaults(before, plan, held) : [];
-    const left =
-      before?.created.filter((each) => !plan.created.includes(each)) ?? [];
     return {
       homes: found.homes,
       faults: [...found.faults, ...stranding],
       warnings: [
         ...plan.warnings,
         ...found.warnings,
-        ...left.map((each) =>
-          `The pipeline no longer uses ${each}: remove it from its server`
-        ),
+        ...before ? unusedWarnings(before, plan) : [],
       ],
     };
   }

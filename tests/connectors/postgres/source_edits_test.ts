@@ -13,6 +13,7 @@ import {
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
@@ -32,6 +33,56 @@ testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {
     await using source = await open({ tables: ["plain"], slot: "new" });
     await using reading = await source.read(read!.cursor);
     await reading.until(/changed from "old" to "new"/);
+  });
+
+  const dropAsAdvised = async (warning: string): Promise<void> => {
+    const [, advised, slot] = /keeps all WAL.* run: (.*'(\w+)'\))/.exec(
+      warning,
+    )!;
+    const found = () =>
+      sql`select active from pg_replication_slots where slot_name = ${slot!}`;
+    await until(async () => !(await found())[0]!.active);
+    await sql.unsafe(advised!);
+    assertEquals((await found()).length, 0);
+  };
+
+  await t.step("apply names the slot that an edit leaves", async () => {
+    await using router = await HostedRouter.start({ env: { PG_URL: url } });
+    const readySlots = async () =>
+      (await sql`select from pg_replication_slots where confirmed_flush_lsn is not null`)
+        .length;
+    const apply = async (id: string, more = "") => {
+      const slots = await readySlots();
+      const warnings = await router.apply(`id: edited
+enabled: true
+stages:
+  - { id: ${id}, connector: { postgres: { url: "\${env:PG_URL}", tables: [plain]${more} } } }
+  - { id: out, connector: log }
+edges: [${id} -> out]`);
+      await until(async () => await readySlots() > slots);
+      return warnings;
+    };
+    await apply("first");
+    await dropAsAdvised(await apply("second"));
+    await dropAsAdvised(await apply("second", ", slot: named"));
+    await router.ctl("delete", "edited", "--force");
+    assertEquals(await readySlots(), 0);
+  });
+
+  await t.step("the source names its slot on an earlier server", async () => {
+    await using other = await PostgresServer.start(18);
+    await other.sql`create table plain (id int primary key)`;
+    const warning = () =>
+      stage.logged.find((line) => /^Server has changed/.test(line));
+    await using old = await open({ tables: ["plain"] });
+    await sql`insert into plain values (-1), (-2)`;
+    const [read] = await old.take(1);
+    await old.take(1, read!.cursor);
+    assertEquals(warning(), undefined);
+    await using moved = await openSource(other, stage, { tables: ["plain"] });
+    await other.sql`insert into plain values (1)`;
+    await moved.take(1, read!.cursor);
+    await dropAsAdvised(warning()!);
   });
 
   const refusal = async (given: object): Promise<string> =>

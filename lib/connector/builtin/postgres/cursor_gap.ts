@@ -1,5 +1,6 @@
 /** Compares the stored cursor of a source with its slot, to find changes that nobody has read. */
 import type { ReadGap } from "../../contract.ts";
+import { unusedSlotAdvice } from "./definition.ts";
 import {
   commitLsnOf,
   commitLsnText,
@@ -24,6 +25,21 @@ export function originOf(
   return `postgres:${systemId}:${timeline}:${database}:${slot}`;
 }
 
+const cursorForm = /^(postgres:(\d+):\d+:(.*):(\w+))@[\d:]+$/s;
+
+/** Returns a warning if the cursor is from another server. `apply` cannot tell that from a URL or a secret. */
+export function leftSlotWarning(
+  cursor: string | undefined,
+  server: ServerIdentity,
+): string | undefined {
+  const [, origin, , database = "", slot] = cursorForm.exec(cursor ?? "") ?? [];
+  // All databases of a server share the names of slots.
+  return slot && origin !== originOf({ ...server, database }, slot)
+    ? `Server has changed: look for replication slot "${slot}" on the earlier server. ` +
+      unusedSlotAdvice(slot)
+    : undefined;
+}
+
 /** Returns a gap if the slot does not continue at the cursor. */
 export function cursorGap(
   cursor: string | undefined,
@@ -32,7 +48,7 @@ export function cursorGap(
   { isNew, confirmedLsn }: PreparedSlot,
 ): ReadGap | undefined {
   const [, origin, systemId, database, cursorSlot] =
-    /^(postgres:(\d+):\d+:(.*):(\w+))@[\d:]+$/s.exec(cursor ?? "") ?? [];
+    cursorForm.exec(cursor ?? "") ?? [];
   const position = origin && positionOf(origin, cursor);
   if (!position) return undefined;
   const range = `from LSN ${commitLsnText(position)} to ${

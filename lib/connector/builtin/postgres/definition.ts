@@ -267,6 +267,7 @@ export const postgresSource: Spec<SourceOptions> = {
     hasQuery(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
       ...serverFacts(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
+      ifUnused: unusedSlotAdvice(slotOf(options, stage)),
       holdsLog: true,
       forgetsSettled: true,
       reads: {
@@ -313,11 +314,9 @@ export const postgres: Connector = {
   peek: tablePeek("url", (url) => /^(jdbc:)?postgres[\w+]*:\/\//.test(url)),
 };
 
-export function hasQuery<
-  Options extends { readonly query: string | undefined },
->(
-  options: Options,
-): options is Options & Pick<QueryOptions, "query"> {
+export function hasQuery<T extends { readonly query: string | undefined }>(
+  options: T,
+): options is T & Pick<QueryOptions, "query"> {
   return options.query !== undefined;
 }
 
@@ -330,6 +329,10 @@ export function slotOf(
   const readable = id.toLowerCase().replace(/[^a-z\d]/g, "_").slice(0, 45);
   const checksum = crc32c(new TextEncoder().encode(id)).toString(16);
   return slot ?? `conveyor_${readable}_${checksum}`;
+}
+
+export function unusedSlotAdvice(slot: string): string {
+  return `It keeps all WAL. If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
 }
 
 function faultOf(url: string): string | undefined {

@@ -6,7 +6,7 @@ import { pause } from "../../../base/pause.ts";
 import type { StageContext, StageName } from "../../contract.ts";
 import { identifier } from "../../sql/clauses.ts";
 import { misfit, type Sql, withDatabase } from "./database.ts";
-import { slotOf, type SourceOptions } from "./definition.ts";
+import { slotOf, type SourceOptions, unusedSlotAdvice } from "./definition.ts";
 import {
   postgresSlotLookMs,
   postgresSlotWaitMs,
@@ -210,8 +210,8 @@ export function removeSlot(
     const isMarked = (await publicationNamed(sql, slot))?.isOwn;
     if (found && options.slot !== undefined && !isMarked) {
       await releaseSlot(sql, slot);
-      return `Replication slot "${slot}" stays, because "slot" names it. It keeps all WAL. ` +
-        `If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
+      return `Replication slot "${slot}" stays, because "slot" names it. ` +
+        unusedSlotAdvice(slot);
     }
     if (found) {
       await withDatabase(

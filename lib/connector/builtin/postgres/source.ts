@@ -33,6 +33,7 @@ import { MirrorRead } from "./copy/mirror_read.ts";
 import { requestCopy } from "./copy/recopy.ts";
 import {
   cursorGap,
+  leftSlotWarning,
   lostSlotGap,
   originOf,
   type ServerIdentity,
@@ -291,6 +292,8 @@ class SlotReader implements Reader {
 
     const server = await answer(identify(sql));
     let prepared = await prepareSlot(options, stage, this.#keeper, signal);
+    const left = leftSlotWarning(cursor, server);
+    if (left) stage.log.warn(left);
     const gap = prepared.isLost
       ? lostSlotGap(slot, prepared)
       : cursorGap(cursor, server, slot, prepared) ??
