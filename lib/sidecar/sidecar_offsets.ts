@@ -132,7 +132,9 @@ export class SidecarOffsets implements OffsetPort {
       const known = this.#bySource.get(sourceId);
       // The answer can come after the offsets of a reset were applied.
       const isOutdated = epoch < (known?.get(partition)?.epoch ?? 0);
-      if (isCommitted && !isOutdated) known?.set(partition, position);
+      if (isOutdated) return;
+      if (isCommitted) known?.set(partition, position);
+      else await this.#followReset(sourceId, partition);
     } catch (error) {
       // A router of an older version does not accept a hold without an offset.
       const isOlder = offset === undefined &&
@@ -141,13 +143,22 @@ export class SidecarOffsets implements OffsetPort {
     }
   }
 
+  /** After a reset, the cluster refuses each commit until the sidecar has the new epoch. */
+  async #followReset(sourceId: string, partition: number): Promise<void> {
+    const committed = await this.#load(sourceId);
+    const known = this.committed(sourceId, partition)?.epoch ?? 0;
+    if ((committed.get(partition)?.epoch ?? 0) > known) {
+      this.#apply(sourceId, committed);
+    }
+  }
+
   async #load(
     sourceId: string,
-    signal: AbortSignal,
+    signal?: AbortSignal,
   ): Promise<Map<number, PartitionPosition>> {
     return new Map(
       await this.#checkpoints.committedPositions(sourceId, {
-        signal,
+        ...signal && { signal },
         timeoutMs: offsetLookupTimeoutMs,
       }),
     );

@@ -78,8 +78,6 @@ Deno.test("SidecarOffsets knows its own commits, unless the partition was reset"
   assertEquals(offsets.committed("a", 0), { offset: 9n, hold, epoch: 0 });
   cluster.positions.set(0, positionOf(3n, 5));
   await offsets.commit([{ ...place, offset: 12n, hold: undefined, epoch: 0 }]);
-  assertEquals(offsets.committed("a", 0)?.offset, 9n);
-  await offsets.positions("a", signal);
   assertEquals(offsets.committed("a", 0), positionOf(3n, 5));
   // The answer to an earlier commit comes late.
   cluster.positions.delete(0);
@@ -146,6 +144,14 @@ Deno.test("SidecarOffsets lets a source start without the cluster", async () => 
   cluster.away = false;
   await offsets.expect("a", signal);
   assertEquals(offsets.committed("a", 0)?.offset, 7n);
+});
+
+Deno.test("SidecarOffsets learns of an earlier reset if its source has started without the cluster", async () => {
+  const cluster = new Cluster();
+  cluster.positions.set(0, positionOf(3n, 5));
+  const offsets = new SidecarOffsets(cluster, () => {}, () => {});
+  await offsets.commit([{ sourceId: "a", partition: 0, ...positionOf(9n) }]);
+  assertEquals(offsets.committed("a", 0), positionOf(3n, 5));
 });
 
 Deno.test("SidecarOffsets forgets the source that was not requested for longest", async () => {

@@ -162,6 +162,7 @@ export class SourceSession implements BatchSender, Producer {
     const isPulled = this.#pulledFrom !== undefined;
     if (!isPulled && count > 0 && sourceId) {
       this.#source = sources.get(sourceId, pipelineId);
+      if (this.#source) this.#source.pusher = this;
     }
     const credit = isPulled ? count : this.#credit.spend(count, this.#source);
     this.#isSilent = false;

@@ -2,6 +2,7 @@
  * Tracks the sources, their partitions, and the pipelines that accept their records. If there are too many
  * partitions, idle ones are removed. Their state is then read from the committed offsets.
  */
+import { log } from "../../../base/log.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { Credits } from "./credits.ts";
 import { PartitionWindow } from "../acks/partition_window.ts";
@@ -26,6 +27,8 @@ export class Source implements TakenSource {
   readonly credits: Credits = new Credits();
   entries: readonly SourceEntry[] = [];
   entriesVersion = -1;
+  /** The stream that has pushed the latest batch since the last reset. */
+  pusher: Producer | undefined;
   readonly dense: (PartitionWindow | undefined)[] = [];
   readonly sparse: Map<number, PartitionWindow> = new Map();
 
@@ -236,7 +239,14 @@ export class Sources {
     committed: PartitionPosition | undefined,
   ): void {
     const { account, partition, refused } = window;
-    const { tracker } = this.#context;
+    const { tracker, ports } = this.#context;
+    if (source.pusher?.isThere) {
+      (ports.warn ?? log.warn)(
+        "Offsets were reset while the source pushes: if it goes on, its offset passes the reset. Stop the source, reset again, and start it",
+        { source: account.sourceId },
+      );
+    }
+    source.pusher = undefined;
     const next = new PartitionWindow(account, partition, tracker, committed);
     next.refused = refused;
     window.refused = undefined;
