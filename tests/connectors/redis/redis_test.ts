@@ -285,3 +285,35 @@ testOrSkip(
     }
   },
 );
+
+test("redis sink warns if max_length deletes entries that a group has not read", async (server) => {
+  const run = (command: string) => {
+    const [name, ...words] = command.split(" ");
+    return server.use((redis) => redis.call(name!, words));
+  };
+  const warningsOf = async (count: number, max_length: number) => {
+    const stage = stageOf(),
+      options = sinkOptions(server, { max_length, remembered_keys: 0 });
+    await using sink = await openSink(sinkDriver, options, stage);
+    assertEquals(await sink.write(numbers(count)), Array(count).fill("ok"));
+    assertEquals(await run("XLEN orders"), max_length);
+    return stage.logged.join();
+  };
+  for (const group of ["fast", "slow"]) {
+    await run(`XGROUP CREATE orders ${group} 0 MKSTREAM`);
+  }
+  assertEquals(await warningsOf(3, 3), "");
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await readAfter(reader, undefined, 1);
+  await run("XREADGROUP GROUP slow one COUNT 2 STREAMS orders >");
+  await run("XREADGROUP GROUP fast one STREAMS orders >");
+  assertEquals(await warningsOf(2, 3), "");
+  await run("XREADGROUP GROUP fast one STREAMS orders >");
+  assertMatch(await warningsOf(2, 3), /^Entries were deleted[^}]*"slow" }$/);
+  assertEquals(await warningsOf(2, 5), "");
+  // A login that cannot see the groups still writes.
+  for (const rights of ["-xrange", "-xinfo"]) {
+    await run(`ACL SETUSER default ${rights}`);
+    assertEquals(await warningsOf(5, 5), "");
+  }
+});

@@ -178,6 +178,10 @@ export function groupPrefix({ pipelineId, stageId }: StageName): string {
   }:`;
 }
 
+export function isSourceGroup(name: string): boolean {
+  return /^conveyor:[^:]+:[^:]+:/.test(name);
+}
+
 /** The sorted set in which a sink keeps the latest idempotency keys. */
 export function keysName(
   stream: string,

@@ -4,9 +4,11 @@
  * that: ids must rise, but records come from several partitions and routers.
  */
 import type { Redis } from "ioredis";
+import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { fieldText } from "../../../data/field.ts";
+import { RareWarnings } from "../../../net/rare_warnings.ts";
 import { bufferOf } from "../../connection/node_buffer.ts";
 import type { SinkDriver, StageName, WriteCall } from "../../contract.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
@@ -17,7 +19,11 @@ import {
 } from "../../sink/write_encoded.ts";
 import { checkSink } from "./checks.ts";
 import { closeRedis, hasStream, isReply, serverInfo } from "./connection.ts";
-import { keysName, type RedisSinkOptions } from "./definition.ts";
+import {
+  isSourceGroup,
+  keysName,
+  type RedisSinkOptions,
+} from "./definition.ts";
 import { writeEntry } from "./entry.ts";
 import {
   redisEntryFieldsMax,
@@ -31,8 +37,8 @@ import { type Connection, joinRedis, redisConnection } from "./route.ts";
 
 /**
  * ARGV has the number of keys to remember, the length of the stream or 0, the records from `encoder`,
- * and the number of replicas to wait for. The answer has the index and the error of each record that
- * Redis refused. WAIT only covers the writes of its own connection, so a repeated batch must write too.
+ * and the number of replicas to wait for. The answer is an `Answer`.
+ * WAIT only covers the writes of its own connection, so a repeated batch must write too.
  */
 const append = `
 local stream, keys, remembered = KEYS[1], KEYS[2], tonumber(ARGV[1])
@@ -48,6 +54,22 @@ end
 
 local function forget()
   redis.call('ZREMRANGEBYRANK', keys, 0, -remembered - 1)
+end
+
+local function first_after(id)
+  local entry = redis.pcall('XRANGE', stream, '(' .. id, '+', 'COUNT', 1)[1]
+  return entry and entry[1]
+end
+
+local function trim()
+  local groups, unread, passed = redis.pcall('XINFO', 'GROUPS', stream), {}, {}
+  local name, last_read = 2, 8
+  for i, group in ipairs(groups) do unread[i] = first_after(group[last_read]) end
+  if redis.call('XTRIM', stream, 'MAXLEN', ARGV[2]) == 0 then return passed end
+  for i, group in ipairs(groups) do
+    if first_after(group[last_read]) ~= unread[i] then passed[#passed + 1] = group[name] end
+  end
+  return passed
 end
 
 if redis.call('EXISTS', stream) == 0 and redis.call('EXISTS', keys) == 1 then
@@ -75,9 +97,11 @@ if ARGV[4] ~= '0' and rank == first_rank then
   redis.call('ZREMRANGEBYRANK', keys, 0, 0)
 end
 forget()
-if ARGV[2] ~= '0' then redis.call('XTRIM', stream, 'MAXLEN', ARGV[2]) end
-return refused
+return { refused, ARGV[2] ~= '0' and trim() or {} }
 `;
+
+/** The records that Redis refused, and the consumer groups that have lost unread entries. */
+type Answer = [refused: [at: number, reason: string][], groups: string[]];
 
 export const driver: SinkDriver<RedisSinkOptions> = {
   check: async (options, stage) => {
@@ -100,6 +124,7 @@ export const driver: SinkDriver<RedisSinkOptions> = {
     const { stream, max_length: length = 0 } = options;
     const connections = joinRedis(options);
     const encode = encoder(options);
+    const warnings = new RareWarnings(systemClock, stage.log);
     let keys: string | undefined;
     let isCluster: boolean | undefined;
     let bytesMax: number | undefined;
@@ -125,7 +150,7 @@ export const driver: SinkDriver<RedisSinkOptions> = {
         bytesMax ??= length > 0 ? await connection.use(memoryMax) : Infinity;
         const remembered = keysToRemember(options, bytesMax, indexes.length);
         const args = [append, 2, stream, keys, remembered, length, records];
-        const refused = await connection.use(async (redis) => {
+        const [refused, groups] = await connection.use(async (redis) => {
           isCluster ??= (await serverInfo(redis))("cluster_enabled") === "1";
           const replicas = options.replicas ??
             await connection.promotable() ??
@@ -136,8 +161,16 @@ export const driver: SinkDriver<RedisSinkOptions> = {
               throw await faultOf(connection, stream, error, records.length);
             });
           if (replicas > 0) await replicated(redis, replicas);
-          return answer as [at: number, reason: string][];
+          return answer as Answer;
         });
+        for (const group of groups) {
+          // A source does not read through its group, and reports its own gaps.
+          if (isSourceGroup(group)) continue;
+          warnings.warn(
+            'Entries were deleted before a consumer group read them: raise "max_length"',
+            { stream, group },
+          );
+        }
         return refused.map(([at, reason]) =>
           failureAt(indexes[at]!, refusal(reason))
         );
