@@ -9,6 +9,9 @@ export interface BranchMark {
   readonly name: string;
 }
 
+/** Gets the type of a Protobuf message, and the number of a field that the type lacks. */
+export type NoteSkipped = (type: string, number: number) => void;
+
 export class ByteReader {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -18,6 +21,7 @@ export class ByteReader {
   outMax = 0;
   /** The branches that the JSON of the present value does not show. */
   branches: BranchMark[] | undefined;
+  noteSkipped: NoteSkipped | undefined;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;

@@ -2,7 +2,7 @@
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
-import type { ByteReader } from "./byte_reader.ts";
+import type { ByteReader, NoteSkipped } from "./byte_reader.ts";
 import type { SchemaColumn } from "./cells/schema_cells.ts";
 
 export const schemaTypes = ["avro", "protobuf", "json"] as const;
@@ -44,6 +44,7 @@ export interface CodecOptions {
   readonly isFramed: boolean;
   /** The type of a Protobuf message that has no path, or that is written. @default the type of the record, or the first */
   readonly message?: string | undefined;
+  readonly noteSkipped?: NoteSkipped;
 }
 
 /**

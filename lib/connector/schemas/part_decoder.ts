@@ -4,7 +4,7 @@ import { quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { withKeptBase64 } from "../../formats/base64_fields.ts";
-import type { ByteReader } from "../../formats/byte_reader.ts";
+import type { ByteReader, NoteSkipped } from "../../formats/byte_reader.ts";
 import {
   type CodecOptions,
   type Decode,
@@ -29,6 +29,7 @@ import {
   UnknownSchema,
 } from "./registry.ts";
 import { readVerdict, type Rule } from "./rules.ts";
+import { skippedFieldWarning } from "./skipped_fields.ts";
 import type { SubjectOf } from "./subjects.ts";
 
 export interface DecoderParts {
@@ -57,9 +58,11 @@ export class PartDecoder {
   /** Before this time, no message waits for an id that the registry lacks. */
   #patientAtMs = 0;
   readonly #warnings = new Set<string>();
+  readonly #noteSkipped: NoteSkipped;
 
   private constructor(parts: DecoderParts) {
     this.#parts = parts;
+    this.#noteSkipped = skippedFieldWarning(parts.stage.log);
   }
 
   static open(parts: DecoderParts): Promise<PartDecoder> {
@@ -77,7 +80,11 @@ export class PartDecoder {
       const options = { isFramed: !!registry, message };
       const schema = await decoder.#announced(given.schema, options);
       const format = await messageFormat(schema.type);
-      const decode = format.decoder(schema, { isFramed: false, message });
+      const decode = format.decoder(schema, {
+        isFramed: false,
+        message,
+        noteSkipped: decoder.#noteSkipped,
+      });
       decoder.#wanted = { schema, rules: given.rules };
       if (!registry) decoder.#only = decode;
       return decoder;
@@ -170,7 +177,8 @@ export class PartDecoder {
       ? { ...written.schema, mapping: wanted.mapping }
       : await this.#announced(written.schema, { isFramed: true });
     const format = await messageFormat(type);
-    return format.decoder(schema, { isFramed: true }, wanted);
+    const options = { isFramed: true, noteSkipped: this.#noteSkipped };
+    return format.decoder(schema, options, wanted);
   }
 
   #verdictOn(written: readonly Rule[]): ReturnType<typeof readVerdict> {

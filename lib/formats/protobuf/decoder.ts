@@ -113,7 +113,10 @@ function fieldsIn(type: ProtoMessage, input: ByteReader, parts: Ranges): Found {
       if (tag < 8 || tag >= 2 ** 32) throw Misfit.of("has a wrong tag", tag);
       const start = skipValue(input, wire),
         field = type.numbered.get(tag >>> 3);
-      if (!field) continue;
+      if (!field) {
+        input.noteSkipped?.(type.name, tag >>> 3);
+        continue;
+      }
       if (wire !== wireOf(field.type) && !(wire === 2 && isList(field))) {
         const rule = `must have the wire type ${wireOf(field.type)}`;
         throw Misfit.at(field.name, Misfit.of(rule, wire));

@@ -17,7 +17,7 @@ interface Placed {
 }
 
 export const format: MessageFormat = {
-  decoder(schema, { isFramed, message }, wanted) {
+  decoder(schema, { isFramed, message, noteSkipped }, wanted) {
     const all = protoMessages(schema);
     const only = isFramed ? undefined : named(all, message).type;
     const readers = wanted &&
@@ -34,6 +34,7 @@ export const format: MessageFormat = {
         );
       }
       input.limit(out);
+      input.noteSkipped = noteSkipped;
       readMessage(type, input, [input.at, input.end], out, 0);
       input.requireRoom(out, 0);
       return type.name;

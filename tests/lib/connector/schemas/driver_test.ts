@@ -314,3 +314,26 @@ Deno.test("the options of schemas name what does not fit, and what they use", ()
     { hosts: ["127.0.0.1:1", "registry:443"], paths: ["k.avsc"] },
   );
 });
+
+Deno.test("a source warns once of a field that its Protobuf schema lacks", async () => {
+  await using mock = new MockRegistry();
+  const schemaWith = (more: string) => ({
+    type: "protobuf",
+    text:
+      `syntax = "proto3"; message Order { Item item = 1; } message Item { int32 a = 1; ${more} }`,
+  });
+  const payloads = Array(2).fill('{"item":{"a":1,"b":2}}');
+  for (const framing of [{}, { registry: { url: mock.url } }]) {
+    const topic = new Topic();
+    const old = { ...framing, value_schema: schemaWith("") };
+    const current = { ...framing, value_schema: schemaWith("int32 b = 2;") };
+    await using sink = await topic.open(current);
+    await sink.write(payloads);
+    assertEquals(await topic.payloads(old), Array(2).fill('{"item":{"a":1}}'));
+    assertMatch(topic.warnings.pop()!, /not in the Protobuf schema/);
+    assertEquals([await topic.payloads(current), topic.warnings], [
+      payloads,
+      [],
+    ]);
+  }
+});

@@ -1,0 +1,19 @@
+/** Warns once of each field that Protobuf messages have and their schema lacks. */
+import type { Log } from "../../base/log.ts";
+import type { NoteSkipped } from "../../formats/byte_reader.ts";
+import { warnedNamesMax } from "../limits.ts";
+
+export function skippedFieldWarning(log: Log): NoteSkipped {
+  const warned = new Map<string, Set<number>>();
+  let count = 0;
+  return (type, number) => {
+    const numbers = warned.get(type);
+    if (numbers?.has(number) || count >= warnedNamesMax) return;
+    warned.set(type, new Set(numbers).add(number));
+    count++;
+    log.warn(
+      "Field is not in the Protobuf schema, so records lack its values. Use a schema that has it",
+      { type, number },
+    );
+  };
+}
