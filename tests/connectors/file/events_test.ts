@@ -5,6 +5,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { inputFlags } from "../../../clients/ctl/commands/shared_flags.ts";
 import { readRecords } from "../../../clients/ctl/records/record_input.ts";
 import { sourceReading } from "../../../clients/ctl/records/source_reading.ts";
+import { onWarning } from "../../../lib/base/log.ts";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { readFlags } from "../../../lib/cli/flags.ts";
 import { podOf } from "../../../lib/connector/builtin/file/container_line.ts";
@@ -77,6 +78,10 @@ Deno.test("container joins each stream apart, and keeps odd lines", () =>
       ...Array(4).fill("unreadable"),
     ]);
     assertMatch(read.at(-1)!, /is no line of CRI/);
+    assertMatch(
+      source.stage.logged.join(),
+      /^Line sent with U\+FFFD[^}]*line: 11,/,
+    );
     assertEquals(textOf(source.records[8]!.payload), "plain");
   }));
 
@@ -276,4 +281,9 @@ Deno.test("run and test read a log as its source does, and a sample as it is", (
     append(`${folder}/sample.jsonl`, '{"message":"a"}\n');
     const [sample] = await read(`${folder}/sample.jsonl`, container);
     assertEquals(textOf(sample!.payload), '{"message":"a"}');
+    const warnings: string[] = [];
+    using _ = { [Symbol.dispose]: onWarning((text) => warnings.push(text)) };
+    Deno.writeFileSync(path, Buffer.from(cri("oF\xff"), "latin1"));
+    await read(path, container);
+    assertMatch(warnings.join(), /Line sent with U\+FFFD/);
   }));

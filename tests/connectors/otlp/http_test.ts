@@ -189,3 +189,51 @@ Deno.test("otlp sink decides by the HTTP status who is at fault", async () => {
   );
   assert(retryDelayMs! > 0);
 });
+
+Deno.test("otlp warns of half a character in JSON", async () => {
+  const bodies: string[] = [];
+  await using source = await listening(
+    { protocol: "http", split: true },
+    (records) => {
+      bodies.push(
+        ...records.map(({ payload }) => JSON.parse(textOf(payload)).body),
+      );
+      return Promise.resolve([]);
+    },
+  );
+  const request = (stringValue: string) =>
+    JSON.stringify(
+      otlpRequest("Logs", { logRecords: [{ body: { stringValue } }] }),
+    );
+  const post = async (body: string) => {
+    const answer = await fetch(`${source.url}/v1/logs`, {
+      method: "POST",
+      headers: json,
+      body,
+    });
+    await answer.text();
+  };
+  const half = "\ud83d", warning = /^Text sent with U\+FFFD.*stringValue/;
+  await post(request("😀"));
+  assertEquals(source.logged, []);
+  await post(request(half));
+  assertMatch(source.logged.join(), warning);
+
+  const options = optionsOf(otlpSink, {
+    url: source.url,
+    protocol: "http/protobuf",
+  });
+  const payloads = {
+    "otlp.logs": request(half),
+    "otlp.log_record": JSON.stringify({ body: half }),
+  };
+  for (const [recordType, text] of Object.entries(payloads)) {
+    const stage = stageOf();
+    await using sink = await openSink(driver, options, stage);
+    assertEquals(await sink.write([{ recordType, payload: bytesOf(text) }]), [
+      "ok",
+    ]);
+    assertMatch(stage.logged.join(), warning);
+  }
+  assertEquals(bodies, ["😀", "\ufffd", "\ufffd", "\ufffd"]);
+});

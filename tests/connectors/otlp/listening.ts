@@ -11,10 +11,12 @@ export async function listening(given: object, deliver: Deliver) {
     listen: `127.0.0.1:${port}`,
     ...given,
   });
-  const source = await driver.open(options, stageOf()) as Listener;
+  const stage = stageOf();
+  const source = await driver.open(options, stage) as Listener;
   await source.listen(deliver);
   return {
     port,
+    logged: stage.logged,
     url: `http://127.0.0.1:${port}`,
     [Symbol.asyncDispose]: async () => await source.close(),
   };

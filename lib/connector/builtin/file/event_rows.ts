@@ -1,4 +1,5 @@
 /** Reads a whole input with `format: container` or `multiline`, for the commands that read as a source does. */
+import { log } from "../../../base/log.ts";
 import type { ReadOptions } from "../../../formats/format.ts";
 import type { RowEnd } from "../../../formats/row.ts";
 import { type Row, RowList } from "../../../formats/row_list.ts";
@@ -21,7 +22,7 @@ export async function* eventRows(
 ): AsyncGenerator<readonly (Row & { readonly time: Time })[]> {
   const beginsEvent = source.multiline && eventStartTest(source.multiline);
   const rows = new EventList(), settings = { ...source, beginsEvent };
-  const events = new LogEvents(rows, firstBookmark(""), path, settings);
+  const events = new LogEvents(rows, firstBookmark(""), path, settings, log);
   const reader = new RowReader(events, options, events);
   for await (const _ of readWholeFile(reader, readAt)) {
     // Without cursors, the notes on open events would only pile up.

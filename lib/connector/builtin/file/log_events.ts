@@ -90,7 +90,7 @@ export class LogEvents implements LineParser, RowOutput {
   #search: Search | undefined;
   readonly #path: string;
   readonly #log: Log | undefined;
-  #cuts = 0;
+  readonly #warningCounts = new Map<string, number>();
 
   constructor(
     records: EventOutput,
@@ -242,11 +242,15 @@ export class LogEvents implements LineParser, RowOutput {
 
   #endParts(stream: Stream, isCut: boolean): void {
     const { from, head, texts, toByte } = stream.parts!;
-    if (isCut) this.#warnOfCut("Partial line sent without its end", from);
+    if (isCut) this.#warn("Partial line sent without its end", from);
     const bytes = texts.length === 1 ? texts[0]! : Buffer.concat(texts);
     stream.parts = undefined;
     stream.partsBytes = 0;
-    const line = { from, head, texts: [bytes.toString()], toByte };
+    const text = bytes.toString();
+    if (text.includes("\ufffd")) {
+      this.#warn("Line sent with U+FFFD in place of a broken character", from);
+    }
+    const line = { from, head, texts: [text], toByte };
     this.#addLine(stream, line, bytes.length);
   }
 
@@ -267,7 +271,7 @@ export class LogEvents implements LineParser, RowOutput {
       return;
     }
     if (!isFirst && !isOfNextFile) {
-      this.#warnOfCut("Event sent without its first line", line.from);
+      this.#warn("Event sent without its first line", line.from);
     }
     stream.event = isOfNextFile ? undefined : line;
     stream.eventBytes = bytes;
@@ -306,10 +310,12 @@ export class LogEvents implements LineParser, RowOutput {
     this.endRow(line, `line ${line.line} ${fault}`);
   }
 
-  /** A wrong pattern cuts every event, so only the 1st, 10th, 100th, … cut is logged. */
-  #warnOfCut(message: string, { line }: Position): void {
-    if (!Number.isInteger(Math.log10(++this.#cuts))) return;
-    const fields = { file: this.#path, line: line + 1, count: this.#cuts };
+  /** A wrong pattern cuts every event, so only the 1st, 10th, 100th, … warning of a kind is logged. */
+  #warn(message: string, { line }: Position): void {
+    const count = (this.#warningCounts.get(message) ?? 0) + 1;
+    this.#warningCounts.set(message, count);
+    if (!Number.isInteger(Math.log10(count))) return;
+    const fields = { file: this.#path, line: line + 1, count };
     this.#log?.warn(message, fields);
   }
 

@@ -6,6 +6,7 @@ import { Misfit } from "../../../formats/misfit.ts";
 import { exactJson } from "../../../formats/typed_values.ts";
 import type { Failure } from "../../contract.ts";
 import { failureAt } from "../../sink/write_encoded.ts";
+import type { NoteBroken } from "./broken_text.ts";
 import { type Signal, signals } from "./definition.ts";
 import { itemTypes } from "./items.ts";
 import { type Item, itemOf, joined } from "./joining.ts";
@@ -31,6 +32,7 @@ interface Joined {
 export function requestsOf(
   batch: BatchView,
   fallback: Signal | undefined,
+  note: NoteBroken,
 ): { readonly list: readonly BatchRequest[]; readonly refusals: Failure[] } {
   const list: BatchRequest[] = [], refusals: Failure[] = [];
   const open = new Map<Signal, Joined>();
@@ -39,13 +41,13 @@ export function requestsOf(
     const signal = signals.find((each) => itemTypes[each] === type);
     if (signal === undefined) {
       open.clear();
-      list.push({ indexes: [i], make: () => whole(batch, i, fallback) });
+      list.push({ indexes: [i], make: () => whole(batch, i, fallback, note) });
       continue;
     }
     let item: Item;
     try {
       requireValue(batch, i);
-      item = itemOf(signal, payload);
+      item = itemOf(signal, payload, note);
     } catch (error) {
       const reason = `Cannot send the record as ${type}: ${faultOf(error)}`;
       refusals.push(
@@ -71,13 +73,14 @@ function whole(
   batch: BatchView,
   i: number,
   fallback: Signal | undefined,
+  note: NoteBroken,
 ): ReturnType<BatchRequest["make"]> {
   requireValue(batch, i);
   const signal = signalOf(batch.recordType(i), fallback);
   const payload = batch.payload(i);
   if (payload[0] !== 0x7b) return { signal, bytes: payload };
   return readAs(signal, () => {
-    const bytes = encode(requests[signal], exactJson(payload));
+    const bytes = encode(requests[signal], exactJson(payload), note);
     if (bytes.length > 0) return { signal, bytes };
     // A server would ignore all fields of other JSON, and answer with success.
     throw new Misfit(

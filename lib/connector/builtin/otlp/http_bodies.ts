@@ -1,12 +1,13 @@
 /** The two encodings of OTLP over HTTP. Inside the connector, each message is protobuf. */
 import { Misfit } from "../../../formats/misfit.ts";
 import { exactJson, membersOf } from "../../../formats/typed_values.ts";
+import type { NoteBroken } from "./broken_text.ts";
 import { type Message, requests } from "./messages.ts";
 import { decode, encode } from "./transcoding.ts";
 
 export interface Encoding {
   readonly type: string;
-  read(message: Message, body: Uint8Array): Uint8Array;
+  read(message: Message, body: Uint8Array, note?: NoteBroken): Uint8Array;
   write(message: Message, protobuf: Uint8Array): Uint8Array;
 }
 
@@ -18,8 +19,8 @@ export const protobuf: Encoding = {
 
 export const json: Encoding = {
   type: "application/json",
-  read: (message, body) =>
-    body.length === 0 ? body : encode(message, ownJson(message, body)),
+  read: (message, body, note) =>
+    body.length === 0 ? body : encode(message, ownJson(message, body), note),
   write: (message, bytes) =>
     new TextEncoder().encode(JSON.stringify(decode(message, bytes))),
 };

@@ -4,6 +4,7 @@ import { requireSender } from "../../http/http_credentials.ts";
 import { HttpPort } from "../../http/http_port.ts";
 import { RefusedRequest } from "../../http/refused_request.ts";
 import { abortSignalOf } from "../../http/request_signal.ts";
+import type { NoteBroken } from "./broken_text.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { type Encoding, encodingOf, json, protobuf } from "./http_bodies.ts";
 import { TooManyItems } from "./items.ts";
@@ -11,7 +12,10 @@ import { answers, type Message, requests, status } from "./messages.ts";
 import { type Accept, readAs, type Receiver } from "./protocol.ts";
 import { encode } from "./transcoding.ts";
 
-export function httpReceiver(options: OtlpSourceOptions): Receiver {
+export function httpReceiver(
+  options: OtlpSourceOptions,
+  note: NoteBroken,
+): Receiver {
   const port = new HttpPort(options);
   const answer = async (request: Request, accept: Accept) => {
     const { headers } = request;
@@ -27,7 +31,10 @@ export function httpReceiver(options: OtlpSourceOptions): Receiver {
       const plain = coding && body.length > 0
         ? await port.bodies.decompress(body, coding)
         : body;
-      const read = readAs(signal, () => encoding.read(requests[signal], plain));
+      const read = readAs(
+        signal,
+        () => encoding.read(requests[signal], plain, note),
+      );
       return response(
         encoding,
         answers[signal],

@@ -11,6 +11,7 @@ import {
   type Members,
   membersOf,
 } from "../../../formats/typed_values.ts";
+import type { NoteBroken } from "./broken_text.ts";
 import type { Signal } from "./definition.ts";
 import { instant, memberName, taggedKinds } from "./items.ts";
 import {
@@ -53,7 +54,11 @@ export function joined(items: readonly Item[]): Uint8Array {
 }
 
 /** Throws a Misfit, or InvalidArgument if the payload is not JSON. A missing field is unset. */
-export function itemOf(signal: Signal, payload: Uint8Array): Item {
+export function itemOf(
+  signal: Signal,
+  payload: Uint8Array,
+  note?: NoteBroken,
+): Item {
   const source = { bytes: payload, view: viewOf(payload) };
   // Raw JSON keeps the point of `2.0`, which makes that number a double.
   const json = readJson(source, 0, payload.length, rawJSON);
@@ -89,7 +94,7 @@ export function itemOf(signal: Signal, payload: Uint8Array): Item {
   record.requireNone();
   return levels.map(([{ number, message }, tree]) => ({
     tag: number << 3 | 2,
-    bytes: encode(message!, tree),
+    bytes: encode(message!, tree, note),
   }));
 }
 

@@ -5,6 +5,7 @@ import { sendEach } from "../../http/send_each.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import { asRefusal, failureAt } from "../../sink/write_encoded.ts";
 import { type BatchRequest, requestsOf } from "./batch_requests.ts";
+import { brokenTextWarning } from "./broken_text.ts";
 import type { OtlpSinkOptions } from "./definition.ts";
 import { grpcExporter } from "./grpc_exporter.ts";
 import { httpExporter } from "./http_exporter.ts";
@@ -19,6 +20,7 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
   async open(options, { log }) {
     const { origin } = new URL(options.url);
     const exporter = await exporterOf(options);
+    const note = brokenTextWarning(log);
     let lastWarning = "";
     const send = async (
       { indexes, make }: BatchRequest,
@@ -46,7 +48,7 @@ export const driver: SinkDriver<OtlpSinkOptions> = {
     };
     return {
       async write(batch, call) {
-        const { list, refusals } = requestsOf(batch, options.signal);
+        const { list, refusals } = requestsOf(batch, options.signal, note);
         const failures = await sendEach(
           { count: list.length },
           call,

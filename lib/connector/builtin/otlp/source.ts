@@ -9,6 +9,7 @@ import { decompressing } from "../../../net/runtime/compressed_calls.ts";
 import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
 import { digest } from "../../digest.ts";
 import { hasToken } from "../../http/http_credentials.ts";
+import { brokenTextWarning } from "./broken_text.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
 import { httpReceiver } from "./http_receiver.ts";
@@ -29,7 +30,7 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
   open(options, { log }): Listener {
     const receiver = options.protocol === "grpc"
       ? grpcReceiver(options, log)
-      : httpReceiver(options);
+      : httpReceiver(options, brokenTextWarning(log));
     return {
       listen: (deliver) => receiver.listen(acceptor(deliver, options.split)),
       close: () => receiver.close(),

@@ -17,6 +17,7 @@ import {
   writeVarint,
   writeZigzag,
 } from "../../../formats/typed_values.ts";
+import type { NoteBroken } from "./broken_text.ts";
 import { otlpValuesMax } from "./limits.ts";
 import { anyValue, type Field, type Message } from "./messages.ts";
 
@@ -148,9 +149,13 @@ function tooDeep(): Misfit {
  * `json` is a result of `exactJson`. As the Collector does, this also reads names in snake_case and
  * the names of enums, which OTLP forbids. To ignore them would lose the data in silence.
  */
-export function encode(message: Message, json: unknown): Uint8Array {
+export function encode(
+  message: Message,
+  json: unknown,
+  note?: NoteBroken,
+): Uint8Array {
   const out = new ByteWriter();
-  writeMessage(out, message, json, 0);
+  writeMessage(out, message, json, 0, note);
   return out.written;
 }
 
@@ -159,6 +164,7 @@ function writeMessage(
   message: Message,
   json: unknown,
   depth: number,
+  note: NoteBroken | undefined,
 ): void {
   if (message === anyValue && ++depth > valueDepthMax) throw tooDeep();
   const members = membersOf(json);
@@ -166,7 +172,7 @@ function writeMessage(
     const value = members[field.jsonName] ?? members[field.name];
     if (value === undefined || value === null) continue;
     try {
-      writeField(out, field, value, depth);
+      writeField(out, field, value, depth, note);
     } catch (error) {
       throw depth > 1 ? error : Misfit.at(field.jsonName, error);
     }
@@ -178,33 +184,36 @@ function writeField(
   field: Field,
   value: unknown,
   depth: number,
+  note: NoteBroken | undefined,
 ): void {
   const tag = field.number << 3 | field.wireType;
   if (field.wireType === 2) {
     for (const each of field.isList ? listOf(value) : [value]) {
       const start = out.open(tag);
-      writeValue(out, field, each, depth);
+      writeValue(out, field, each, depth, note);
       out.close(start);
     }
   } else if (field.isList) {
     const start = out.open(field.number << 3 | 2);
-    for (const each of listOf(value)) writeValue(out, field, each, depth);
+    for (const each of listOf(value)) writeValue(out, field, each, depth, note);
     out.close(start);
-  } else writeValue(out.varint(tag), field, value, depth);
+  } else writeValue(out.varint(tag), field, value, depth, note);
 }
 
 function writeValue(
   out: ByteWriter,
-  { type, message, names }: Field,
+  { type, message, names, jsonName }: Field,
   value: unknown,
   depth: number,
+  note: NoteBroken | undefined,
 ): void {
   switch (type) {
     case "message":
-      return writeMessage(out, message!, value, depth);
+      return writeMessage(out, message!, value, depth, note);
     case "string":
       // An SDK that cuts a long text can leave half a character. That must not cost the request.
       if (typeof value !== "string") throw Misfit.of("must be a text", value);
+      if (!value.isWellFormed()) note?.(jsonName);
       return void out.text(value);
     case "bool":
       return void out.byte(Number(booleanOf(value)));
