@@ -318,6 +318,10 @@ testOnBoth("the source of changes", async (server, t) => {
         "binlog_format is MIXED",
       );
       assertMatch(message, /binlog_checksum is NONE/);
+      for (const existing_rows of [false, true]) {
+        const unchecked = new Source(server, { url, existing_rows });
+        await assertRejects(() => unchecked.read(), Error, message);
+      }
       await server.client(message.split("Run: ")[1]!);
       if (!await server.logsCascades()) {
         await assertRejects(() => check(), Error, 'rows of "shop.child"');
@@ -332,6 +336,11 @@ testOnBoth("the source of changes", async (server, t) => {
           () => check({ cascades: "ignore" }),
           Error,
           `start it without --binlog-${filter.split("=")[0]}`,
+        );
+        await assertRejects(
+          () => Source.started(server),
+          Error,
+          "start it without",
         );
       }
     },

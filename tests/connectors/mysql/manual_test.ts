@@ -13,9 +13,13 @@ testOrSkip(missing, "the manual's page of MySQL", async (t) => {
   await using source = await MySqlServer.start("mysql");
   await using target = await PostgresServer.start();
   await using router = await HostedRouter.start({
-    env: { MYSQL_URL: source.url, TARGET_URL: target.url },
+    env: {
+      MYSQL_URL: source.url.replace("admin:dolphin", "reader:secret"),
+      TARGET_URL: target.url,
+    },
   });
   const [mirror, changes] = blocksOf("docs/connectors/mysql.md", "yaml");
+  await source.client(blocksOf("docs/connectors/mysql.md", "sql")[0]!);
   const hasSum = (wanted: string) =>
     until(() =>
       target.sql`select sum(total) from shop.orders`

@@ -15,6 +15,7 @@ import { withConnection } from "../connection.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { BinlogReader } from "./binlog_reader.ts";
 import { ChangeRecords } from "./change_records.ts";
+import { checkBinlog } from "./check.ts";
 import { type Cursor, cursorIn, cursorText } from "./cursor.ts";
 import { DeclaredTypes } from "./declared_types.ts";
 import { afterReset, firstCursor, resumption } from "./gaps.ts";
@@ -102,16 +103,17 @@ export class ChangeStream implements Disposable {
   /** Yields a gap between the cursor and the binlog. Returns the transactions that the server has now. */
   async *open(stored: string | undefined): AsyncGenerator<ReadGap, GtidSet> {
     const options = this.#options, { memory } = this.#stage;
+    const first = await memory?.load(startName);
     const log = await withConnection(options, async (db) => {
       if (this.#observer) db.requireServer(this.#observer.server);
       this.#selection = await selectionOf(db, options);
+      if (!first && !stored) await checkBinlog(db, this.#selection);
       this.#unlogged = new UnloggedChanges(options, this.#selection);
       const declared = db.isMariaDb ? new DeclaredTypes(memory) : undefined;
       await declared?.open(db, this.#selection);
       this.#describer = new TableDescriber(options, declared);
       return await serverLogOf(db);
     });
-    const first = await memory?.load(startName);
     const known = cursorIn(stored) ??
       // A copy brings the earlier changes.
       (this.#observer ? undefined : cursorIn(first)) ?? firstCursor(log);

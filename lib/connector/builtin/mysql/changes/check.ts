@@ -7,7 +7,7 @@ import { isServerError, misfit } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { cascadeRule, cascadesOf, cascadeWords } from "./cascades.ts";
 import { grantsOf } from "./grants.ts";
-import { selectionOf } from "./selection.ts";
+import { type Selection, selectionOf } from "./selection.ts";
 import { binlogStatusOf } from "./server_log.ts";
 
 type Variables = ReadonlyMap<string, string>;
@@ -29,9 +29,7 @@ export async function checkSource(
   options: SourceOptions,
 ): Promise<string[]> {
   const variables = await checkServer(db);
-  const tables = await db.query<TableName & { type: string }>(
-    "select table_schema `schema`, table_name name, table_type type from information_schema.tables where table_type in ('BASE TABLE', 'SYSTEM VERSIONED')",
-  );
+  const tables = await tablesOf(db);
   const warnings: string[] = [];
   for (const name of options.tables) {
     if (
@@ -74,6 +72,21 @@ export async function checkSource(
     );
   }
   return warnings;
+}
+
+/** `apply` accepts a source that it cannot reach, so the first read checks the binlog too. */
+export async function checkBinlog(
+  db: Connection,
+  selection: Selection,
+): Promise<void> {
+  await checkServer(db);
+  await requireLogged(db, (await tablesOf(db)).filter(selection));
+}
+
+function tablesOf(db: Connection): Promise<(TableName & { type: string })[]> {
+  return db.query(
+    "select table_schema `schema`, table_name name, table_type type from information_schema.tables where table_type in ('BASE TABLE', 'SYSTEM VERSIONED')",
+  );
 }
 
 /** A server can be started with filters that keep databases out of its binlog. */
