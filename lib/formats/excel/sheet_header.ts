@@ -48,7 +48,11 @@ export function headerOf(
   return {
     titles: rows.slice(0, first),
     end: levels.at(-1)!.number,
-    names: Array.from(names, (name) => name ?? ""),
+    // A line break in a name is layout, and is hard to write in a query.
+    names: Array.from(
+      names,
+      (name = "") => name.split(/[\r\n]+/).map((line) => line.trim()).join(" "),
+    ),
   };
 }
 

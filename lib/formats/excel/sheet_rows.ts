@@ -22,6 +22,8 @@ export interface SheetRow {
   /** The cells with an error such as `#N/A`. They are not among `cells`. */
   errors?: string[];
   fault?: string;
+  /** A formula adds up the cells of its own column. */
+  hasSum?: true;
 }
 
 export class SheetRows implements XmlHandler {
@@ -89,6 +91,9 @@ export class SheetRows implements XmlHandler {
   #closeCell({ t: type = "n", s: style = "0" }: Attributes): void {
     this.#cell = undefined;
     const row = this.#row, value = this.#value ?? "";
+    if (this.#formula && sumsColumn(this.#formula, this.#column)) {
+      row.hasSum = true;
+    }
     if (this.#lacksResult(type)) {
       row.fault ??= `has a formula without a stored value in ${this.#place}; ` +
         "recalculate all formulas in a spreadsheet program, and save the workbook";
@@ -139,6 +144,16 @@ export class SheetRows implements XmlHandler {
   get #place(): string {
     return `${columnLetters(this.#column)}${this.#row.number}`;
   }
+}
+
+/** AutoSum writes `SUM(B2:B9)`, and the last row of a table has `SUBTOTAL(109,[Price])`. */
+function sumsColumn(formula: string, column: number): boolean {
+  const [, letters] =
+    /^(?:SUM\(|SUBTOTAL\(\d+,)\$?([A-Z]+)\$?\d+:\$?\1\$?\d+\)$/.exec(formula) ??
+      [];
+  return letters
+    ? columnOf(letters) === column
+    : /^SUBTOTAL\(\d+,\w*\[[^[]/.test(formula);
 }
 
 /** The column of a place such as `AB7`. */

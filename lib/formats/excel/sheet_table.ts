@@ -7,6 +7,8 @@ import { noBytes, type PartOutput } from "../row.ts";
 import { cellText, headerOf, type Merge } from "./sheet_header.ts";
 import { columnLetters, type SheetRow } from "./sheet_rows.ts";
 
+const totalLabel = /^"(grand |sub)?totals?:? ?"$/i;
+
 export class SheetTable {
   readonly #out: PartOutput;
   readonly #options: ReadOptions;
@@ -19,6 +21,7 @@ export class SheetTable {
   /** For each column: its name as the start of a JSON member. */
   #members: readonly string[] = [];
   #named: readonly number[] = [];
+  #hasTotal = false;
   #errorCount = 0;
   #firstError: string | undefined;
 
@@ -127,11 +130,23 @@ export class SheetTable {
     for (; next < named.length; next++) json += `,${members[named[next]!]}null`;
     this.#errorCount += errors?.length ?? 0;
     this.#firstError ??= errors?.[0];
+    this.#warnOfTotal(row);
     const fault = row.fault ?? this.#titleFault(last);
     this.#out.payload.text(`{${json.slice(1)}}`);
     this.#out.endRow(
       { byte: number, line: number, start: number, raw: noBytes },
       fault && `row ${number} ${fault}`,
+    );
+  }
+
+  /** A total doubles the sums of a query. It stays a record, because the guess can be wrong. */
+  #warnOfTotal({ number, cells, hasSum }: SheetRow): void {
+    if (this.#hasTotal) return;
+    this.#hasTotal = hasSum ?? totalLabel.test(cells[0]?.json ?? "");
+    if (!this.#hasTotal) return;
+    this.#out.warn(
+      "A row that looks like a total is read as data: delete it, or drop it with a function",
+      { line: number },
     );
   }
 

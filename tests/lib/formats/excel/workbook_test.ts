@@ -56,6 +56,32 @@ Deno.test("a formula is its stored value, and is unreadable without one", async 
   ]);
 });
 
+Deno.test("a workbook warns once of totals, and keeps them", async () => {
+  const formula = (text: string) => `<c><f>${text}</f><v>3</v></c>`;
+  const cases = [
+    ["Total", 3, true],
+    ["Grand total:", 3, true],
+    ["Summe", formula("SUM(B2:B2)"), true],
+    ["Summe", formula("SUBTOTAL(9,$B$2:$B$2)"), true],
+    ["Ergebnis", formula("SUBTOTAL(109,Table1[n])"), true],
+    ["Total Recall", 3, false],
+    ["across", formula("SUM(C3:E3)"), false],
+    ["running", formula("SUM(C$2:C3)"), false],
+  ] as const;
+  for (const [label, value, isTotal] of cases) {
+    const a = rowsXml(["name", "n"], ["x", 3], [label, value], [label, value]);
+    const { texts, warnings } = await zipRows(workbookOf({ a }));
+    assertEquals([texts.length, warnings.length], [3, Number(isTotal)], label);
+    if (isTotal) assertMatch(`${warnings}`, /looks like a total.* 3$/);
+  }
+});
+
+Deno.test("a line break in a header becomes a space", async () => {
+  const a = rowsXml(["Net \ntotal", "a  b"], ["x\ny", 1]);
+  const { texts } = await zipRows(workbookOf({ a }));
+  assertEquals(texts, ['{"Net total":"x\\ny","a  b":1}']);
+});
+
 Deno.test("a workbook names the sheets that it leaves out, and resumes in any sheet", async () => {
   const sheet = (...values: number[]) =>
     rowsXml(["n"], ...values.map((value) => [value]));
