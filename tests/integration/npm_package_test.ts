@@ -200,7 +200,11 @@ END
     `sed 's/template: tick/count: 1/' streamed.yaml > one.yaml
     ${ctl} once one.yaml --wait 1h`,
   );
-  assertMatch(once.stderr, /^Stopped at stage "out": .*npm install ioredis/m);
+  assertEquals(once.code, 78);
+  assertMatch(
+    once.stderr,
+    /Stage "out" cannot work: .* is not ready: .*npm install ioredis/,
+  );
   await user.output(advice.exec(router.output())![0]);
   (await server.accept()).close();
   await user.output(`${ctl} delete --force streamed`);

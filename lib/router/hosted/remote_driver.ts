@@ -120,8 +120,9 @@ export class RemoteDriver implements Tenant {
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
+      const what = crash.obstacle ? "is not ready" : "crashed";
       onCrash(
-        this.#end(`${who} crashed: ${crash.reason}`, crash.obstacle),
+        this.#end(`${who} ${what}: ${crash.reason}`, crash.obstacle),
         crash,
       );
     };
