@@ -64,7 +64,12 @@ Deno.test("ctl applies a file, prints it again, and deletes what it created", ()
 
     const early = await run("delete", "orders");
     assertEquals(early.code, 78);
-    assert(early.stderr.includes("disabled pipeline"), early.stderr);
+    assert(
+      early.stderr.includes(
+        '"conveyor disable orders --drain", or add --force',
+      ),
+      early.stderr,
+    );
     assertSays(
       await run("disable", "orders", "--drain"),
       'pipeline "orders" disabled\n',

@@ -11,6 +11,8 @@ export interface LetterReason {
 
 export class LetterReasons {
   count = 0;
+  /** True if a source could not read a part of a file. */
+  hasUnreadableFile = false;
   readonly #reasons = new Map<string, LetterReason>();
 
   get first(): readonly LetterReason[] {
@@ -31,11 +33,12 @@ export class LetterReasons {
     >,
   ): void {
     this.count++;
+    const { file, line, error } = record?.metadata ?? {};
+    if (file && error) this.hasUnreadableFile = true;
     const kind = `${stage} ${errorMessage.replace(/\d+|"[^"]*"/g, "")}`;
     const known = this.#reasons.get(kind);
     if (!known && this.#reasons.size >= letterReasonsShown) return;
     // The reason of an unreadable record names its place already.
-    const { file, line, error } = record?.metadata ?? {};
     const place = file && line && !error ? `${file}, line ${line}: ` : "";
     this.#reasons.set(kind, {
       stage,

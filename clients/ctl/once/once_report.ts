@@ -12,6 +12,8 @@ import { type Outcome, tableText } from "./outcome.ts";
 
 const rerunNote =
   "The run has stopped early. A new run reads all its input again, with these records, and then they need no replay";
+const unreadableNote =
+  "A replay does not read the input file again. If you correct that file, run the pipeline again, which can repeat its other rows";
 
 /**
  * Dead letters and gaps of earlier runs fail this run too. A killed run has no exit code, so otherwise
@@ -39,6 +41,7 @@ export function reportRun(call: Call, outcome: Outcome): void {
     ...replaces
       ? ["Correct the input or the pipeline, and run it again"]
       : letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
+    ...reasons.hasUnreadableFile && !replaces ? [unreadableNote] : [],
     ...readsAll && failure && !replaces ? [rerunNote] : [],
   ];
   const { connector } = plan.config.deadLetter ?? {};

@@ -32,7 +32,14 @@ export async function remove(call: Call): Promise<void> {
   await found(
     id,
     admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
-  );
+  ).catch((error) => {
+    const { code, message } = asConveyorError(error);
+    if (!message.includes("must name a disabled pipeline")) throw error;
+    throw new ConveyorError(
+      code,
+      `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${id} --drain", or add --force`,
+    );
+  });
   call.say(`pipeline "${id}" deleted`);
 }
 

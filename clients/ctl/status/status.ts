@@ -36,7 +36,7 @@ const columns: readonly Column[] = [
   ["DONE", (form) => `${passedOn(form)}`],
   ["WAITING", "records_buffered"],
   ["ERRORS", "errors"],
-  ["LATENCY MS", "avg_latency_ms"],
+  ["LATENCY MS", latencyText],
   [
     "TROUBLE",
     (form) =>
@@ -72,6 +72,10 @@ function conditionTrouble(form: Form): string {
   return reason
     ? `condition counted as false ${failures} times: ${reason}`
     : "";
+}
+
+function latencyText(form: Form): string {
+  return `${Math.round(Number(fieldAt(form, "avg_latency_ms")) * 100) / 100}`;
 }
 
 function endedText(form: Form): string {

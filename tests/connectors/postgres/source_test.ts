@@ -344,7 +344,15 @@ testOrSkip(postgresMissing, "postgres source", async (t) => {
     await refuses({ url: guest, tables: ["bulk"] }, "only its owner");
     await refuses({ url: guest, publication: "it's, mine" }, "SQLSTATE 42501");
     await server.restart("wal_level=replica");
-    await refuses({ tables: ["bulk"] }, 'must be "logical", found "replica"');
+    const advice = "ALTER SYSTEM SET wal_level = logical";
+    await refuses(
+      { tables: ["bulk"] },
+      `must be "logical", found "replica". Run "${advice}"`,
+    );
+    await server.sql.unsafe(advice);
+    const [next] = await server
+      .sql`select setting from pg_file_settings where name = 'wal_level'`;
+    assertEquals(next, { setting: "logical" });
   });
 });
 

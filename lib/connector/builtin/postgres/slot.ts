@@ -69,7 +69,9 @@ export async function inspect(
         and not pg_is_in_recovery() as "offersFailover"`)[0]!;
   if (level !== "logical") {
     throw misfit(
-      `Cannot read changes: wal_level must be "logical", found ${quote(level)}`,
+      `Cannot read changes: wal_level must be "logical", found ${
+        quote(level)
+      }. Run "ALTER SYSTEM SET wal_level = logical", and restart the server`,
     );
   }
   const [slot] = await sql<Slot[]>`

@@ -97,6 +97,7 @@ Deno.test("status counts filtered records and dead letters separately from forwa
           recordsProcessed: 20n,
           recordsFiltered: 5n,
           recordsDeadLettered: 2n,
+          avgLatencyMs: 30.087723,
         },
       },
       sidecarStatuses: {},
@@ -112,6 +113,7 @@ Deno.test("status counts filtered records and dead letters separately from forwa
     table[0]!.indexOf(name)
   );
   assertEquals(columns.map((at) => table[1]![at]), ["13", "5", "2", "1"]);
+  assertEquals(table[1]![table[0]!.indexOf("LATENCY MS")], "30.09");
 });
 
 Deno.test("status shows the gaps of a disabled pipeline, and of a source that was removed", async () => {
