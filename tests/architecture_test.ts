@@ -335,7 +335,9 @@ Deno.test("architecture the clock and random numbers are read in one place", () 
 Deno.test("architecture every file and heading that the manual names exists", () => {
   const pages = ["docs", "docs/connectors"].flatMap((folder) =>
     [...Deno.readDirSync(new URL(folder, root))]
-      .filter(({ isFile }) => isFile).map(({ name }) => `${folder}/${name}`)
+      .map(({ name }) => `${folder}/${name}`).filter((path) =>
+        path.endsWith(".md")
+      )
   );
   const texts = new Map(
     ["README.md", ...pages].map((page) => [
