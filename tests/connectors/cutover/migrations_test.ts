@@ -107,3 +107,35 @@ testOrSkip(
     await moving.assertEqualData();
   },
 );
+
+testOrSkip(
+  postgresMissing,
+  "a parent shows no rows of children that were set aside",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using router = await HostedRouter.start();
+    await using moving = await Moving.create("shop", router, server);
+    await moving.source.unsafe(`
+      create table logs (id int primary key, size text);
+      create table freed (primary key (id)) inherits (logs);
+      create table dropped (primary key (id)) inherits (logs);
+      create table sales (id int primary key, size text);
+      create table early_sales (primary key (id)) inherits (sales);
+      create table summer_sales (primary key (id)) inherits (sales);
+      insert into logs values (1, 'a'); insert into freed values (2, 'bb');
+      insert into dropped values (3, 'ccc'); insert into early_sales values (4, 'dddd');
+      insert into summer_sales values (5, 'eeeee')`);
+    await moving.mirror();
+    await moving.cutover(0, "--prepare");
+    await moving.source.unsafe(`
+      drop table dropped; alter table freed no inherit logs;
+      alter table freed alter size type int using length(size);
+      alter table sales alter size type int using length(size)`);
+    await moving.cutover(0);
+    await moving.assertEqualData();
+    await moving.assertEqualDumps();
+    assertEquals([...await moving.target`table conveyor.kept_dropped_1`], [
+      { id: 3, size: "ccc" },
+    ]);
+  },
+);

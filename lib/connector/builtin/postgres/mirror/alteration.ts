@@ -117,6 +117,7 @@ export class Alteration {
 
   /** Gives a table and its partitions other names, in the schema `conveyor` if their indexes can have their names there. */
   async moveAside(table: TableName, reason: string): Promise<void> {
+    const parents = await this.#leaveParents(table);
     const partitions = await this.sql<TableName[]>`
       select nspname as schema, relname as name from pg_partition_tree(to_regclass(${
       sqlNameOf(table)
@@ -138,8 +139,26 @@ export class Alteration {
     await this.setAside({
       kind: "table",
       name: sqlNameOf({ schema: stays ? schema : "conveyor", name }),
-      reason,
+      reason: parents.length === 0
+        ? reason
+        : `${reason}. ${sqlNameOf(table)} no longer inherits from ${
+          parents.join(", ")
+        }`,
     });
+  }
+
+  /** Queries of the tables from which this one inherits would show its old rows. Returns their names. */
+  async #leaveParents(table: TableName): Promise<string[]> {
+    const child = sqlNameOf(table);
+    const parents = await this.sql<TableName[]>`
+      select nspname as schema, relname as name from pg_inherits
+      join pg_class c on c.oid = inhparent join pg_namespace n on n.oid = relnamespace
+      where inhrelid = to_regclass(${child}) and relkind <> 'p' order by inhseqno`;
+    const names = parents.map(sqlNameOf);
+    for (const name of names) {
+      await this.run(`alter table ${child} no inherit ${name}`);
+    }
+    return names;
   }
 
   /** A name such as `orders_old_1` that no table or type has, in this schema and in `conveyor`. */

@@ -44,9 +44,9 @@ export function linked(all: readonly SchemaObject[]): SchemaObject[] {
     }
   };
 
-  const inherit = ({ key, frame = "", columns = [] }: SchemaObject): void => {
-    const [names = ""] = groupsOf(frame, /\nINHERITS \((_*)\)/d);
-    const all = split(names, /,/g)
+  const inherit = (table: SchemaObject): void => {
+    const { key, columns = [] } = table;
+    const all = inheritedTables(table)
       .flatMap((name) =>
         objects.get(tables.get(name)?.key ?? "")?.columns ?? []
       )
@@ -135,4 +135,10 @@ export function isRowKey(object: SchemaObject): boolean {
   return primaryKeyOf(object).length > 0 ||
     /^(INDEX|CONSTRAINT)$/.test(object.kind) &&
       object.create.includes(" REPLICA IDENTITY USING INDEX ");
+}
+
+/** The names of the tables from which this one inherits. */
+export function inheritedTables({ frame = "" }: SchemaObject): string[] {
+  const [names] = groupsOf(frame, /\nINHERITS \((_*)\)/d);
+  return names ? split(names, /,/g) : [];
 }

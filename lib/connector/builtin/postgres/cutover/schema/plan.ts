@@ -13,7 +13,7 @@ import {
   rowsOf,
   unnamed,
 } from "./alterations.ts";
-import { isRowKey, primaryKeyOf } from "./links.ts";
+import { inheritedTables, isRowKey, primaryKeyOf } from "./links.ts";
 import { lastName, plainName, schemaName } from "./sql_text.ts";
 import type { SchemaObject, Step } from "./types.ts";
 
@@ -315,7 +315,7 @@ class Planner {
     if (old.parent) return false;
     const wanted = this.#wanted.get(old.key);
     if (!wanted || wanted.parent) {
-      this.#draft.keeps.push(name);
+      this.#keepTable(old, name);
       return false;
     }
     this.#ensureFamily(wanted);
@@ -323,6 +323,16 @@ class Planner {
     this.#keepColumns(old, name, wanted);
     this.#run(`ANALYZE ${wanted.name}`);
     return true;
+  }
+
+  /** Queries of the tables from which it inherits would show its rows. */
+  #keepTable(old: SchemaObject, name: string): void {
+    const { aside, keeps } = this.#draft;
+    keeps.push(name);
+    for (const parent of inheritedTables(old)) {
+      const moved = aside.entries().find(([{ name }]) => name === parent);
+      this.#run(`ALTER TABLE ${name} NO INHERIT ${moved?.[1] ?? parent}`);
+    }
   }
 
   #keepColumns(old: SchemaObject, name: string, wanted: SchemaObject): void {
