@@ -1,6 +1,12 @@
 /** The source of changes: its records, the changes that have no rows in the binlog, and `apply`. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import {
+  firstCursor,
+  resumption,
+} from "../../../lib/connector/builtin/mysql/changes/gaps.ts";
+import { serverLogOf } from "../../../lib/connector/builtin/mysql/changes/server_log.ts";
 import { driver } from "../../../lib/connector/builtin/mysql/changes/source.ts";
+import { withConnection } from "../../../lib/connector/builtin/mysql/connection.ts";
 import { mysqlSource } from "../../../lib/connector/builtin/mysql/source_definition.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
@@ -13,6 +19,20 @@ import { Source, testOnBoth } from "./change_source.ts";
 testOnBoth("the source of changes", async (server, t) => {
   const isMySql = server.flavor === "mysql";
   await server.query("create table t (id int primary key, v text)");
+
+  await t.step("finds no gap if others commit while it starts", async () => {
+    const options = optionsOf(mysqlSource, { url: server.url, tables: ["t"] });
+    const log = await withConnection(options, (db) => {
+      const lists = db.lists.bind(db);
+      db.lists = async (sql, values) => {
+        await server.query("insert t values (1, 'a')", "delete from t");
+        return await lists(sql, values);
+      };
+      return serverLogOf(db);
+    });
+    assertEquals(resumption(firstCursor(log), log).gap, undefined);
+  });
+
   const source = await Source.started(server);
 
   await t.step(

@@ -17,25 +17,31 @@ export interface ServerLog {
   readonly lasts: readonly Gtid[];
 }
 
+/** Others commit between these queries. Each answer must cover the one before it, or the source would find a gap. */
 export async function serverLogOf(db: Connection): Promise<ServerLog> {
   const files = db.isMariaDb
     ? await db.lists<[string]>("show binary logs")
     : [];
-  const [row] = await db.lists<[string | null, string]>(
+  const [row] = await db.lists<[string | null]>(
     db.isMariaDb
-      ? "select binlog_gtid_pos(?, 4), @@gtid_binlog_state"
-      : "select @@global.gtid_purged, ''",
+      ? "select binlog_gtid_pos(?, 4)"
+      : "select @@global.gtid_purged",
     files[0]?.slice(0, 1),
   );
-  const [purged, state] = row!;
+  const [purged] = row!;
   if (purged === null) throw new Error("the oldest binlog was just purged");
   return {
     server: db.serverId,
     executed: await executedOf(db),
     end: await binlogEndOf(db),
     purged: GtidSet.parse(purged),
-    lasts: state.split(",").flatMap((each) => GtidSet.parse(each).lasts),
+    lasts: db.isMariaDb ? await lastsOf(db) : [],
   };
+}
+
+async function lastsOf(db: Connection): Promise<Gtid[]> {
+  const [row] = await db.lists<[string]>("select @@gtid_binlog_state");
+  return row![0].split(",").flatMap((each) => GtidSet.parse(each).lasts);
 }
 
 const syntaxError = 1064;
