@@ -3,8 +3,8 @@
  * bigint and for a value of the wrong type. Here such a value is refused by name, all 64-bit
  * integers are bigint, and unknown fields survive a round trip.
  */
-import type { Type } from "protobufjs";
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
+import type { Type } from "./declarations.ts";
 import { messageDepthMax } from "./limits.ts";
 import {
   type FieldCodec,
@@ -162,14 +162,12 @@ interface Plan {
 }
 
 function planOf(type: Type): Plan {
-  const fields = type.fieldsArray.toSorted((a, b) => a.id - b.id)
+  const fields = type.fields.toSorted((a, b) => a.id - b.id)
     .map((field) => fieldCodec(field, typeCodecOf));
   return {
     fields,
     byNumber: new Map(fields.map((field) => [field.number, field])),
-    oneofs: type.oneofsArray
-      .filter((oneof) => oneof.fieldsArray.length > 1)
-      .map((oneof) => oneof.fieldsArray.map((field) => field.name)),
+    oneofs: type.oneofs.filter((names) => names.length > 1),
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * One field of a message: singular, repeated or a map, of scalars or of messages.
  */
-import { Enum, type Field, type FieldBase, MapField, Type } from "protobufjs";
+import { Enum, type Field, Type } from "./declarations.ts";
 import { BadValue, isDefault, type Scalar, scalarOf } from "./scalar.ts";
 import type { WireReader } from "./wire.ts";
 import type { WireWriter } from "./wire_writer.ts";
@@ -45,11 +45,10 @@ export function fieldCodec(
   field: Field,
   codecOf: (type: Type) => MessageCodec,
 ): FieldCodec {
-  field.resolve();
   const held = field.resolvedType instanceof Type
     ? codecOf(field.resolvedType)
     : undefined;
-  if (field instanceof MapField) return new MapFieldCodec(field, held);
+  if (field.keyType) return new MapFieldCodec(field, held);
   if (held) {
     return field.repeated
       ? new MessageListCodec(field, held)
@@ -66,11 +65,13 @@ abstract class BaseField {
   /** The other fields of its oneof, which are cleared when this one is set. */
   readonly #others: readonly string[];
 
-  constructor(field: FieldBase) {
+  constructor(field: Field) {
     this.name = field.name;
     this.number = field.id;
-    this.#others = (field.partOf?.fieldsArray ?? [])
-      .map((other) => other.name).filter((name) => name !== field.name);
+    const all = field.oneof ? field.parent.fields : [];
+    this.#others = all.filter((each) =>
+      each.oneof === field.oneof && each !== field
+    ).map(({ name }) => name);
   }
 
   accepts(wireType: number): boolean {
@@ -95,7 +96,7 @@ class ScalarFieldCodec extends BaseField implements FieldCodec {
     super(field);
     this.#scalar = scalarIn(field);
     this.#tag = tagOf(field.id, this.#scalar.wireType);
-    this.#presence = field.partOf !== null;
+    this.#presence = field.oneof !== undefined;
   }
 
   prepare(message: Message): void {
@@ -233,10 +234,10 @@ class MapFieldCodec extends BaseField implements FieldCodec {
   readonly #codec: MessageCodec | undefined;
   readonly #valueTag: number;
 
-  constructor(field: MapField, codec: MessageCodec | undefined) {
+  constructor(field: Field, codec: MessageCodec | undefined) {
     super(field);
     this.#tag = tagOf(field.id, delimited);
-    this.#key = scalarOf(field.keyType);
+    this.#key = scalarOf(field.keyType!);
     this.#keyTag = tagOf(1, this.#key.wireType);
     this.#codec = codec;
     this.#scalar = codec ? undefined : scalarIn(field);
@@ -309,7 +310,7 @@ function setEntry(map: Message, key: string, value: unknown): void {
   } else map[key] = value;
 }
 
-function scalarIn({ resolvedType, type }: FieldBase): Scalar {
+function scalarIn({ resolvedType, type }: Field): Scalar {
   return resolvedType instanceof Enum
     ? enumScalar(resolvedType)
     : scalarOf(type);

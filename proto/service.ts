@@ -2,9 +2,8 @@
  * The services of the wire contract as typed values. Each method has its path, its kind and its
  * codecs. All clients and servers use these, so messages are encoded and decoded in one place only.
  */
-import type { Method as ProtoMethod } from "protobufjs";
-import { invariant } from "../lib/base/invariant.ts";
 import { type Codec, codecOf } from "./codec.ts";
+import type { Rpc } from "./declarations.ts";
 import { schema } from "./schema.ts";
 
 /** How many messages each side sends. */
@@ -50,21 +49,15 @@ export function serviceOf<M extends { readonly [P in keyof M]: MethodTypes }>(
   name: string,
 ): Service<M> {
   const methods: Record<string, Method> = {};
-  for (const method of schema.lookupService(name).methodsArray) {
+  for (const method of schema.lookupService(name).methods) {
     const key = method.name[0]!.toLowerCase() + method.name.slice(1);
     methods[key] = methodOf(name, method);
   }
   return { name, methods: methods as unknown as Service<M>["methods"] };
 }
 
-function methodOf(service: string, method: ProtoMethod): Method {
-  method.resolve();
-  const { resolvedRequestType: request, resolvedResponseType: response } =
-    method;
-  invariant(
-    request && response,
-    `method ${service}.${method.name} has no message types`,
-  );
+function methodOf(service: string, method: Rpc): Method {
+  const { request, response } = method;
   return {
     path: `/${service}/${method.name}`,
     kind: kindOf(method),
@@ -73,7 +66,7 @@ function methodOf(service: string, method: ProtoMethod): Method {
   };
 }
 
-function kindOf(method: ProtoMethod): MethodKind {
+function kindOf(method: Rpc): MethodKind {
   if (method.requestStream) {
     return method.responseStream ? "bidi" : "client_stream";
   }

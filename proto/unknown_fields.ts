@@ -2,8 +2,8 @@
  * Refuses fields that a message type does not have. Codecs ignore them, so a mistyped setting, or
  * one in the style of protobuf's JSON (stage_type), would be lost silently.
  */
-import { MapField, Type } from "protobufjs";
 import { invalidArgument } from "../lib/base/errors.ts";
+import { Type } from "./declarations.ts";
 import { messageDepthMax } from "./limits.ts";
 import { nearest } from "../lib/base/nearest.ts";
 
@@ -22,11 +22,11 @@ export function refuseUnknownFields(
   if (depth > messageDepthMax) return;
   for (const [name, value] of Object.entries(message)) {
     const path = `${place}.${name}`;
-    if (!Object.hasOwn(type.fields, name)) throw unknownField(type, name, path);
-    const field = type.fields[name]!.resolve();
+    const field = type.field(name);
+    if (!field) throw unknownField(type, name, path);
     const { resolvedType } = field;
     if (!(resolvedType instanceof Type)) continue;
-    const many = field.repeated || field instanceof MapField;
+    const many = field.repeated || field.keyType;
     const held = many ? Object.entries(value ?? {}) : [["", value] as const];
     for (const [key, each] of held) {
       const at = many ? `${path}[${key}]` : path;
@@ -36,7 +36,7 @@ export function refuseUnknownFields(
 }
 
 function unknownField(type: Type, name: string, path: string): Error {
-  const near = nearest(name, Object.keys(type.fields));
+  const near = nearest(name, type.fields.map(({ name }) => name));
   const hint = near === undefined ? "" : `, such as "${near}"`;
   return invalidArgument(path, `must be a field of ${type.name}${hint}`, name);
 }

@@ -3,7 +3,7 @@
  * `.proto`, as its reference and the errors of routers do. Enum values are lower-case and have no
  * prefix: `STAGE_TYPE_SINK` is `sink`.
  */
-import type { Enum, Field, Type } from "protobufjs";
+import type { Enum, Field, Type } from "../../proto/declarations.ts";
 
 /** A long list asks for the same few names of the schema again and again. */
 const fieldNames = new Map<string, string>();
@@ -20,7 +20,7 @@ export function fieldName(camelCase: string): string {
 
 /** Finds the field called `name`, in snake_case or camelCase. */
 export function fieldOf(type: Type, name: string): string | undefined {
-  return Object.keys(type.fields).find((field) =>
+  return type.fields.map(({ name }) => name).find((field) =>
     name === field || name === fieldName(field)
   );
 }
@@ -29,7 +29,7 @@ export function fieldOf(type: Type, name: string): string | undefined {
  * Whether a file must set the field. An empty pattern matches almost nothing, and is rarely meant.
  */
 export function isRequired({ parent, name }: Field): boolean {
-  return parent?.name === "MetadataMatch" && name === "pattern";
+  return parent.name === "MetadataMatch" && name === "pattern";
 }
 
 /** Name of an enum value in files. Undefined if the enum does not have the number. */

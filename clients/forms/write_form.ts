@@ -2,7 +2,7 @@
  * Converts a message to the values of a file, with the field names and the order of the `.proto`.
  * Reading the file gives the same message.
  */
-import { Enum, type Field, MapField, Type } from "protobufjs";
+import { Enum, type Field, Type } from "../../proto/declarations.ts";
 import type { Duration, Timestamp } from "../../proto/messages/google.ts";
 import { writeDuration, writeTimestamp } from "../../proto/time_text.ts";
 import { fieldName, isRequired, valueName } from "./form_names.ts";
@@ -22,17 +22,16 @@ export type Form =
  * programs that expect every field.
  */
 export function writeForm(type: Type, message: object, whole = false): Form {
-  if (type.fullName === ".google.protobuf.Duration") {
+  if (type.fullName === "google.protobuf.Duration") {
     return writeDuration(message as Duration);
   }
-  if (type.fullName === ".google.protobuf.Timestamp") {
+  if (type.fullName === "google.protobuf.Timestamp") {
     return writeTimestamp(message as Timestamp);
   }
   const short = shortFormOf(type, message);
   if (short !== undefined) return short;
   const form: { [name: string]: Form } = {};
-  for (const field of type.fieldsArray) {
-    field.resolve();
+  for (const field of type.fields) {
     const value = (message as { [name: string]: unknown })[field.name];
     if (value === undefined || !whole && isDefault(field, value)) continue;
     form[fieldName(field.name)] = writeField(field, value, whole);
@@ -41,7 +40,7 @@ export function writeForm(type: Type, message: object, whole = false): Form {
 }
 
 function writeField(field: Field, value: unknown, whole: boolean): Form {
-  if (field instanceof MapField) {
+  if (field.keyType) {
     // Sorted by name: a map has no order, and equal messages must give equal files.
     return Object.fromEntries(
       Object.entries(value as object).toSorted(([a], [b]) => a < b ? -1 : 1)
@@ -73,10 +72,10 @@ function writeValue(
 function isDefault(field: Field, value: unknown): boolean {
   if (isRequired(field)) return false;
   if (field.repeated) return (value as unknown[]).length === 0;
-  if (field instanceof MapField) {
+  if (field.keyType) {
     return Object.keys(value as object).length === 0;
   }
-  if (field.partOf || field.resolvedType instanceof Type) return false;
+  if (field.oneof || field.resolvedType instanceof Type) return false;
   return value === "" || value === false || value === 0n ||
     Object.is(value, 0) || value instanceof Uint8Array && value.length === 0;
 }

@@ -10,7 +10,7 @@ import protobuf from "protobufjs";
 import type { NamespaceBase } from "protobufjs";
 import { Code } from "../../lib/base/errors.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
-import { schema } from "../../proto/schema.ts";
+import { parseContract } from "../../proto/proto_files.ts";
 import { serviceOf } from "../../proto/service.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { adminWalks } from "./every_method/admin_walks.ts";
@@ -72,7 +72,7 @@ Deno.test("every method of every service answers through a follower and through 
     }
   });
   await t.step("every method of the schema was called", () => {
-    const paths = methodPaths(schema);
+    const paths = methodPaths(parseContract());
     const unanswered = paths.filter((path) => !called.get(path));
     assertEquals(paths.filter((path) => !called.has(path)), []);
     assertEquals(unanswered, [

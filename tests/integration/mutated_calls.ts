@@ -16,7 +16,7 @@ import {
 import { serveSink } from "@conveyor/grpc/connector";
 import { type Random, seededRandom } from "../../lib/base/random.ts";
 import { Channel } from "../../lib/net/channel.ts";
-import { schema } from "../../proto/schema.ts";
+import { parseContract } from "../../proto/proto_files.ts";
 import { type Method, rawMethod, serviceOf } from "../../proto/service.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { line, numbers } from "../fixtures/routers/router_setup.ts";
@@ -61,6 +61,9 @@ const atOnce = 64;
 const hangMs = 20_000;
 /** How long to read a stream that does not end by itself. */
 const listenMs = 20;
+
+/** protobufjs encodes the requests. */
+const schema = parseContract();
 
 interface Target {
   readonly method: Method<Uint8Array, Uint8Array>;

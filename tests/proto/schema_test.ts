@@ -10,11 +10,11 @@ import protobuf, {
   MapField,
   type Method,
   Namespace,
-  OneOf,
   type ReflectionObject,
   Service,
   Type,
 } from "protobufjs";
+import * as own from "../../proto/declarations.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { schema } from "../../proto/schema.ts";
 
@@ -85,13 +85,13 @@ field google.rpc.RetryInfo 1 retry_delay google.protobuf.Duration
 Deno.test("schema has every fact of the wire contract", () => {
   const facts = linesOf(Deno.readTextFileSync(contract));
   assert(facts.length > 800, `only ${facts.length} facts were read`);
-  const found = new Set(factsOf(schema));
+  const found = new Set(ownFacts());
   assertEquals(facts.filter((fact) => !found.has(fact)), []);
 });
 
 Deno.test("schema adds only what the wire contract permits", () => {
   const facts = new Set(linesOf(Deno.readTextFileSync(contract)));
-  const added = factsOf(schema.lookup("conveyor") as Namespace)
+  const added = ownFacts("conveyor")
     .filter((fact) => !facts.has(fact))
     .map((fact) => fact.split(" ")[1]!)
     // The wire contract does not define the protocol between nodes, and their log.
@@ -118,13 +118,13 @@ Deno.test("schema adds only what the wire contract permits", () => {
 
 Deno.test("schema matches the specifications of the standard services", () => {
   const own = ["grpc.health", "grpc.reflection.v1", "google.rpc"]
-    .flatMap((name) => factsOf(schema.lookup(name) as Namespace));
+    .flatMap((name) => ownFacts(name));
   assertEquals(own.sort(), linesOf(standardFacts).sort());
 });
 
 Deno.test("schema has the same reflection service in v1alpha and v1", () => {
   const [v1, v1alpha] = ["grpc.reflection.v1", "grpc.reflection.v1alpha"]
-    .map((name) => factsOf(schema.lookup(name) as Namespace));
+    .map((name) => ownFacts(name));
   assertEquals(
     v1alpha!.map((fact) => fact.replaceAll("v1alpha", "v1")),
     v1!,
@@ -136,7 +136,7 @@ for (const name of ["any", "duration", "timestamp"]) {
     const bundled = protobuf.Root.fromJSON(
       protobuf.common.get(`google/protobuf/${name}.proto`)!,
     ).resolveAll();
-    const found = new Set(factsOf(schema));
+    const found = new Set(ownFacts());
     for (const fact of factsOf(bundled)) assert(found.has(fact), fact);
   });
 }
@@ -164,17 +164,70 @@ Deno.test("schema has a comment on every service, method, message, field and enu
 
 Deno.test("schema matches the .proto files, and stores the file of each type", () => {
   const parsed = parseContract();
-  assertEquals(factsOf(schema).sort(), factsOf(parsed).sort());
-  const filesOf = (root: Namespace) =>
-    allObjects(root).map((object) => `${fullName(object)} ${object.filename}`)
-      // Of google.protobuf, the generator has its own file.
-      .filter((fact) => !fact.startsWith("google.protobuf.")).sort();
-  assertEquals(filesOf(schema), filesOf(parsed));
+  assertEquals(ownFacts().sort(), factsOf(parsed).sort());
+  for (const object of allObjects(parsed)) {
+    const name = fullName(object);
+    // Of google.protobuf, the generator has its own file.
+    if (name.startsWith("google.protobuf.")) continue;
+    assertEquals(schema.lookup(name)!.origin.filename, object.filename, name);
+  }
   assertEquals(
-    schema.lookupType("google.protobuf.Any").filename,
+    schema.lookupType("google.protobuf.Any").origin.filename,
     "google/protobuf/any.proto",
   );
 });
+
+Deno.test("schema finds nothing by a partial or a made-up name", () => {
+  const record = "conveyor.common.Record";
+  for (
+    const name of [
+      "",
+      ".",
+      "Record",
+      "conveyor.common",
+      `.${record}`,
+      `${record}.Record`,
+      record + ".".repeat(100_000),
+    ]
+  ) {
+    assertEquals(schema.lookup(name), undefined);
+  }
+});
+
+/** The content of the schema's packages in `scope`, in the form of wire_contract.txt. */
+function ownFacts(scope?: string): string[] {
+  return schema.packages.filter((name) =>
+    !scope || `${name}.`.startsWith(`${scope}.`)
+  )
+    .flatMap((name) => schema.inside(name)).flatMap(declaredFacts);
+}
+
+function declaredFacts(object: own.Declaration): string[] {
+  const name = object.fullName;
+  if (object instanceof own.Type) {
+    return [
+      `message ${name}`,
+      ...object.fields.map((field) => `field ${name} ${fieldFact(field)}`),
+      ...object.nested.flatMap(declaredFacts),
+    ];
+  }
+  if (object instanceof own.Enum) return enumFacts(name, object.values);
+  const methods = (object as own.RpcService).methods.map((each) =>
+    `rpc ${name} ${each.name} ${side(each.requestStream, each.request)} -> ${
+      side(each.responseStream, each.response)
+    }`
+  );
+  return [`service ${name}`, ...methods];
+}
+
+function enumFacts(name: string, values: object): string[] {
+  return [
+    `enum ${name}`,
+    ...Object.entries(values).map(([value, number]) =>
+      `value ${name} ${number} ${value}`
+    ),
+  ];
+}
 
 function linesOf(text: string): string[] {
   return text.split("\n").filter((line) => line !== "" && line[0] !== "#");
@@ -207,14 +260,7 @@ function factsOf(namespace: Namespace): string[] {
         ...object.fieldsArray.map((field) => `field ${name} ${fact(field)}`),
       ];
     }
-    if (object instanceof Enum) {
-      return [
-        `enum ${name}`,
-        ...Object.entries(object.values).map(([value, number]) =>
-          `value ${name} ${number} ${value}`
-        ),
-      ];
-    }
+    if (object instanceof Enum) return enumFacts(name, object.values);
     const methods = (object as Service).methodsArray.map((method) =>
       `rpc ${name} ${method.name} ${
         side(method.requestStream, method.resolvedRequestType)
@@ -225,29 +271,35 @@ function factsOf(namespace: Namespace): string[] {
 }
 
 function fact(field: Field): string {
-  const name = snake(field.name);
-  const value = field.resolvedType ? fullName(field.resolvedType) : field.type;
-  const type = field instanceof MapField
-    ? `map<${field.keyType}, ${value}>`
-    : value;
-  const oneof = field.partOf instanceof OneOf ? field.partOf : undefined;
-  // The parser puts each optional field into its own oneof.
-  const optional = oneof?.name.startsWith("_") ?? false;
-  const label = field.repeated && !(field instanceof MapField)
-    ? "repeated "
-    : optional
-    ? "optional "
-    : "";
-  const inOneof = oneof && !optional ? ` oneof ${snake(oneof.name)}` : "";
-  return `${field.id} ${name} ${label}${type}${inOneof}`;
+  return fieldFact({
+    id: field.id,
+    name: field.name,
+    type: field.resolvedType ? fullName(field.resolvedType) : field.type,
+    repeated: field.repeated && !field.map,
+    keyType: field instanceof MapField ? field.keyType : undefined,
+    oneof: field.partOf?.name,
+  });
 }
 
-function side(stream: boolean | undefined, type: Type | null): string {
+function fieldFact(field: Omit<own.Field, "parent" | "resolvedType">): string {
+  const { id, name, keyType, oneof } = field;
+  const type = keyType ? `map<${keyType}, ${field.type}>` : field.type;
+  // Each optional field has its own oneof.
+  const optional = oneof?.startsWith("_") ?? false;
+  const label = field.repeated ? "repeated " : optional ? "optional " : "";
+  const inOneof = oneof && !optional ? ` oneof ${snake(oneof)}` : "";
+  return `${id} ${snake(name)} ${label}${type}${inOneof}`;
+}
+
+function side(
+  stream: boolean | undefined,
+  type: Type | own.Type | null,
+): string {
   return `${stream ? "stream " : ""}${type ? fullName(type) : "?"}`;
 }
 
-function fullName(object: ReflectionObject): string {
-  return object.fullName.slice(1);
+function fullName(object: { readonly fullName: string }): string {
+  return object.fullName.replace(/^\./, "");
 }
 
 function snake(camel: string): string {

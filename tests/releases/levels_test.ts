@@ -3,6 +3,7 @@
  * comes from the Git history, and reads the same options.
  */
 import { assertEquals } from "@std/assert";
+import type { Root } from "protobufjs";
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
 import {
   type NamedConnector,
@@ -12,7 +13,7 @@ import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
 import { Plan } from "../../lib/plan/plan.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";
 import { StageType } from "../../proto/messages/router.ts";
-import { schema } from "../../proto/schema.ts";
+import { parseContract } from "../../proto/proto_files.ts";
 import { configCodec } from "../fixtures/flow/pipelines.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -80,7 +81,7 @@ const misread = [
 ];
 
 /** The fields of a pipeline's messages, as `Stage.own_keys`. */
-function fieldsOf(root: typeof schema): ReadonlySet<string> {
+function fieldsOf(root: Root): ReadonlySet<string> {
   const types = new Set([root.lookupType("conveyor.router.PipelineConfig")]);
   const fields = new Set<string>();
   for (const type of types) {
@@ -146,7 +147,7 @@ for (const { commit, level, folder } of releases) {
           (await import(`${root}/proto/schema.ts`)).schema,
         );
         assertEquals(
-          [...fieldsOf(schema).difference(known)].filter((field) =>
+          [...fieldsOf(parseContract()).difference(known)].filter((field) =>
             levelOfStage(laterFields[field] ?? {}, laterOfPipeline[field]) <=
               level
           ),

@@ -2,12 +2,12 @@
  * The JSON Schema of a pipeline file, for editors. It accepts all that `readForm` and the short forms
  * accept. It checks names and types, and leaves the rules between fields to `apply`.
  */
-import { Enum, type Field, MapField, Type } from "protobufjs";
 import { invariant } from "../../../lib/base/invariant.ts";
 import {
   buffers,
   connectors,
 } from "../../../lib/connector/builtin/connectors.ts";
+import { Enum, type Field, Type } from "../../../proto/declarations.ts";
 import { fieldName, isRequired, valueNames } from "../../forms/form_names.ts";
 import type { Call } from "../command.ts";
 import {
@@ -50,9 +50,9 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
   const properties: Definitions = {};
   // Editors do not suggest patterns, so they offer each field in one spelling.
   const patternProperties: Definitions = {};
-  for (const field of type.fieldsArray) {
+  for (const field of type.fields) {
     const name = fieldName(field.name);
-    const schema = orNull(fieldSchema(field.resolve(), definitions));
+    const schema = orNull(fieldSchema(field, definitions));
     properties[name] = schema;
     if (name !== field.name) patternProperties[`^${field.name}$`] = schema;
   }
@@ -60,9 +60,7 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
     type: "object",
     properties,
     patternProperties,
-    required: type.fieldsArray.filter(isRequired).map(({ name }) =>
-      fieldName(name)
-    ),
+    required: type.fields.filter(isRequired).map(({ name }) => fieldName(name)),
     additionalProperties: false,
   };
   const orText = { ...long, type: ["object", "string"] };
@@ -91,7 +89,7 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
 function fieldSchema(field: Field, definitions: Definitions): JsonSchema {
   const value = valueSchema(field, definitions);
   if (field.repeated) return { type: "array", items: value };
-  return field instanceof MapField
+  return field.keyType
     ? { type: "object", additionalProperties: value }
     : value;
 }

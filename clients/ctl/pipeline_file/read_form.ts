@@ -3,12 +3,12 @@
  * of its field. Unknown names are refused with the nearest known one, as ignoring them would hide
  * typing errors.
  */
-import { Enum, type Field, MapField, Type } from "protobufjs";
 import { type FieldViolation, messageOf } from "../../../lib/base/errors.ts";
 import { nearest } from "../../../lib/base/nearest.ts";
 import { hasReference } from "../../../lib/connector/references/secret_references.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
+import { Enum, type Field, Type } from "../../../proto/declarations.ts";
 import { messageDepthMax } from "../../../proto/limits.ts";
 import {
   durationRule,
@@ -79,9 +79,9 @@ class FormReader {
 
   message(type: Type, form: unknown, path: string, depth: number): unknown {
     switch (type.fullName) {
-      case ".google.protobuf.Duration":
+      case "google.protobuf.Duration":
         return this.#text(form, path, durationRule, readDuration);
-      case ".google.protobuf.Timestamp":
+      case "google.protobuf.Timestamp":
         return this.#text(form, path, momentRule, readTimestamp);
     }
     if (depth > messageDepthMax) {
@@ -103,12 +103,12 @@ class FormReader {
       } else if (Object.hasOwn(message, known)) {
         this.#faults.addDescription(at, "must be given once, in one spelling");
       } else if (value !== null && value !== undefined) {
-        const field = type.fields[known]!.resolve();
+        const field = type.field(known)!;
         message[known] = this.#field(field, value, at, depth);
       }
     }
     this.#checkOneofs(type, message, path);
-    for (const field of type.fieldsArray) {
+    for (const field of type.fields) {
       if (!isRequired(field) || Object.hasOwn(message, field.name)) continue;
       this.#faults.addDescription(
         `${path}.${fieldName(field.name)}`,
@@ -123,7 +123,7 @@ class FormReader {
       each === null
         ? this.#fault(at, "must have a value", each)
         : this.#value(field, each, at, depth);
-    if (field instanceof MapField) {
+    if (field.keyType) {
       if (!isMapping(value)) {
         return this.#fault(path, "must be a mapping", value);
       }
@@ -237,7 +237,10 @@ class FormReader {
   }
 
   #choice(type: Enum, value: unknown, path: string): unknown {
-    if (typeof value === "bigint" && Number(value) in type.valuesById) {
+    if (
+      typeof value === "bigint" &&
+      Object.values(type.values).includes(Number(value))
+    ) {
       return Number(value);
     }
     if (typeof value === "string") {
@@ -265,9 +268,10 @@ class FormReader {
     message: { readonly [field: string]: unknown },
     path: string,
   ): void {
-    for (const { fieldsArray } of type.oneofsArray) {
-      const set = fieldsArray.map(({ name }) => name)
-        .filter((name) => Object.hasOwn(message, name)).map(fieldName);
+    for (const names of type.oneofs) {
+      const set = names.filter((name) => Object.hasOwn(message, name)).map(
+        fieldName,
+      );
       if (set.length < 2) continue;
       this.#faults.addDescription(
         path,
@@ -284,7 +288,7 @@ class FormReader {
 export const momentRule = 'must be a time such as "2026-11-30T13:45:00Z"';
 
 function unknownField(type: Type, name: string): string {
-  const known = Object.keys(type.fields).map(fieldName);
+  const known = type.fields.map(({ name }) => fieldName(name));
   // Compares in snake_case, as the name may be in camelCase.
   const near = nearest(fieldName(name), known);
   return near === undefined

@@ -3,7 +3,13 @@
  * npm package for this is not used. It adds 25 MB, an old proto loader and file access, and would
  * save little code.
  */
-import { Enum, Namespace, type ReflectionObject, Type } from "protobufjs";
+import {
+  camelCase,
+  type Declaration,
+  Enum,
+  RpcService,
+  Type,
+} from "../../../proto/declarations.ts";
 import {
   type Descriptor,
   fileDescriptors,
@@ -60,7 +66,7 @@ function answer(
   }
   if (allExtensionNumbersOfType !== undefined) {
     // The types of this contract have no extensions.
-    return declared(allExtensionNumbersOfType) instanceof Type
+    return schema.lookup(allExtensionNumbersOfType) instanceof Type
       ? {
         allExtensionNumbersResponse: {
           baseTypeName: allExtensionNumbersOfType,
@@ -101,32 +107,28 @@ function refused(
 
 /** The descriptors by file name. */
 const descriptors: ReadonlyMap<string, Descriptor> = new Map(
-  fileDescriptors.map((file) => [file.text(1), file]),
+  fileDescriptors.map((file) => [file.name, file]),
 );
 
 /** Finds the file that declares a service, method, message, field, enum or enum value. */
 function fileOf(symbol: string): string | undefined {
-  return (declared(symbol) ?? enumWith(symbol))?.filename ?? undefined;
+  return (schema.lookup(symbol) ?? ownerOf(symbol))?.origin.filename;
 }
 
-/** Finds the declaration with exactly this full name. */
-function declared(name: string): ReflectionObject | undefined {
-  const found = schema.lookup(name);
-  return found?.fullName === `.${name}` ? found : undefined;
-}
-
-/**
- * Finds the enum of a value. In protobuf, a value has the scope of its enum, not the enum itself.
- */
-function enumWith(value: string): ReflectionObject | undefined {
-  const dot = value.lastIndexOf(".");
-  const scope = declared(value.slice(0, Math.max(0, dot)));
-  return scope instanceof Namespace
-    ? scope.nestedArray.find((nested) =>
-      nested instanceof Enum &&
-      Object.hasOwn(nested.values, value.slice(dot + 1))
-    )
-    : undefined;
+/** Finds the declaration that has a field, a oneof, a method or an enum value. */
+function ownerOf(symbol: string): Declaration | undefined {
+  const dot = symbol.lastIndexOf("."), name = symbol.slice(dot + 1);
+  const scope = symbol.slice(0, Math.max(0, dot)), owner = schema.lookup(scope);
+  const members = owner instanceof Type
+    ? owner.fields.flatMap(({ name, oneof }) => [name, oneof])
+    : owner instanceof RpcService
+    ? owner.methods.map(({ name }) => name)
+    : [];
+  if (members.includes(camelCase(name))) return owner;
+  // In protobuf, a value has the scope of its enum, not the enum itself.
+  return schema.inside(scope).find((each) =>
+    each instanceof Enum && Object.hasOwn(each.values, name)
+  );
 }
 
 function withImports(first: string): Uint8Array[] {

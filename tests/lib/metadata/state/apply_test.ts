@@ -17,8 +17,8 @@ Deno.test("applyCommand() refuses malformed commands", () => {
 });
 
 Deno.test("applyCommand() has an outcome for every kind of command, even if it is empty", () => {
-  const { fieldsArray } = schema.lookupType("conveyor.state.Command");
-  for (const { id, name } of fieldsArray) {
+  const { fields } = schema.lookupType("conveyor.state.Command");
+  for (const { id, name } of fields) {
     const tag = id < 16 ? [id << 3 | 2] : [id << 3 & 0x7f | 0x82, id >>> 4];
     const bytes = new Uint8Array([...tag, 0]);
     const outcome = applyCommand(new Tables(), bytes, at);

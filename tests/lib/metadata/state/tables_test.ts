@@ -5,7 +5,7 @@ import { schema } from "../../../../proto/schema.ts";
 Deno.test("Tables.aggregates() contains every part, in the order of the snapshot entries", () => {
   const tables = new Tables();
   assertEquals(new Set(tables.aggregates()), new Set(Object.values(tables)));
-  const entries = schema.lookupType("conveyor.state.SnapshotEntry").fieldsArray
+  const entries = schema.lookupType("conveyor.state.SnapshotEntry").fields
     .map(({ name }) => name).slice(1, -1);
   const plurals = entries.map((name) => name.endsWith("s") ? name : `${name}s`);
   assertEquals(Object.keys(tables), plurals);

@@ -31,7 +31,7 @@ Deno.test("writeRecordAcks() writes the same bytes as the codec, for ids of ever
     reason ? Outcome.Rejected : Outcome.Accepted
   );
   const writer = new WireWriter();
-  writeRecordAcks(writer, type.fields.recordAcks!.id << 3 | 2, {
+  writeRecordAcks(writer, type.field("recordAcks")!.id << 3 | 2, {
     ids: viewOf(ids.map((id) => ({ id }))).ids,
     fresh: Uint32Array.from(ids.keys()),
     freshCount: ids.length,
