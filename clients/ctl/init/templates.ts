@@ -105,7 +105,7 @@ export const templates: readonly Template[] = [
   {
     "name": "avro",
     "title": "From an Avro topic to PostgreSQL",
-    "steps": "npm install -g @platformatic/kafka@2.15.0 postgres@4.3.0\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve orders.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "npm install -g postgres@4.3.0\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve orders.yaml --listen-addr 127.0.0.1:50051 &",
     "files": {
       "orders.test.yaml": "cases:\n  - name: drops unpaid orders\n    input:\n      - json: { id: 1, total: 9.5 }\n      - json: { id: 2, total: 0 }\n    sinks:\n      store:\n        - json: { id: 1, total: 9.5 }\n",
       "orders.yaml": "id: orders\nenabled: true\nstages:\n  - id: shop\n    connector:\n      kafka:\n        brokers: [\"kafka.example.com:9092\"]\n        topic: orders\n        registry: { url: \"https://registry.example.com\" }\n  - id: paid\n    function: |\n      export default (record) => record.json.total > 0 ? record : null;\n  - id: store\n    connector:\n      postgres: {\n        url: \"${env:DATABASE_URL}\",\n        table: orders,\n        on_conflict: nothing,\n      }\nedges: [shop -> paid -> store]\n"
@@ -114,7 +114,7 @@ export const templates: readonly Template[] = [
   {
     "name": "lake",
     "title": "From a topic to Parquet in S3",
-    "steps": "npm install -g @platformatic/kafka@2.15.0 aws4fetch@1.0.20\nconveyor serve lake.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "npm install -g aws4fetch@1.0.20\nconveyor serve lake.yaml --listen-addr 127.0.0.1:50051 &",
     "files": {
       "lake.test.yaml": "cases:\n  - name: stores an order unchanged\n    input:\n      - json: { id: 1, cents: 950, at: \"2026-01-31T08:00:00Z\" }\n    sinks:\n      store:\n        - json: { id: 1, cents: 950, at: \"2026-01-31T08:00:00Z\" }\n",
       "lake.yaml": "id: lake\nenabled: true\nstages:\n  - id: shop\n    connector:\n      kafka: { brokers: [\"kafka.example.com:9092\"], topic: orders }\n  - id: store\n    connector:\n      s3:\n        endpoint: https://minio.example.com\n        access_key_id: ${env:S3_KEY_ID}\n        secret_access_key: ${env:S3_SECRET}\n        bucket: lake\n        prefix: orders/\n        format: parquet\n        partition_by: [date(json.at)]\n        merge: { after: 15m }\nedges: [shop -> store]\n"

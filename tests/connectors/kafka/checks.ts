@@ -88,6 +88,12 @@ export const checkSituations: Situations = {
       const [says, given] of Object.entries({
         '"nope": it does not exist': { topic: "nope" },
         "Invalid username or password": { sasl: { ...sasl, password: "x" } },
+        "invalid credentials": {
+          sasl: { ...sasl, mechanism: "SCRAM-SHA-512", password: "x" },
+        },
+        "the broker offers": { sasl: { ...sasl, mechanism: "SCRAM-SHA-256" } },
+        "expects no login": { brokers: [server.address], tls: undefined },
+        "TLS handshake failed": { brokers: [server.address] },
         "certificate": { tls: {} },
         "requires TLS": { tls: undefined, sasl: undefined },
       })

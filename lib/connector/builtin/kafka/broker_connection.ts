@@ -1,36 +1,62 @@
 /** A connection to one broker. It has logged in, and knows the versions of requests that the broker takes. */
-import {
-  type API,
-  apiVersionsV3,
-  Connection,
-  ConnectionStatuses,
-  type SASLOptions,
-} from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import { pause } from "../../../base/pause.ts";
+import { inTime, pause } from "../../../base/pause.ts";
+import { onBeat } from "../../../base/scheduler.ts";
+import { Misfit } from "../../../formats/misfit.ts";
 import type { TopicOptions } from "./definition.ts";
 import {
   kafkaConnectTimeoutMs,
   kafkaKeepAliveMs,
   kafkaRequestTimeoutMs,
   kafkaSessionShare,
+  kafkaSpareBytesMax,
 } from "./limits.ts";
 import { type Throttle, throttleMsOf } from "./throttle.ts";
-import { tokenLogin } from "./token_login.ts";
+import { Answers, ForeignAnswer, nextNumber } from "./wire/answers.ts";
+import { ProtocolError, Silence, WrongSetup } from "./wire/errors.ts";
+import {
+  type Api,
+  type FieldReader,
+  FieldWriter,
+  type Versions,
+} from "./wire/fields.ts";
+import { int16, structs, type ValueOf } from "./wire/layout.ts";
+import { logIn, loginOf } from "./wire/login.ts";
+import { openSocket, type Write } from "./wire/socket.ts";
 
-/** The forms of one request, the newest first. */
-export interface Versions<Args extends unknown[], Answer> {
-  readonly name: string;
-  readonly apis: readonly API<Args, Answer>[];
+interface Pending {
+  readonly request: FieldWriter;
+  read(input: FieldReader): object;
+  resolve(answer: object): void;
+  reject(error: unknown): void;
 }
+
+const clientId = "conveyor";
+/** The positions of the fields before each request. A buffer keeps the client's id for its next request. */
+const headAt = { size: 0, key: 4, version: 6, number: 8, clientId: 12 };
+const headBytes = headAt.clientId + 2 + clientId.length;
+const apiVersions: Api = { key: 18, version: 3, isCompact: true };
+const ranges = structs({ key: int16, min: int16, max: int16 });
 
 export class BrokerConnection {
   readonly #address: string;
-  #connection: Connection | undefined;
-  #ranges: apiVersionsV3.ApiVersionsResponse["apiKeys"] = [];
-  #renewAtMs = Infinity;
   readonly #closing = new AbortController();
+  /** Set while the socket is open. */
+  #write: Write | undefined;
+  #ranges: ValueOf<typeof ranges> = [];
+  readonly #chosen = new Map<Versions, Api>();
+  /** A broker answers in the order of the requests. */
+  readonly #pending: Pending[] = [];
+  #number = 0;
+  /** The memory of an answered request. */
+  #spare: FieldWriter | undefined;
+  /** Since this time, the broker has owed the next answer, or the connection has been unused. */
+  #silentSinceMs = 0;
+  #silentMsMax = Infinity;
+  /** One timer serves many requests, because a timer takes a third of the CPU time of a request. */
+  #cancelWatch: (() => void) | undefined;
+  #renewAtMs = Infinity;
   #throttle: Throttle | undefined;
   /** The broker reads no request before this time. */
   #mutedUntilMs = 0;
@@ -40,105 +66,186 @@ export class BrokerConnection {
   }
 
   get isOpen(): boolean {
-    return this.#connection?.isConnected() ||
-      this.#connection?.status === ConnectionStatuses.REAUTHENTICATING;
+    return this.#write !== undefined;
   }
 
-  /** True if the session of the token ends soon. Then a new connection must take the next request. */
+  /**
+   * True if the session of the login ends soon, or if a firewall may have forgotten the connection. Then a
+   * new connection must take the next request.
+   */
   get isDue(): boolean {
-    return systemClock.monotonicMs() > this.#renewAtMs;
+    const nowMs = systemClock.monotonicMs();
+    return nowMs > this.#renewAtMs ||
+      nowMs > this.#silentSinceMs + this.#silentMsMax;
   }
 
+  get isMuted(): boolean {
+    return this.#mutedUntilMs > 0 &&
+      this.#mutedUntilMs > systemClock.monotonicMs();
+  }
+
+  /** If it rejects, the connection must be closed. */
   async open(options: TopicOptions): Promise<void> {
-    const { tls } = options, sasl = await this.#login(options);
-    if (this.#closing.signal.aborted) throw new Error("the client is closed");
+    const login = await loginOf(options);
+    const address = this.#address, closing = this.#closing.signal;
+    const failed = (cause: unknown): never => {
+      throw new Error(`Connection to ${address} failed.`, { cause });
+    };
     this.#throttle = options.throttle;
-    const connection = this.#connection = new Connection("conveyor", {
-      connectTimeout: kafkaConnectTimeoutMs,
-      requestTimeout: kafkaRequestTimeoutMs,
-      keepAlive: { initialDelay: kafkaKeepAliveMs },
-      ...tls && { tls },
-      ...sasl && { sasl },
+    // The runtime's own socket cannot send probes that early.
+    if (!options.tls) this.#silentMsMax = kafkaKeepAliveMs;
+    const opening = openSocket({
+      address,
+      tls: options.tls,
+      receiver: new Answers((input) => this.#answered(input)),
+      closing,
+      ended: (error) => this.#end("closed", error),
     });
-    // Requests report the errors. An event without a listener would end the Worker.
-    connection.on("error", () => {});
-    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(this.#address)!;
-    await connection.connect(host!, Number(port));
-    const answer = await apiVersionsV3.api.async(connection, "conveyor", "1");
-    this.#ranges = answer.apiKeys;
+    const write = await inTime(kafkaConnectTimeoutMs, opening).catch(failed);
+    if (!write) throw new Error(`Connection to ${address} timed out.`);
+    if (!closing.aborted) this.#write = write;
+    this.#ranges = await this.send(
+      this.begin(apiVersions).text(clientId).text("1").tags(),
+      readRanges,
+    );
+    if (!login) return;
+    const sessionMs = await logIn(this, login).catch(failed);
+    this.#renewAtMs = systemClock.monotonicMs() + kafkaSessionShare * sessionMs;
   }
 
-  takes({ key, version }: { key: number; version: number }): boolean {
-    const { minVersion, maxVersion } = this.#rangeOf(key);
-    return version >= minVersion && version <= maxVersion;
+  takes({ key, version }: Api): boolean {
+    const { min, max } = this.#rangeOf(key);
+    return version >= min && version <= max;
   }
 
   /** The newest version that the broker takes. Throws FailedPrecondition if there is none. */
-  choose<Args extends unknown[], Answer>(
-    { name, apis }: Versions<Args, Answer>,
-  ): API<Args, Answer> {
+  choose(versions: Versions): Api {
+    return this.#chosen.get(versions) ?? this.#chooseFirst(versions);
+  }
+
+  /** Starts a request. The caller adds its fields, and gives it to `send`. */
+  begin(api: Api): FieldWriter {
+    const request = this.#spare ?? newRequest(), { out } = request;
+    this.#spare = undefined;
+    request.api = api;
+    out.length = headBytes;
+    out.view.setInt16(headAt.key, api.key);
+    out.view.setInt16(headAt.version, api.version);
+    return request.tags();
+  }
+
+  /** `read` must copy the bytes that it keeps. */
+  send<Answer extends object>(
+    request: FieldWriter,
+    read: (input: FieldReader) => Answer,
+  ): Promise<Answer> {
+    const { out } = request, write = this.#write;
+    if (!write) return Promise.reject(new Silence("closed", out.length));
+    if (this.isMuted) {
+      return this.unmuted().then(() => this.send(request, read));
+    }
+    out.view.setInt32(headAt.size, out.length - 4);
+    out.view.setInt32(headAt.number, this.#number);
+    this.#number = nextNumber(this.#number);
+    return new Promise((resolve: (answer: Answer) => void, reject) => {
+      if (this.#pending.push({ request, read, resolve, reject }) === 1) {
+        this.#silentSinceMs = systemClock.monotonicMs();
+      }
+      if (!this.#cancelWatch) this.#watch();
+      write(out.written);
+    });
+  }
+
+  /** Resolves when the broker's time of throttling has passed, or the connection is closed. */
+  async unmuted(): Promise<void> {
+    while (this.isOpen && this.isMuted) {
+      const leftMs = this.#mutedUntilMs - systemClock.monotonicMs();
+      await pause(Math.ceil(leftMs), this.#closing.signal);
+    }
+  }
+
+  /** Open requests fail. Idempotent. */
+  close(): void {
+    this.#end("closed");
+  }
+
+  #end(how: Silence["how"], error?: unknown): void {
+    const isTelling = error instanceof WrongSetup ||
+      error instanceof ForeignAnswer;
+    this.#write = this.#spare = undefined;
+    this.#cancelWatch?.();
+    this.#closing.abort();
+    for (const { request, reject } of this.#pending.splice(0)) {
+      reject(isTelling ? error : new Silence(how, request.out.length));
+    }
+  }
+
+  #answered(input: FieldReader): void {
+    const pending = this.#pending.shift();
+    if (!pending) throw new ForeignAnswer("the answer has no request");
+    const { request } = pending, nowMs = systemClock.monotonicMs();
+    if (request.out.length <= kafkaSpareBytesMax) this.#spare = request;
+    this.#silentSinceMs = nowMs;
+    input.api = request.api;
+    try {
+      // A client must be able to read this answer before it knows the versions.
+      if (request.api !== apiVersions) input.tags();
+      const answer = pending.read(input), waitMs = throttleMsOf(answer);
+      if (waitMs > 0) {
+        this.#silentSinceMs = this.#mutedUntilMs = nowMs + waitMs;
+        this.#throttle?.note(this.#address, waitMs);
+      }
+      pending.resolve(answer);
+    } catch (error) {
+      pending.reject(
+        error instanceof Misfit
+          ? new Error(`the answer of ${this.#address} is damaged`)
+          : error,
+      );
+    }
+  }
+
+  readonly #watch = (): void => {
+    this.#cancelWatch = undefined;
+    if (this.#pending.length === 0) return;
+    const leftMs = this.#silentSinceMs + kafkaRequestTimeoutMs -
+      systemClock.monotonicMs();
+    if (leftMs <= 0) this.#end("late");
+    else this.#cancelWatch = onBeat().after(Math.ceil(leftMs), this.#watch);
+  };
+
+  #chooseFirst(versions: Versions): Api {
+    const { name, apis } = versions;
     const api = apis.find((each) => this.takes(each));
-    if (api) return api;
-    const { minVersion, maxVersion } = this.#rangeOf(apis[0]!.key);
+    if (api) {
+      this.#chosen.set(versions, api);
+      return api;
+    }
+    const { min, max } = this.#rangeOf(apis[0]!.key);
     throw new ConveyorError(
       Code.FailedPrecondition,
       `Cannot use the broker at ${this.#address}: it must take the request ${name} in version ${
         apis.map(({ version }) => version).join(" or ")
       }, found ${
-        maxVersion < 0 ? "none" : `${minVersion} to ${maxVersion}`
+        max < 0 ? "none" : `${min} to ${max}`
       }. Use a broker with the protocol of Kafka 2.4 or later`,
     );
   }
 
-  async send<Args extends unknown[], Answer>(
-    api: API<Args, Answer>,
-    ...args: Args
-  ): Promise<Answer> {
-    if (this.#mutedUntilMs > 0) await this.unmuted();
-    try {
-      return this.#noted(await api.async(this.#connection!, ...args));
-    } catch (error) {
-      // An answer with error codes can have a time too.
-      this.#noted(Object(error).response);
-      throw error;
-    }
+  #rangeOf(key: number): { min: number; max: number } {
+    return this.#ranges.find((each) => each.key === key) ?? { min: 0, max: -1 };
   }
+}
 
-  /** Resolves when the broker's time of throttling has passed, or the connection is closed. */
-  async unmuted(): Promise<void> {
-    const leftMs = this.#mutedUntilMs - systemClock.monotonicMs();
-    if (leftMs > 0) await pause(leftMs, this.#closing.signal);
-  }
+function newRequest(): FieldWriter {
+  const request = new FieldWriter();
+  request.skip(headAt.clientId);
+  request.int16(clientId.length).out.text(clientId);
+  return request;
+}
 
-  #noted<Answer>(answer: Answer): Answer {
-    const waitMs = throttleMsOf(answer);
-    if (waitMs > 0) {
-      this.#mutedUntilMs = systemClock.monotonicMs() + waitMs;
-      this.#throttle?.note(this.#address, waitMs);
-    }
-    return answer;
-  }
-
-  /** The library's `close` alone waits for a silent broker, and for a socket that is already closed. */
-  close(): void {
-    this.#closing.abort();
-    if (!this.#connection?.socket) return;
-    this.#connection.close(() => {});
-    this.#connection.socket.destroy();
-  }
-
-  #rangeOf(key: number): { minVersion: number; maxVersion: number } {
-    return this.#ranges.find(({ apiKey }) => apiKey === key) ??
-      { minVersion: 0, maxVersion: -1 };
-  }
-
-  async #login(
-    { sasl, tokens, oauth_extensions }: TopicOptions,
-  ): Promise<SASLOptions | undefined> {
-    if (!tokens) return sasl && { ...sasl, lazyReauthentication: true };
-    return await tokenLogin(tokens, oauth_extensions, (sessionMs) => {
-      this.#renewAtMs = systemClock.monotonicMs() +
-        kafkaSessionShare * sessionMs;
-    });
-  }
+function readRanges(input: FieldReader): ValueOf<typeof ranges> {
+  const errorCode = input.int16();
+  if (errorCode !== 0) throw new ProtocolError(errorCode);
+  return ranges.read(input);
 }

@@ -1,11 +1,10 @@
-/** Decides what the errors of Kafka and its library mean for a stage. */
-import { ProtocolError, ResponseError } from "@platformatic/kafka";
+/** Decides what the errors of Kafka mean for a stage. */
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import type { TopicOptions } from "./definition.ts";
+import { ProtocolError, Silence, WrongSetup } from "./wire/errors.ts";
 
 /** Ids of errors that last until an operator changes credentials, certificates or the topic. */
-const permanent =
-  /AUTH|SASL|CERT|SIGNATURE|UNSUPPORTED|INVALID_TOPIC|PLT_KFK_USER/;
+const permanent = /AUTH|SASL|CERT|SIGNATURE|UNSUPPORTED|INVALID_TOPIC/;
 
 /** Converts an error for which no record is to blame. */
 export function brokerFault(
@@ -35,32 +34,22 @@ function isLasting(cause: Error): boolean {
     return cause.code === Code.FailedPrecondition;
   }
   const { apiId, code = "" }: Cause = cause;
-  return permanent.test(apiId ?? code);
+  return cause instanceof WrongSetup || permanent.test(apiId ?? code);
 }
 
 /** How a request without an answer ended. Undefined for other errors. */
 export function silenceOf(error: unknown): "closed" | "late" | undefined {
-  const codes = causesOf(error).map(({ code }) => code);
-  if (codes.includes("PLT_KFK_TIMEOUT")) return "late";
-  return codes.includes("PLT_KFK_NETWORK") ? "closed" : undefined;
+  return error instanceof Silence ? error.how : undefined;
 }
 
 /** The messages of an error and its causes, with the broker's own words. */
 export function wordsOf(error: unknown): string {
   const messages = causesOf(error).map((cause) =>
     cause instanceof ProtocolError
-      ? `${cause.serverErrorMessage || cause.message} (${cause.apiId})`
+      ? `${cause.message} (${cause.apiId})`
       : cause.message
   );
   return messages.join(" ") || messageOf(error);
-}
-
-/** The library throws if one partition has an error. This returns the whole response instead. */
-export function withErrorCodes<T>(request: Promise<T>): Promise<T> {
-  return request.catch((error) => {
-    if (error instanceof ResponseError) return error.response as T;
-    throw error;
-  });
 }
 
 type Cause = Error & { readonly code?: string; readonly apiId?: string };

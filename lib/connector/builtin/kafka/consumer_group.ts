@@ -2,7 +2,6 @@
  * The offsets of a consumer group. The source does not join the group, and its own cursors decide where it
  * resumes. So no record waits for a commit, and a commit that fails only causes a warning.
  */
-import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { inTime, pause } from "../../../base/pause.ts";
@@ -34,6 +33,7 @@ import { lacksRight } from "./topic_checks.ts";
 import { addressOf, TopicClient } from "./topic_client.ts";
 import { cursorFor, cursorsIn } from "./topic_cursors.ts";
 import type { TopicLookups } from "./topic_lookups.ts";
+import { ProtocolError } from "./wire/errors.ts";
 
 /** A partition of the source on this router. */
 interface Kept {
@@ -45,9 +45,11 @@ interface Kept {
 }
 
 type Coded = { readonly errorCode: number };
+type GroupAnswer = Coded & {
+  readonly topics: readonly { readonly partitions: readonly Coded[] }[];
+};
 
 const groupKey = 0;
-const noGeneration = -1;
 const authorStart = "conveyor ";
 
 export class ConsumerGroup {
@@ -90,7 +92,7 @@ export class ConsumerGroup {
   async positionOf(asked: TopicPartition): Promise<Position | undefined> {
     const found = (await this.#offsets(asked))(asked);
     if (!found || found.committedOffset < 0n) return undefined;
-    const author = found.metadata ?? "";
+    const author = found.metadata;
     const isOfOther = author.startsWith(authorStart) && author !== this.#author;
     if (isOfOther && !this.#hasWarnedOfAuthor) {
       this.#hasWarnedOfAuthor = true;
@@ -104,9 +106,11 @@ export class ConsumerGroup {
 
   /** Throws if the login may not read the offsets. Returns warnings about the commits. */
   async check(): Promise<readonly string[]> {
-    const { members, authorizedOperations } = await this.#ask(
+    const { members, rights } = await this.#ask(
       async (connection) => {
-        const { groups } = await describeGroups(connection, [this.#name], true);
+        const { groups } = await describeGroups(connection, {
+          groups: [this.#name],
+        });
         return { ...groups[0]!, topics: [] };
       },
     ).catch((error) => {
@@ -114,7 +118,7 @@ export class ConsumerGroup {
     });
     const group = quote(this.#name);
     return [
-      lacksRight(authorizedOperations, "Read") &&
+      lacksRight(rights, "Read") &&
       `The source cannot commit to the group ${group}: the login lacks the right "Read"; add it with kafka-acls.sh`,
       members.length > 0 && hasMembers(this.#name),
     ].filter((warning) => warning !== false);
@@ -190,11 +194,7 @@ export class ConsumerGroup {
     await this.#ask(async (connection) => {
       const answer = await offsetCommit(
         connection,
-        this.#name,
-        noGeneration,
-        "",
-        null,
-        byTopic(entries),
+        { group: this.#name, topics: byTopic(entries) },
       );
       return { errorCode: 0, topics: answer.topics };
     });
@@ -206,23 +206,23 @@ export class ConsumerGroup {
       partitionIndexes: partitions.map((each) => each.partitionIndex),
     }));
     const answer = await this.#ask((connection) =>
-      offsetFetch(connection, [{ groupId: this.#name, topics }], false)
+      offsetFetch(connection, { group: this.#name, topics })
     );
     return byPartition(answer.topics);
   }
 
   /** Waits a while for a coordinator, which Kafka sets up at its first use. Throws the first error code. */
-  async #ask<Answer extends Coded & { topics: { partitions: Coded[] }[] }>(
+  async #ask<Answer extends GroupAnswer>(
     request: (connection: BrokerConnection) => Promise<Answer>,
   ): Promise<Answer> {
     const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs / 2;
     for (;; await pause(kafkaRetryMs)) {
-      const { coordinators: [found] } = await this.#client.askAny((
-        connection,
-      ) => findCoordinator(connection, groupKey, [this.#name]));
-      const answer = found!.errorCode !== 0
+      const found = await this.#client.askAny((connection) =>
+        findCoordinator(connection, groupKey, this.#name)
+      );
+      const answer = found.errorCode !== 0
         ? undefined
-        : await request(await this.#client.connectionTo(addressOf(found!)));
+        : await request(await this.#client.connectionTo(addressOf(found)));
       const failed = answer
         ? [answer, ...answer.topics.flatMap(({ partitions }) => partitions)]
           .find(({ errorCode }) => errorCode !== 0)

@@ -320,7 +320,6 @@ export const kafkaSink: Spec<SinkOptions> = {
 export const kafka: Connector = {
   name: "kafka",
   summary: "Reads and writes Kafka topics.",
-  libraries: ["@platformatic/kafka"],
   source: kafkaSource,
   sink: kafkaSink,
   peek: {

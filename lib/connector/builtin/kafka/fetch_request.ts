@@ -1,34 +1,29 @@
 /**
- * The request Fetch, which sees only finished transactions. The library's own request makes objects of
- * all messages. This request leaves them as the broker stores them.
+ * The request Fetch, which sees only finished transactions. It leaves the messages as the broker stores them.
  *
  * Version 13 names a topic by its id. Version 12 has names, and version 11 also has lengths of a fixed
  * size, no tagged fields, and no check of the position's epoch. Version 6, of Azure Event Hubs, also has
  * no session, no epoch of the leader, and no rack.
  */
-import {
-  createAPI,
-  FetchIsolationLevels,
-  fetchV13,
-  ProtocolError,
-  type Reader,
-  Writer,
-} from "@platformatic/kafka";
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
-import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
-import { bufferOf } from "../../connection/node_buffer.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import { kafkaPartitionFetchBytes } from "./limits.ts";
-import { batchAt, batchEnd, batchVersion, setInt64 } from "./message_format.ts";
+import { batchAt, batchEnd, batchVersion, int64At } from "./message_format.ts";
 import {
   isBrokerId,
   type Position,
   positionAfter,
   type TopicName,
 } from "./position.ts";
-import { metadata } from "./requests.ts";
+import { metadata, notAReplica, readCommitted } from "./requests.ts";
 import { hasId, topicsIn } from "./topic_client.ts";
+import { ProtocolError } from "./wire/errors.ts";
+import {
+  type FieldReader,
+  type FieldWriter,
+  versionsOf,
+} from "./wire/fields.ts";
 
 export interface FetchRequest {
   /** The broker holds the request for this time, if no partition has messages. */
@@ -97,7 +92,8 @@ export async function fetchPartitions(
     if (topic.size === 0) sent.set(from.topic[by], topic);
     if (!topic.has(from.partition)) topic.set(from.partition, from);
   }
-  const { answers } = await connection.send(api, request, sent);
+  const out = writeRequest(connection.begin(api), request, sent);
+  const { answers } = await connection.send(out, readAnswers);
   const answerFor = (from: FetchFrom): Fetched | undefined =>
     sent.get(from.topic[by])?.get(from.partition) === from
       ? answers.get(from.topic[by])?.get(from.partition)
@@ -120,175 +116,95 @@ async function ofSameTopics(
   }));
   if (doubted.size === 0) return answerFor;
   const names = new Set(doubted.values().map(({ topic }) => topic.name));
-  const topics = topicsIn(await metadata(connection, [...names], false, false));
+  const topics = topicsIn(await metadata(connection, [...names]));
   return (from) =>
     !doubted.has(from) || hasId(topics.get(from.topic.name), from.topic.id)
       ? answerFor(from)
       : { kind: "failed", error: new ProtocolError("UNKNOWN_TOPIC_ID") };
 }
 
-export const fetchVersions = {
-  name: "Fetch",
-  apis: [13, 12, 11, 6].map(apiOf),
-};
+export const fetchVersions = versionsOf("Fetch", 1, [13, 12, 11, 6], 12);
 const versionsWithNames = {
   ...fetchVersions,
   apis: fetchVersions.apis.slice(1),
 };
-
-const notAReplica = -1;
 const offsetOutOfRange = 1;
-const divergingEpochTag = 0;
-
-function apiOf(version: number) {
-  return createAPI<[FetchRequest, ByTopic<FetchFrom>], FetchAnswer>(
-    fetchV13.api.key,
-    version,
-    (request, topics) => writeRequest(version, request, topics),
-    (_id, _key, _version, reader) => readAnswers(version, reader),
-    version >= 12,
-    version >= 12,
-  );
-}
 
 function writeRequest(
-  version: number,
+  out: FieldWriter,
   { waitMs, bytesMax }: FetchRequest,
   topics: ByTopic<FetchFrom>,
-): Writer {
-  const isCompact = version >= 12;
-  const writeTopic = (
-    writer: Writer,
-    [topic, partitions]: [string, Map<number, FetchFrom>],
-  ): void => {
-    if (version >= 13) writer.appendUUID(topic);
-    else writer.appendString(topic, isCompact);
-    // A compact length is written as one more than it is.
-    if (isCompact) writer.appendUnsignedVarInt(partitions.size + 1);
-    else writer.appendInt32(partitions.size);
-    writer.append(bufferOf(entriesOf(partitions, version)));
-  };
-  const writer = Writer.create().appendInt32(notAReplica)
-    .appendInt32(waitMs).appendInt32(1).appendInt32(bytesMax)
-    .appendInt8(FetchIsolationLevels.READ_COMMITTED);
-  if (version < 11) {
-    return writer.appendArray([...topics], writeTopic, false, false);
-  }
-  writer.appendInt32(0).appendInt32(-1) // No session.
-    .appendArray([...topics], writeTopic, isCompact, isCompact)
-    .appendArray([], () => {}, isCompact) // No forgotten topics.
-    .appendString("", isCompact); // No rack.
-  return isCompact ? writer.appendTaggedFields() : writer;
-}
-
-function entriesOf(
-  partitions: ReadonlyMap<number, FetchFrom>,
-  version: number,
-): Uint8Array {
-  const isCompact = version >= 12, hasEpoch = version >= 11;
-  const entries = new Uint8Array(
-    partitions.size * (isCompact ? 33 : hasEpoch ? 28 : 24),
+): FieldWriter {
+  const { version } = out.api;
+  out.int32(notAReplica).int32(waitMs).int32(1).int32(bytesMax).int8(
+    readCommitted,
   );
-  const view = viewOf(entries);
-  let at = 0;
-  for (const { partition, leaderEpoch, position } of partitions.values()) {
-    view.setInt32(at, partition);
-    if (hasEpoch) view.setInt32(at += 4, leaderEpoch);
-    setInt64(view, at + 4, position.offset);
-    if (isCompact) view.setInt32(at + 12, position.epoch);
-    at += isCompact ? 16 : 12;
-    setInt64(view, at, notAReplica);
-    view.setInt32(at + 8, kafkaPartitionFetchBytes);
-    at += isCompact ? 13 : 12;
-  }
-  return entries;
+  if (version >= 11) out.int32(0).int32(-1); // No session.
+  out.size(topics.size);
+  topics.forEach((partitions, topic) => {
+    if (version >= 13) out.uuid(topic);
+    else out.text(topic);
+    out.size(partitions.size);
+    partitions.forEach(({ partition, leaderEpoch, position }) => {
+      out.int32(partition);
+      if (version >= 11) out.int32(leaderEpoch);
+      out.int64(position.offset);
+      if (version >= 12) out.int32(position.epoch);
+      out.int64(notAReplica).int32(kafkaPartitionFetchBytes).tags();
+    });
+    out.tags();
+  });
+  if (version >= 11) out.size(0).text(""); // No forgotten topics, and no rack.
+  return out.tags();
 }
 
-function readAnswers(version: number, reader: Reader): FetchAnswer {
-  const isCompact = version >= 12;
-  const throttleTimeMs = reader.readInt32();
+function readAnswers(input: FieldReader): FetchAnswer {
+  const { version } = input.api, throttleTimeMs = input.int32();
   if (version >= 11) {
-    const errorCode = reader.readInt16();
+    const errorCode = input.int16();
     if (errorCode !== 0) throw new ProtocolError(errorCode);
-    reader.skip(4); // The session.
+    input.skip(4); // The session.
   }
-  const topics: ByTopic<Fetched> = new Map();
-  const readTopic = (): void => {
-    const name = version >= 13
-      ? reader.readUUID()
-      : reader.readString(isCompact);
-    const answers = topics.get(name) ?? new Map<number, Fetched>();
-    topics.set(name, answers);
-    for (let left = readLength(reader, isCompact); left > 0; left--) {
-      answers.set(reader.readInt32(), readPartition(reader, version));
+  const answers: ByTopic<Fetched> = new Map();
+  for (let topics = input.size(); topics > 0; topics--) {
+    const name = version >= 13 ? input.uuid() : input.text();
+    const partitions = answers.get(name) ?? new Map<number, Fetched>();
+    answers.set(name, partitions);
+    for (let left = input.size(); left > 0; left--) {
+      partitions.set(input.int32(), readPartition(input));
     }
-  };
-  reader.readArray(readTopic, isCompact, isCompact);
+    input.tags();
+  }
   // For version 6, the broker has delayed its answer itself.
-  return {
-    answers: topics,
-    throttleTimeMs: version >= 11 ? throttleTimeMs : 0,
-  };
+  return { answers, throttleTimeMs: version >= 11 ? throttleTimeMs : 0 };
 }
 
-function readLength(reader: Reader, isCompact: boolean): number {
-  return isCompact ? reader.readUnsignedVarInt() - 1 : reader.readInt32();
-}
-
-function readPartition(reader: Reader, version: number): Fetched {
-  const isCompact = version >= 12, errorCode = reader.readInt16();
-  const highWatermark = reader.readInt64(), lastStable = reader.readInt64();
+function readPartition(input: FieldReader): Fetched {
+  const { view } = input, errorCode = input.int16();
+  const highWatermark = input.int64(), lastStable = input.int64();
   // A broker without transactions can leave the second one unset.
-  const endOffset = Number(lastStable < 0n ? highWatermark : lastStable);
-  reader.skip(8); // The start of the log.
-  const aborted = reader.readNullableArray(readAborted, isCompact, isCompact) ??
-    [];
-  if (version >= 11) reader.skip(4); // The preferred replica.
-  const bytes = readBytes(reader, readLength(reader, isCompact));
-  const shared = isCompact ? readDivergingEpoch(reader) : undefined;
+  const endOffset = lastStable < 0 ? highWatermark : lastStable;
+  input.skip(8); // The start of the log.
+  const aborted: AbortedTransaction[] = [];
+  for (let left = input.size(); left > 0; left--) {
+    aborted.push({ producerId: input.bigint(), firstOffset: input.int64() });
+    input.tags();
+  }
+  if (input.api.version >= 11) input.skip(4); // The preferred replica.
+  const size = input.size(), bytes = size > 0 && input.take(size);
+  const divergingAt = input.tags();
   if (errorCode === offsetOutOfRange) return { kind: "missing" };
   if (errorCode !== 0) {
     return { kind: "failed", error: new ProtocolError(errorCode) };
   }
-  if (shared && shared.offset >= 0) return { kind: "missing", shared };
+  if (divergingAt !== undefined) {
+    const epoch = view.getInt32(divergingAt);
+    const offset = int64At(view, divergingAt + 4);
+    if (offset >= 0) return { kind: "missing", shared: { epoch, offset } };
+  }
   return bytes
     ? wholeBatches(bytes, endOffset, aborted)
     : { kind: "nothing", endOffset };
-}
-
-function readAborted(reader: Reader): AbortedTransaction {
-  const producerId = reader.readInt64();
-  return { producerId, firstOffset: Number(reader.readInt64()) };
-}
-
-/** Copies the bytes, so that a partition that waits does not keep the whole answer in memory. */
-function readBytes(reader: Reader, size: number): Uint8Array | undefined {
-  if (size <= 0) return undefined;
-  const { buffer, position } = reader;
-  const { buffers } = buffer.subarray(position, position + size);
-  const bytes = takeBytes(size);
-  let at = 0;
-  for (const chunk of buffers) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  // The library still needs the lengths of the chunks now. It keeps only the last one for later.
-  queueMicrotask(() => buffers.slice(1, -1).forEach(releaseBytes));
-  reader.skip(size);
-  return bytes;
-}
-
-function readDivergingEpoch(reader: Reader): Position | undefined {
-  let found: Position | undefined;
-  for (let left = reader.readUnsignedVarInt(); left > 0; left--) {
-    const tag = reader.readUnsignedVarInt();
-    const end = reader.readUnsignedVarInt() + reader.position;
-    if (tag === divergingEpochTag) {
-      found = { epoch: reader.readInt32(), offset: Number(reader.readInt64()) };
-    }
-    reader.position = end;
-  }
-  return found;
 }
 
 /** The broker cuts the last batch at the limit of the request. */
@@ -315,5 +231,8 @@ function wholeBatches(
   }
   if (length === 0) return { kind: "nothing", endOffset };
   const next = positionAfter(view, last);
-  return { kind: "messages", bytes, length, next, endOffset, aborted };
+  // With a copy, a partition that waits does not keep the whole answer in memory.
+  const copy = takeBytes(bytes.length);
+  copy.set(bytes);
+  return { kind: "messages", bytes: copy, length, next, endOffset, aborted };
 }

@@ -3,8 +3,8 @@
  * after the cursor count. A compressed batch is unpacked when its turn comes, and not before.
  */
 import { Buffer, isUtf8 } from "node:buffer";
-import { compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
 import { crc32cIn } from "../../../base/crc32c.ts";
+import { messageOf } from "../../../base/errors.ts";
 import {
   BatchBuilder,
   NumberedFields,
@@ -12,7 +12,6 @@ import {
 } from "../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import { tombstoneName } from "../../../data/tombstone.ts";
-import { bufferOf } from "../../connection/node_buffer.ts";
 import type { ReadEvent, StageName } from "../../contract.ts";
 import { sourceKey } from "../../source/source_key.ts";
 import type { SourceOptions } from "./definition.ts";
@@ -39,6 +38,7 @@ import {
   type Position,
   positionAfter,
 } from "./position.ts";
+import { codecs, compressions } from "./wire/compression.ts";
 
 /** The end of the year 9999, which is the latest time of a record. */
 const timeMsMax = 253_402_300_799_999;
@@ -201,13 +201,13 @@ export class FetchedRecords {
     const { buffer, byteOffset } = this.#batches;
     const start = this.#head + batchAt.messages;
     const size = this.#nextHead - start;
-    this.#bytes = new Uint8Array(buffer, byteOffset + start, size);
-    if (compression !== 0) {
-      const codec = compressionsAlgorithmsByBitmask[compression];
-      if (!codec) {
-        throw this.#fault(`has the unknown compression ${compression}`);
-      }
-      this.#bytes = codec.decompressSync(bufferOf(this.#bytes));
+    const stored = new Uint8Array(buffer, byteOffset + start, size);
+    const name = compressions[compression];
+    if (!name) throw this.#fault(`has the unknown compression ${compression}`);
+    try {
+      this.#bytes = codecs[name].unpack(stored);
+    } catch (error) {
+      throw this.#fault(`cannot be unpacked as ${name}: ${messageOf(error)}`);
     }
     this.#view = viewOf(this.#bytes);
     this.#at = 0;

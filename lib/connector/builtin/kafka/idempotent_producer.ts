@@ -6,7 +6,6 @@
  * A producer that has failed must not be used again. The broker may have its last chunk, and would
  * drop other messages with the same numbers.
  */
-import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
@@ -25,6 +24,7 @@ import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
 import { initProducerId } from "./requests.ts";
 import type { SinkTopics, Target } from "./sink_topics.ts";
 import type { Topic, TopicClient } from "./topic_client.ts";
+import { ProtocolError, Silence } from "./wire/errors.ts";
 
 /** The messages of a batch that one partition has not confirmed. */
 interface Backlog {
@@ -66,8 +66,8 @@ export class IdempotentProducer implements Session {
   readonly #closing = new AbortController();
   /** The next sequence number of each partition. */
   readonly #sequences = new Map<string, number>();
-  /** The memory for the messages of a batch, and for each request that runs at the same time. */
-  #buffers: ByteWriter[] = [];
+  /** The memory for the messages of a batch. */
+  readonly #buffer = new ByteWriter();
   #identity: Identity | undefined;
 
   constructor(
@@ -105,11 +105,12 @@ export class IdempotentProducer implements Session {
     if (!this.#identity) this.#topics.forget();
     const targets = await this.#topics.targetsOf(batch, this.#client, call);
     this.#identity ??= await this.#newIdentity();
+    this.#buffer.length = 0;
     const messages = new OutgoingMessages(
       batch,
       this.#options,
       systemClock.nowMs(),
-      this.#buffer(0),
+      this.#buffer,
     );
     let backlogs = targets.flatMap((target) =>
       backlogsOf(target, batch, messages, call)
@@ -135,8 +136,7 @@ export class IdempotentProducer implements Session {
       await Promise.all(
         Array.from(
           byLeader,
-          ([address, led], n) =>
-            this.#send(address, led, messages, this.#buffer(1 + n), call),
+          ([address, led]) => this.#send(address, led, messages, call),
         ),
       );
       backlogs = backlogs.filter(({ chunks }) => chunks.length > 0);
@@ -155,11 +155,7 @@ export class IdempotentProducer implements Session {
       await call.checkLease?.();
       await this.#beforeRetry(backlogs);
     }
-    const size = this.#buffers.reduce(
-      (sum, { bytes }) => sum + bytes.length,
-      0,
-    );
-    if (size > kafkaSpareBytesMax) this.#buffers = [];
+    if (this.#buffer.length > kafkaSpareBytesMax) this.#buffer.free();
   }
 
   close(): void {
@@ -189,12 +185,6 @@ export class IdempotentProducer implements Session {
     return brokerFault({ ...this.#options, topic: topic.name }, error);
   }
 
-  #buffer(n: number): ByteWriter {
-    const buffer = this.#buffers[n] ??= new ByteWriter();
-    buffer.length = 0;
-    return buffer;
-  }
-
   /** A broker that has just started must first get a block of ids. `close` ends the wait. */
   async #newIdentity(): Promise<Identity> {
     for (;;) {
@@ -209,7 +199,6 @@ export class IdempotentProducer implements Session {
     address: string | undefined,
     backlogs: readonly Backlog[],
     messages: OutgoingMessages,
-    out: ByteWriter,
     call: SessionCall,
   ): Promise<void> {
     const chunks = backlogs.map(({ topic, partition, key, chunks }) => ({
@@ -224,22 +213,24 @@ export class IdempotentProducer implements Session {
     let isSent = false;
     try {
       if (!address) throw new ProtocolError("LEADER_NOT_AVAILABLE");
-      const connection = await this.#client.connectionTo(address);
-      await connection.unmuted();
+      const connection = this.#client.readyConnection(address) ??
+        await this.#client.connectionTo(address);
+      if (connection.isMuted) await connection.unmuted();
       if (call.checkLease) await call.checkLease();
       isSent = true;
-      answers = await produce(connection, request, out);
+      answers = (await produce(connection, request)).answers;
     } catch (error) {
       for (const backlog of backlogs) {
         backlog.failure = error;
         backlog.isInDoubt ||= isSent;
         backlog.isUnanswered ||= isSent;
-        const isCut = isSent && silenceOf(error) === "closed";
+        const isCut = isSent && error instanceof Silence &&
+          error.how === "closed";
         backlog.cuts = isCut ? (backlog.cuts ?? 0) + 1 : 0;
-        if (backlog.cuts < kafkaCutsMax) continue;
+        if (!isCut || backlog.cuts < kafkaCutsMax) continue;
         backlog.fatal = new ConveyorError(
           unknownFault,
-          `The Kafka broker at ${address} closes the connection at a request of ${out.length} bytes: its limit is "socket.request.max.bytes"`,
+          `The Kafka broker at ${address} closes the connection at a request of ${error.requestBytes} bytes: its limit is "socket.request.max.bytes"`,
         );
       }
       return;
@@ -251,7 +242,7 @@ export class IdempotentProducer implements Session {
   }
 
   #apply(
-    { errorCode, errorMessage, recordErrors }: ChunkAnswer,
+    { errorCode, errorMessage }: ChunkAnswer,
     backlog: Backlog,
     { refuse, written }: SessionCall,
   ): void {
@@ -264,10 +255,7 @@ export class IdempotentProducer implements Session {
       backlog.isInDoubt = backlog.isUnanswered = false;
       return written(chunk);
     }
-    const error = new ProtocolError(
-      errorCode,
-      recordErrors[0]?.batchIndexErrorMessage ?? errorMessage,
-    );
+    const error = new ProtocolError(errorCode, errorMessage);
     // A broker that checks the content of messages can answer with CORRUPT_MESSAGE each time.
     if (error.canRetry && error.apiId !== "CORRUPT_MESSAGE") {
       backlog.failure = error;
@@ -300,7 +288,7 @@ export async function askForIdentity(
   options: SinkOptions,
 ): Promise<Identity | undefined> {
   const response = await client.askAny((connection) =>
-    initProducerId(connection, null, 0, -1n, -1)
+    initProducerId(connection, { transactionalId: null, timeoutMs: 0 })
   );
   if (response.errorCode === 0) return response;
   const error = new ProtocolError(response.errorCode);

@@ -4,7 +4,7 @@
 export const kafkaConnectTimeoutMs = 5_000;
 /** Time for a Kafka broker to answer a request. Then the connection is closed. */
 export const kafkaRequestTimeoutMs = 10_000;
-/** Silence after which TCP probes a connection to Kafka, so that firewalls keep it. */
+/** Silence after which TCP probes a connection to Kafka, so that firewalls keep it. Without TLS, a new one takes the next request. */
 export const kafkaKeepAliveMs = 60_000;
 /** Time that a broker holds a fetch of idle partitions, and of the others. Then the next one starts. */
 export const kafkaLongPollMs = 2_000;
@@ -42,13 +42,17 @@ export const kafkaCommitMs = 1_000;
 export const kafkaLastCommitMs = 1_000;
 /** Age at which a source commits an offset again. Kafka forgets it after 7 days by default. */
 export const kafkaCommitAgeMs = 600_000;
-/** The part of a token's session after which a new connection takes the requests. */
+/** The part of a login's session after which a new connection takes the requests. */
 export const kafkaSessionShare = 0.8;
 /** Age of the list of partitions that a sink uses. Then the next write asks for a new list. */
 export const kafkaTopicAgeMs = 3_000;
 /** Age of a message from which a sink asks for the retention of its topic. */
 export const kafkaFreshMs = 60_000;
-/** Memory that a producer keeps for its next batch. More is freed. */
+/** Bytes of a connection's buffer for answers. A larger answer borrows memory. */
+export const kafkaReadBytes = 32 * 1024;
+/** Least iterations of SCRAM. If a broker asks for fewer, the login fails. */
+export const kafkaScramRoundsMin = 4_096;
+/** Memory that is kept for the next batch, request or answer. More is freed. */
 export const kafkaSpareBytesMax = 4 * 1024 * 1024;
 /** Times in a row that a broker closes the connection at a request. Then the batch is halved. */
 export const kafkaCutsMax = 3;

@@ -198,7 +198,7 @@ function keylessDelete(): Error {
   );
 }
 
-/** MurmurHash2 with Kafka's seed. The library computes it with bigints, which takes microseconds. */
+/** MurmurHash2 with Kafka's seed. */
 export function murmur2(view: DataView, start: number, end: number): number {
   const factor = 0x5bd1_e995;
   let hash = 0x9747_b28c ^ end - start;

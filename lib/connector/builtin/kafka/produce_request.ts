@@ -1,27 +1,14 @@
-/**
- * The request Produce, which waits for all in-sync replicas. The library's own request
- * makes a buffer for each field of each message. This request writes all batches into one buffer.
- * Before version 9, lengths have a fixed size, and there are no tagged fields.
- */
-import {
-  compressionsAlgorithms,
-  createAPI,
-  ProduceAcks,
-  produceV7,
-  produceV8,
-  produceV9,
-  Writer,
-} from "@platformatic/kafka";
+/** The request Produce, which waits for all in-sync replicas. */
 import { varintSize } from "../../../../proto/field_reader.ts";
 import { crc32c } from "../../../base/crc32c.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
-import { bufferOf } from "../../connection/node_buffer.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
-import { withErrorCodes } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { kafkaRequestTimeoutMs } from "./limits.ts";
 import { batchAt, batchVersion, setInt64 } from "./message_format.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
+import { codecs, compressions } from "./wire/compression.ts";
+import { type FieldReader, versionsOf } from "./wire/fields.ts";
 
 export interface ProduceRequest {
   readonly options: Pick<SinkOptions, "compression">;
@@ -48,78 +35,84 @@ export interface Chunk {
   readonly records: readonly number[];
 }
 
-export type ChunkAnswer = produceV9.ProduceResponsePartition & {
+export interface ChunkAnswer {
   readonly topic: string;
-};
+  readonly index: number;
+  readonly errorCode: number;
+  readonly errorMessage: string;
+}
 
-/** Writes the request to the empty `out`, and resolves with the answer for each chunk. */
+interface ProduceAnswer {
+  readonly answers: readonly ChunkAnswer[];
+  readonly throttleTimeMs: number;
+}
+
+export const produceVersions = versionsOf("Produce", 0, [9, 8, 7], 9);
+const allReplicas = -1;
+
 export async function produce(
   connection: BrokerConnection,
   request: ProduceRequest,
-  out: ByteWriter,
-): Promise<readonly ChunkAnswer[]> {
-  const api = connection.choose(produceVersions), isCompact = api.version >= 9;
-  const writeLength = (size: number, length: number): void =>
-    isCompact ? void out.varint(length + 1) : writeInteger(out, size, length);
-  const topics = Map.groupBy(request.chunks, ({ topic }) => topic);
-  writeLength(2, -1); // No transaction.
-  writeInteger(out, 2, ProduceAcks.ALL);
-  writeInteger(out, 4, kafkaRequestTimeoutMs);
-  writeLength(4, topics.size);
-  for (const [topic, chunks] of topics) {
-    writeLength(2, topic.length);
-    out.text(topic);
-    writeLength(4, chunks.length);
+): Promise<ProduceAnswer> {
+  const api = connection.choose(produceVersions);
+  const fields = connection.begin(api), { out } = fields;
+  const { compression } = request.options;
+  const topics = Map.groupBy(request.chunks, topicOf);
+  fields.text(null) // No transaction.
+    .int16(allReplicas).int32(kafkaRequestTimeoutMs).size(topics.size);
+  for (const chunks of topics.values()) {
+    fields.text(chunks[0]!.topic).size(chunks.length);
     for (const chunk of chunks) {
-      writeInteger(out, 4, chunk.partition);
-      writeLength(4, -1);
-      const start = out.length;
-      out.reserve(batchAt.messages);
-      const body = out.length += batchAt.messages;
+      fields.int32(chunk.partition).size(-1);
+      const start = fields.skip(batchAt.messages), body = out.length;
       const latestMs = writeMessages(out, request.messages, chunk.records);
-      const { compression } = request.options;
-      if (compression !== "none") await compress(out, body, compression);
+      if (compression !== "none") {
+        const plain = out.written.subarray(body);
+        const packed = await codecs[compression].pack(plain);
+        out.length = body;
+        out.raw(packed);
+      }
       writeHead(out, start, request, chunk, latestMs);
       // A zero means no tagged fields. It also adds the one to a compact length.
-      if (isCompact) out.byte(0).close(start);
+      if (api.isCompact) out.byte(0).close(start);
       else out.view.setInt32(start - 4, out.length - start);
     }
-    if (isCompact) out.byte(0);
+    fields.tags();
   }
-  if (isCompact) out.byte(0);
-  const { responses } = await withErrorCodes(connection.send(api, out.written));
-  return responses.flatMap(({ name: topic, partitionResponses }) =>
-    partitionResponses.map((answer) => ({ ...answer, topic }))
-  );
+  return await connection.send(fields.tags(), readAnswers);
 }
 
-export const produceVersions = {
-  name: "Produce",
-  apis: [produceV9, produceV8, produceV7].map((
-    { api: { key, version }, parseResponse },
-  ) =>
-    createAPI<[Uint8Array], produceV9.ProduceResponse>(
-      key,
-      version,
-      (bytes) => Writer.create().append(bufferOf(bytes)),
-      parseResponse,
-      version >= 9,
-      version >= 9,
-    )
-  ),
-};
+function topicOf({ topic }: Chunk): string {
+  return topic;
+}
 
-/** Replaces the bytes from `start` on. */
-async function compress(
-  out: ByteWriter,
-  start: number,
-  compression: SinkOptions["compression"],
-): Promise<void> {
-  const codec = compressionsAlgorithms[compression];
-  const pack = "compress" in codec ? codec.compress : codec.compressSync;
-  const packed = await pack(bufferOf(out.written.subarray(start)));
-  out.length = start;
-  out.raw(packed);
+function readAnswers(input: FieldReader): ProduceAnswer {
+  const answers: ChunkAnswer[] = [];
+  for (let topics = input.size(); topics > 0; topics--) {
+    const topic = input.text();
+    for (let left = input.size(); left > 0; left--) {
+      const index = input.int32(), errorCode = input.int16();
+      input.skip(24); // The offset and the time of the batch, and the start of the log.
+      const errorMessage = input.api.version >= 8 ? readReason(input) : "";
+      answers.push({ topic, index, errorCode, errorMessage });
+      input.tags();
+    }
+    input.tags();
+  }
+  return { answers, throttleTimeMs: input.int32() };
+}
+
+/** The words for the first bad message, or else for the batch. */
+function readReason(input: FieldReader): string {
+  let first = "";
+  for (let left = input.size(); left > 0; left--) {
+    input.skip(4); // The index of the message.
+    const words = input.text();
+    first ||= words;
+    input.tags();
+  }
+  const ofBatch = input.text();
+  return first || ofBatch;
 }
 
 /** Returns the latest time of the messages. */
@@ -151,12 +144,12 @@ function writeHead(
   { firstSequence, records }: Chunk,
   latestMs: number,
 ): void {
-  const { bitmask } = compressionsAlgorithms[options.compression];
+  const attributes = compressions.indexOf(options.compression);
   setInt64(view, at + batchAt.firstOffset, 0);
   view.setInt32(at + batchAt.length, length - at - batchAt.leaderEpoch);
   view.setInt32(at + batchAt.leaderEpoch, 0);
   view.setInt8(at + batchAt.version, batchVersion);
-  view.setInt16(at + batchAt.attributes, bitmask);
+  view.setInt16(at + batchAt.attributes, attributes);
   view.setInt32(at + batchAt.lastOffsetDelta, records.length - 1);
   setInt64(view, at + batchAt.firstTime, messages.timesMs[records[0]!]!);
   setInt64(view, at + batchAt.latestTime, latestMs);
@@ -166,8 +159,4 @@ function writeHead(
   view.setInt32(at + batchAt.count, records.length);
   const checked = bytes.subarray(at + batchAt.attributes, length);
   view.setUint32(at + batchAt.checksum, crc32c(checked));
-}
-
-function writeInteger(out: ByteWriter, size: number, value: number): void {
-  for (let left = size - 1; left >= 0; left--) out.byte(value >> 8 * left);
 }

@@ -53,6 +53,6 @@ export class Throttle {
 }
 
 /** The wait that an answer asks for. */
-export function throttleMsOf(answer: unknown): number {
-  return Math.min(Object(answer).throttleTimeMs ?? 0, kafkaThrottleMsMax);
+export function throttleMsOf(answer: { throttleTimeMs?: number }): number {
+  return Math.min(answer.throttleTimeMs ?? 0, kafkaThrottleMsMax);
 }

@@ -1,5 +1,4 @@
 /** Asks the brokers whether a stage can work with its topic. */
-import { ConfigResourceTypes } from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
@@ -96,9 +95,8 @@ export async function settingsOf(
   topic: string,
 ): Promise<(key: string) => string> {
   const resource = {
-    resourceType: ConfigResourceTypes.TOPIC,
-    resourceName: topic,
-    configurationKeys: [
+    name: topic,
+    keys: [
       "retention.ms",
       "cleanup.policy",
       "message.timestamp.type",
@@ -106,7 +104,7 @@ export async function settingsOf(
     ],
   };
   const answer = await client.askAny((connection) =>
-    describeConfigs(connection, [resource])
+    describeConfigs(connection, { topics: [resource] })
   ).catch(() => undefined);
   return (key) =>
     answer?.results[0]?.configs.find(({ name }) => name === key)?.value ?? "";

@@ -1,12 +1,7 @@
 /**
- * The connections to the brokers of a cluster. It uses the library's connections and requests, but not
- * its consumer: the router keeps the offsets and shares the partitions, so it joins no group.
+ * The connections to the brokers of a cluster. The router keeps the offsets and shares the partitions,
+ * so the client joins no group.
  */
-import {
-  metadataV12,
-  ProtocolError,
-  protocolErrors,
-} from "@platformatic/kafka";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { digest } from "../../digest.ts";
@@ -15,7 +10,9 @@ import { brokerFault, wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
 import { kafkaRequestTimeoutMs } from "./limits.ts";
 import { isBrokerId, type TopicName } from "./position.ts";
-import { metadata } from "./requests.ts";
+import { type Metadata, metadata, metadataById } from "./requests.ts";
+import { codeOf, ProtocolError } from "./wire/errors.ts";
+import { noTopicId } from "./wire/fields.ts";
 
 export interface Topic extends TopicName {
   /** Made of the name and the cluster. It is also the `id` if the broker gives topics no ids. */
@@ -37,8 +34,6 @@ export interface Leader {
 
 /** Topics by name, or why a topic cannot be described. A topic that does not exist has no entry. */
 export type Topics = ReadonlyMap<string, Topic | ProtocolError>;
-
-const noId = "00000000-0000-0000-0000-000000000000";
 
 /** Has one connection to each broker. A broker answers the requests of a connection in order. */
 export class TopicClient {
@@ -71,7 +66,7 @@ export class TopicClient {
     withRights = false,
   ): Promise<Topics> {
     const answer = await this.askAny((connection) =>
-      this.#describe(connection, names && [...names], withRights)
+      this.#describe(connection, names, withRights)
     );
     this.#brokers = [
       ...new Set([
@@ -85,7 +80,7 @@ export class TopicClient {
 
   async clusterId(): Promise<string> {
     const answer = await this.askAny((each) => this.#describe(each, []));
-    return answer.clusterId ?? "";
+    return answer.clusterId;
   }
 
   /** Undefined if the topic does not exist. */
@@ -102,7 +97,7 @@ export class TopicClient {
     if (names.every((name) => found.has(name))) return found;
     return topicsIn(
       await this.#askInformed((connection) =>
-        this.#describe(connection, [...names])
+        this.#describe(connection, names)
       ),
     );
   }
@@ -110,11 +105,11 @@ export class TopicClient {
   /** True if a topic of any name has this id. */
   async hasTopicId(topicId: string): Promise<boolean> {
     const answer = await this.#askInformed((connection) => {
-      const canAsk = isBrokerId(topicId) && connection.takes(metadataV12.api);
+      const canAsk = isBrokerId(topicId) && connection.takes(metadataById);
       return this.#describe(connection, canAsk ? [{ topicId }] : null);
     });
     return answer.topics.some(({ errorCode }) =>
-      errorCode === protocolErrors.TOPIC_AUTHORIZATION_FAILED!.code
+      errorCode === codeOf("TOPIC_AUTHORIZATION_FAILED")
     ) || topicsIn(answer).values().some((topic) => hasId(topic, topicId));
   }
 
@@ -122,8 +117,8 @@ export class TopicClient {
     connection: BrokerConnection,
     topics: Parameters<typeof metadata>[1],
     withRights = false,
-  ): Promise<metadataV12.MetadataResponse> {
-    const answer = await metadata(connection, topics, false, withRights);
+  ): Promise<Metadata> {
+    const answer = await metadata(connection, topics, withRights);
     if (answer.topics.some(({ errorCode }) => errorCode === 0)) {
       this.#informed.add(connection);
     }
@@ -160,6 +155,14 @@ export class TopicClient {
       }
     }
     throw brokerFault(this.#options, failure);
+  }
+
+  /** The result of `connectionTo`, if it needs no wait. */
+  readyConnection(address: string): BrokerConnection | undefined {
+    const known = this.#connections.get(address);
+    return known?.isOpen && !known.isDue && !this.#connecting.has(address)
+      ? known
+      : undefined;
   }
 
   async connectionTo(address: string): Promise<BrokerConnection> {
@@ -211,17 +214,17 @@ export class TopicClient {
   }
 }
 
-export function topicsIn(answer: metadataV12.MetadataResponse): Topics {
+export function topicsIn(answer: Metadata): Topics {
   const addresses = new Map(
     answer.brokers.map((broker) => [broker.nodeId, addressOf(broker)]),
   );
   const topics = new Map<string, Topic | ProtocolError>();
   for (const { errorCode, topicId, partitions, ...topic } of answer.topics) {
-    if (errorCode === protocolErrors.UNKNOWN_TOPIC_OR_PARTITION!.code) continue;
-    const name = topic.name ?? "";
-    const nameId = digest([answer.clusterId ?? "", name]);
+    if (errorCode === codeOf("UNKNOWN_TOPIC_OR_PARTITION")) continue;
+    const { name } = topic;
+    const nameId = digest([answer.clusterId, name]);
     const leaders = partitions
-      .sort((a, b) => a.partitionIndex - b.partitionIndex)
+      .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
       .map(({ leaderId, leaderEpoch: epoch }) => {
         const address = addresses.get(leaderId);
         return address === undefined ? undefined : { address, epoch };
@@ -230,14 +233,14 @@ export function topicsIn(answer: metadataV12.MetadataResponse): Topics {
       name,
       errorCode !== 0 ? new ProtocolError(errorCode) : {
         name,
-        id: topicId === noId ? nameId : topicId,
+        id: topicId === noTopicId ? nameId : topicId,
         nameId,
         leaders,
         replicas: partitions.reduce(
           (fewest, { replicaNodes }) => Math.min(fewest, replicaNodes.length),
           Infinity,
         ),
-        rights: topic.topicAuthorizedOperations,
+        rights: topic.rights,
         isInternal: topic.isInternal,
       },
     );

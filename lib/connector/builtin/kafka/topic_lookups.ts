@@ -1,17 +1,11 @@
 /** Looks up topics, leaders and offsets for the reads of a source, in shared requests. */
-import {
-  FetchIsolationLevels,
-  type listOffsetsV7,
-  ListOffsetTimestamps,
-  ProtocolError,
-} from "@platformatic/kafka";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { SourceOptions } from "./definition.ts";
 import { type Fetched, fetchPartitions } from "./fetch_request.ts";
 import { kafkaListingMsPerPartition, kafkaPatternTopicsMax } from "./limits.ts";
 import type { Position } from "./position.ts";
-import { listOffsets } from "./requests.ts";
+import { listOffsets, offsetTime } from "./requests.ts";
 import {
   byPartition,
   byTopic,
@@ -27,13 +21,15 @@ import {
   type Topics,
 } from "./topic_client.ts";
 import { readsTopic } from "./topic_names.ts";
+import { ProtocolError } from "./wire/errors.ts";
 
-type Question = TopicPartition & listOffsetsV7.ListOffsetsRequestPartition;
+interface Question extends TopicPartition {
+  readonly currentLeaderEpoch: number;
+  readonly timestamp: bigint;
+}
 type Offsets = (
   partition: TopicPartition,
-) => listOffsetsV7.ListOffsetResponsePartition | undefined;
-
-const notAReplica = -1;
+) => { readonly errorCode: number; readonly offset: bigint } | undefined;
 
 export class TopicLookups {
   readonly #options: SourceOptions;
@@ -94,16 +90,16 @@ export class TopicLookups {
     sinceMs = 0,
   ): Promise<Position> {
     const at = (time: bigint) => this.#positionAt(topic, partition, time);
-    if (sinceMs <= 0) return await at(ListOffsetTimestamps.EARLIEST);
+    if (sinceMs <= 0) return await at(offsetTime.earliest);
     // In this order, a message that arrives between the two requests is not missed.
-    const end = await at(ListOffsetTimestamps.LATEST);
+    const end = await at(offsetTime.latest);
     const found = await at(BigInt(Math.ceil(sinceMs)));
     return found.offset < 0 ? end : found;
   }
 
   /** The position after the last message that no open transaction precedes. */
   endPosition(topic: Topic, partition: number): Promise<Position> {
-    return this.#positionAt(topic, partition, ListOffsetTimestamps.LATEST);
+    return this.#positionAt(topic, partition, offsetTime.latest);
   }
 
   /** Fetches only the batch that has this position. */
@@ -171,9 +167,7 @@ export class TopicLookups {
   ): Promise<Offsets> {
     const { topics } = await listOffsets(
       await this.#client.connectionTo(address),
-      notAReplica,
-      FetchIsolationLevels.READ_COMMITTED,
-      byTopic(asked),
+      { topics: byTopic(asked) },
     );
     return byPartition(topics);
   }

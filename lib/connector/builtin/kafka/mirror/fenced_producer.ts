@@ -5,7 +5,6 @@
  * All producers of a stage share a transactional id, but use no transactions. The id gives each a higher
  * epoch than the one before, so a partition refuses a late request of an earlier producer.
  */
-import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
@@ -26,6 +25,7 @@ import { addressOf, hasId } from "../topic_client.ts";
 import type { PartitionPlace } from "./partition_log.ts";
 import { exactHeader, stampHeader } from "./stamp.ts";
 import type { Mirror } from "./topics.ts";
+import { ProtocolError } from "../wire/errors.ts";
 
 /** Kafka has refused a message of this record. The text ends with the way out. */
 export class RefusedMessage extends Error {
@@ -49,8 +49,6 @@ export class FencedProducer {
   readonly #identity: Identity;
   readonly #queues = new Map<PartitionPlace, Queue>();
   readonly #out = new ByteWriter();
-  /** The memory of the first request of each round. */
-  readonly #request = new ByteWriter();
   /** For each message: its range in `#out`, and the index of its record. */
   #starts: number[] = [];
   #ends: number[] = [];
@@ -71,10 +69,7 @@ export class FencedProducer {
       const address = await coordinatorOf(mirror);
       const answer = address === undefined ? undefined : await initProducerId(
         await mirror.client.connectionTo(address),
-        idOf(mirror),
-        kafkaRequestTimeoutMs,
-        -1n,
-        -1,
+        { transactionalId: idOf(mirror), timeoutMs: kafkaRequestTimeoutMs },
       );
       if (answer?.errorCode === 0) return new FencedProducer(mirror, answer);
       if (answer) requireTemporary(mirror, answer.errorCode);
@@ -142,12 +137,9 @@ export class FencedProducer {
         queues,
         ({ place }) => `${place.leader.address} ${place.topic}`,
       );
-      this.#request.length = 0;
-      await Promise.all(Array.from(
-        requests.values(),
-        (each, n) =>
-          this.#send(each, timesMs, n === 0 ? this.#request : new ByteWriter()),
-      ));
+      await Promise.all(
+        requests.values().map((each) => this.#send(each, timesMs)),
+      );
     }
     this.#out.length = 0;
     [this.#starts, this.#ends, this.#records] = [[], [], []];
@@ -174,7 +166,6 @@ export class FencedProducer {
   async #send(
     queues: readonly Queue[],
     timesMs: number[],
-    out: ByteWriter,
   ): Promise<void> {
     const { topic, leader } = queues[0]!.place, { client } = this.#mirror;
     const options = { ...this.#mirror.options, topic };
@@ -193,10 +184,9 @@ export class FencedProducer {
     };
     const refused = (message: number, reason: string) =>
       new RefusedMessage(this.#records[message]!, reason);
-    const answers = await produce(
+    const { answers } = await produce(
       await client.connectionTo(leader.address),
       { options, identity: this.#identity, messages, chunks },
-      out,
     ).catch((error) => {
       const large = chunks.find(({ size }) => size > kafkaMirrorChunkBytes);
       if (!large || silenceOf(error) !== "closed") {
@@ -207,7 +197,7 @@ export class FencedProducer {
         `the broker closed the connection at a message of ${large.size} bytes. If this lasts, raise its "socket.request.max.bytes"`,
       );
     });
-    for (const { index, errorCode, errorMessage, recordErrors } of answers) {
+    for (const { index, errorCode, errorMessage } of answers) {
       const { queue, records, size } = chunks.find(({ partition }) =>
         partition === index
       )!;
@@ -216,10 +206,7 @@ export class FencedProducer {
         queue.waiting.splice(0, records.length);
         continue;
       }
-      const error = new ProtocolError(
-        errorCode,
-        recordErrors[0]?.batchIndexErrorMessage ?? errorMessage,
-      );
+      const error = new ProtocolError(errorCode, errorMessage);
       if (!refusals.includes(error.apiId)) throw brokerFault(options, error);
       queue.chunkBytes = size >> 1;
       if (records.length > 1) continue;
@@ -254,10 +241,9 @@ export class FencedProducer {
 export async function coordinatorOf(
   mirror: Mirror,
 ): Promise<string | undefined> {
-  const { coordinators } = await mirror.client.askAny((connection) =>
-    findCoordinator(connection, transactionKey, [idOf(mirror)])
+  const { errorCode, ...broker } = await mirror.client.askAny((connection) =>
+    findCoordinator(connection, transactionKey, idOf(mirror))
   );
-  const { errorCode, ...broker } = coordinators[0]!;
   if (errorCode === 0) return addressOf(broker);
   return void requireTemporary(mirror, errorCode);
 }

@@ -1,9 +1,4 @@
 /** Reads back what a partition has: its last message, the last messages of keys, and its old keys. */
-import {
-  FetchIsolationLevels,
-  ListOffsetTimestamps,
-  ProtocolError,
-} from "@platformatic/kafka";
 import { returnBytes } from "../../../../base/byte_pool.ts";
 import { BatchView } from "../../../../data/batch_view.ts";
 import { tombstoneName } from "../../../../data/tombstone.ts";
@@ -17,9 +12,10 @@ import {
   kafkaPartitionFetchBytes,
 } from "../limits.ts";
 import { murmur2 } from "../outgoing_messages.ts";
-import { listOffsets } from "../requests.ts";
+import { listOffsets, offsetTime } from "../requests.ts";
 import type { Leader, TopicClient } from "../topic_client.ts";
 import { exactHeader, type Stamp, stampHeader, stampOf } from "./stamp.ts";
+import { ProtocolError } from "../wire/errors.ts";
 
 export interface PartitionPlace {
   readonly topic: string;
@@ -35,7 +31,6 @@ export interface StoredMessage {
   readonly exact: string | undefined;
 }
 
-const notAReplica = -1;
 const firstId = { sourceId: "", partition: 0, sequenceNumber: 1n };
 const noStage = { pipelineId: "", stageId: "" };
 /** The memory of an entry in a set, beside its text. */
@@ -195,8 +190,8 @@ export class PartitionLog {
   }
 
   async #bounds(): Promise<readonly [first: number, end: number]> {
-    const end = await this.#offsetAt(ListOffsetTimestamps.LATEST);
-    return [end && await this.#offsetAt(ListOffsetTimestamps.EARLIEST), end];
+    const end = await this.#offsetAt(offsetTime.latest);
+    return [end && await this.#offsetAt(offsetTime.earliest), end];
   }
 
   async #offsetAt(timestamp: bigint): Promise<number> {
@@ -208,9 +203,7 @@ export class PartitionLog {
     }];
     const { topics } = await listOffsets(
       await this.#client.connectionTo(leader.address),
-      notAReplica,
-      FetchIsolationLevels.READ_COMMITTED,
-      [{ name, partitions }],
+      { topics: [{ name, partitions }] },
     );
     const { errorCode, offset } = topics[0]!.partitions[0]!;
     if (errorCode !== 0) throw new ProtocolError(errorCode);

@@ -1,5 +1,4 @@
 /** Names, creates and opens the topic of a table. */
-import { ProtocolError } from "@platformatic/kafka";
 import { systemClock } from "../../../../base/clock.ts";
 import { quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
@@ -14,6 +13,7 @@ import { requireRight } from "../topic_checks.ts";
 import type { TopicClient } from "../topic_client.ts";
 import { PartitionLog } from "./partition_log.ts";
 import { checksumOf, type Stamp } from "./stamp.ts";
+import { ProtocolError } from "../wire/errors.ts";
 
 export interface Mirror {
   readonly options: SinkOptions;
@@ -137,13 +137,10 @@ export async function requestTopic(
   const name = topicName(options, table);
   const topic = {
     name,
-    numPartitions: -1,
-    replicationFactor: -1,
-    assignments: [],
     configs: [{ name: "cleanup.policy", value: "compact" }],
   };
   const { topics } = await client.askAny((connection) =>
-    createTopics(connection, [topic], kafkaRequestTimeoutMs, isTrial)
+    createTopics(connection, { topics: [topic], isTrial })
   );
   const { errorCode, errorMessage } = topics[0]!;
   if (errorCode === 0) return;
