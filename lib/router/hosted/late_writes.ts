@@ -13,6 +13,7 @@ import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { Flow } from "../../records/flow/flow.ts";
 import { rereadCursorBytesMax } from "../../records/limits.ts";
+import { writerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import type { Place } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
@@ -79,10 +80,7 @@ export class ReplicatedLateWrites implements LateWrites {
   ): Promise<void> {
     const { gaps, onLateWrite } = this.#parts;
     for (const entry of this.#entriesOf(sourceId)) {
-      // A late write is possible at each crash and timeout, so only a sink that is known to overwrite makes it a gap.
-      const isGap = onLateWrite === "reread" && (write === "seen" ||
-        this.#writersBehind(entry).some(({ overwrites }) => overwrites));
-      if (!isGap) {
+      if (onLateWrite === "log" || !this.#isGap(entry, write)) {
         log.warn("A write may have arrived after newer ones", {
           pipeline: entry.pipelineId,
           source: sourceId,
@@ -100,6 +98,18 @@ export class ReplicatedLateWrites implements LateWrites {
         sparesMirrors: true,
       });
     }
+  }
+
+  #isGap(entry: Entry, write: "seen" | "possible"): boolean {
+    const writers = this.#writersBehind(entry);
+    // A late write is possible at each crash and timeout, so only a sink that is known to overwrite makes it a gap.
+    if (write === "possible") {
+      return writers.some(({ overwrites }) => overwrites);
+    }
+    // A buffer only appends, but it passes a repeat on if it has forgotten the first copy.
+    return writers.length > 0 ||
+      stagesBehind(entry.plan.running, [entry.stageId])
+        .some(({ id }) => id.endsWith(writerSuffix));
   }
 
   #rereads(sourceId: string): boolean {

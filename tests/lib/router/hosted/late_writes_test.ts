@@ -34,6 +34,7 @@ import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 const topic = 'connector: { kafka: { brokers: ["127.0.0.1:1"], topic: out } }';
 const index =
   'connector: { opensearch: { url: "http://127.0.0.1:1", index: a, id: json.id } }';
+const lake = "connector: { file: { folder: lake, format: parquet } }";
 const upsert = postgres("table: b, on_conflict: update");
 const slot = postgres("tables: [a], existing_rows: true");
 const drop =
@@ -75,6 +76,12 @@ const moves: readonly [Move, string][] = [
   [{ sink: logged, write: "vanished" }, "nothing"],
   [{ sink: upsert, write: "vanished" }, "nothing"],
   [{ sink: topic, write: "vanished", more: buffer }, "nothing"],
+  [{ source: slot, sink: lake, write: "answered" }, "warning after 0 s"],
+  [{ source: slot, sink: lake, write: "unanswered" }, "warning after 0 s"],
+  [
+    { source: slot, sink: topic, write: "answered", more: buffer },
+    "gap after 0 s",
+  ],
   [
     { sink: topic, write: "answered", more: buffer, stageId: "in.from-buffer" },
     "gap after 0 s",
