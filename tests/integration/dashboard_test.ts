@@ -226,6 +226,7 @@ async function seesFlow(page: Page, shop: Shop, router: number): Promise<void> {
     return await widthTo("archive") > 4 * await widthTo("billing");
   });
   await shows(page, ".plot", /Arrival to settlement[\d.]+ m?s p99/);
+  await assertConditionIsClear(page);
   await page.keyboard.press("/");
   await page.keyboard.type("orde");
   await page.getByRole("link", { name: "visits" }).waitFor({
@@ -234,6 +235,17 @@ async function seesFlow(page: Page, shop: Shop, router: number): Promise<void> {
   assertEquals(await page.locator("input:focus").inputValue(), "orde");
   await page.locator(".stage", { hasText: /^check/ }).press("Enter");
   await shows(page, "h2", "Stage check");
+}
+
+async function assertConditionIsClear(page: Page): Promise<void> {
+  const coveredEdges = await page.evaluate(`{
+    const box = document.querySelector(".condition").parentNode;
+    const { x, y, width, height } = box.getBBox();
+    const pixels = Array.from({ length: width * height }, (_, n) => new DOMPoint(x + n % width, y + n / width));
+    [...box.ownerSVGElement.querySelectorAll(".edge path")]
+      .map((path) => pixels.some((pixel) => path.isPointInStroke(pixel)));
+  }`);
+  assertEquals(coveredEdges, [false, false, false]);
 }
 
 async function seesServicesAndOffsets(
@@ -303,6 +315,7 @@ async function fitsPhone(page: Page): Promise<void> {
     await page.evaluate("document.documentElement.scrollWidth"),
     390,
   );
+  await assertConditionIsClear(page);
   const background = () =>
     page.evaluate("getComputedStyle(document.body).backgroundColor");
   const light = await background();

@@ -157,6 +157,8 @@ export interface Layout extends Size {
   readonly lines: readonly {
     readonly label: Position;
     readonly points: readonly Position[];
+    /** The box for the text of a condition. No line crosses it. */
+    readonly condition?: Position & Size;
   }[];
 }
 

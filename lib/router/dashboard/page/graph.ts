@@ -62,7 +62,7 @@ export function isCause(id: string, stages: readonly StageRow[]): boolean {
 
 function edge(
   row: EdgeRow,
-  { points, label }: Layout["lines"][number],
+  { points, label, condition: box }: Layout["lines"][number],
   peak: number,
 ): Element {
   const width = edgeWidthMin + (edgeWidthMax - edgeWidthMin) * row.rate / peak;
@@ -84,12 +84,11 @@ function edge(
     }),
     svg("text", { ...label }, rate(row.rate)),
     row.condition &&
-      svg("foreignObject", {
-        x: label.x - 66,
-        y: label.y + 12,
-        width: 132,
-        height: 32,
-      }, h("p.condition", { title: row.condition }, row.condition)),
+      svg(
+        "foreignObject",
+        { ...box },
+        h("p.condition", { title: row.condition }, row.condition),
+      ),
   );
 }
 
