@@ -40,11 +40,13 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them. */
   countValues(kind: ValueWarningKind, count: number): void;
-  /** `memory`, `gaps`, `feed` and `types` are absent if no router hosts the stage. */
+  /** This field and the later ones are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   readonly gaps?: SinkGaps;
   readonly feed?: MirrorFeed;
   readonly types?: PipelineTypes;
+  /** True if each sink behind this source is a mirror. */
+  readonly feedsOnlyMirrors?: () => Promise<boolean>;
 }
 
 /** The types that the cluster keeps for a pipeline until it is deleted. Each call can throw Unavailable. */

@@ -116,6 +116,8 @@ export class DriverHost implements DriverCalls {
           isDirect: () => this.#router.call("isFeedDirect", undefined),
         },
         types: new StageTypes(stageId, log, memory),
+        feedsOnlyMirrors: () =>
+          this.#router.call("feedsOnlyMirrors", undefined),
       },
       hide: secretHider(secrets),
     };

@@ -197,6 +197,7 @@ export interface RouterCalls {
   /** As in `MirrorFeed`. */
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
   isFeedDirect(): Promise<boolean>;
+  feedsOnlyMirrors(): boolean;
 }
 
 export type PartitionCursor = SavedCursor & { readonly partition: number };

@@ -5,6 +5,8 @@ import type {
   Recopy,
   StageName,
 } from "../../connector/contract.ts";
+import { isMirror } from "../../mirror/options.ts";
+import { stagesBehind } from "../../plan/edge_checks.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import {
   mirrorSource,
@@ -67,6 +69,17 @@ export function feedOf(
         ).length <= 2,
       ),
   };
+}
+
+/** True if each sink behind a source is a mirror, in the present version of its pipeline. */
+export function feedsOnlyMirrors(
+  { pipelines }: GapState,
+  { pipelineId, stageId }: StageName,
+): boolean {
+  const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
+  return stagesBehind(plan, [stageId]).every(({ index, options }) =>
+    plan.pipeline?.stages[index]?.kind !== "sink" || isMirror(options)
+  );
 }
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */

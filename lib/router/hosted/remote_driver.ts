@@ -63,6 +63,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly gaps: ReplicatedGaps;
   readonly memoryOf: (stage: StageName) => StageMemory;
   readonly feedOf?: (stage: StageName) => MirrorFeed;
+  readonly feedsOnlyMirrors?: (stage: StageName) => boolean;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   /** The time that is left of a lease of this router. */
@@ -186,6 +187,7 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
+      feedsOnlyMirrors: () => host.feedsOnlyMirrors?.(stage) ?? false,
       admit: (batches) => this.#admit(batches),
       offer: (batches) => {
         this.#offered = this.#admit(batches).catch(() => {});

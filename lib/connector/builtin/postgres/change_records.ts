@@ -124,7 +124,7 @@ export class ChangeRecords {
     this.#origin = origin;
     this.#keyHead = viewOf(sourceKey(stage, `0/${origin}@`));
     this.#primaryKeys = primaryKeys;
-    this.#warnOfKey = keyUpdateWarning(stage.log);
+    this.#warnOfKey = keyUpdateWarning(stage);
     advance(this.#returned, start);
   }
 
@@ -294,9 +294,7 @@ export class ChangeRecords {
     for (let i = 0; i < after.length; i++) {
       if (after[i] === notSent) after[i] = before[i]!;
     }
-    if (!this.#observer && hasChanged(view, key, before, after)) {
-      this.#warnOfKey(relation);
-    }
+    if (hasChanged(view, key, before, after)) this.#warnOfKey(relation);
     this.#record(view, relation, relation.update, before, after);
   }
 

@@ -53,7 +53,7 @@ export class ChangeRecords {
     this.#observer = observer;
     this.#stageBytes = this.#keyHead.raw(sourceKey(stage, "0/mysql:")).length;
     this.#changed = new ChangedValues(stage);
-    this.#warnOfKey = keyUpdateWarning(stage.log);
+    this.#warnOfKey = keyUpdateWarning(stage);
   }
 
   get isFull(): boolean {
@@ -113,10 +113,9 @@ export class ChangeRecords {
         op === "delete" ? before : after,
       );
     }
-    if (
-      op === "update" && !this.#observer &&
-      hasChanged(rows.view, keyColumns, before, after)
-    ) this.#warnOfKey(table);
+    if (op === "update" && hasChanged(rows.view, keyColumns, before, after)) {
+      this.#warnOfKey(table);
+    }
     const watcher = this.#observer?.keyWatcher(table);
     if (watcher) {
       for (
