@@ -1,5 +1,6 @@
 /** What is special to a mirror in ClickHouse. The first steps make their own records, and the last ones run a pipeline. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { gunzipSync } from "node:zlib";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing } from "../servers/postgres.ts";
@@ -114,6 +115,67 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     await sql(/ALTER TABLE .*/.exec(await stop(sink.write(records)))![0]);
     await sink.write(records);
     assertEquals(await rows("padded", ["id", "email"]), ["1,a"]);
+  });
+
+  await t.step("the advice mends a refused statement", async () => {
+    const table = new MigratingTable(
+      "denied",
+      (stage) =>
+        trial.openFor(stage, { url: `http://127.0.0.1:${proxy.addr.port}` }),
+    );
+    // This server has no users, so a proxy refuses what a user without the rights may not run.
+    await using proxy = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+      async (request) => {
+        const { method, headers, url } = request;
+        const body = await request.bytes();
+        const statement = headers.has("content-encoding")
+          ? gunzipSync(body)
+          : body;
+        return /^(CREATE|ALTER|RENAME|DROP)/.test(
+            new TextDecoder().decode(statement),
+          )
+          ? new Response("Code: 497. Not enough privileges. (ACCESS_DENIED)", {
+            status: 403,
+          })
+          : await fetch(target.url + new URL(url).search, {
+            method,
+            headers,
+            body,
+          });
+      },
+    );
+    const takeAdvice = async (row: Record<string, unknown>): Promise<void> => {
+      const taken: string[] = [];
+      do {
+        const wait = await table.waitsFor(), { requests } = table;
+        const [, statement] =
+          /ACCESS_DENIED.*run at the target: (.*)/.exec(wait) ?? [];
+        assert(
+          statement && !taken.includes(statement),
+          [...taken, wait].join("\n"),
+        );
+        taken.push(statement);
+        await sql(statement);
+        await table.migrate({});
+        if (table.requests > requests) await table.copy([row]);
+      } while (await table.waitsFor());
+    };
+    await table.copy([{ id: 1, email: "a" }]);
+    await takeAdvice({ id: 1, email: "a" });
+    assertEquals(await rows("denied", ["id", "email"]), ["1,a"]);
+    await table.migrate({ columns: { ...table.columns, 3: ["n", "integer"] } });
+    await takeAdvice({ id: 1, email: "a", n: 7 });
+    assertEquals(await rows("denied", ["id", "email", "n"]), ["1,a,7"]);
+    await table.migrate({ columns: { ...table.columns, 3: ["m", "integer"] } });
+    assertMatch(
+      await table.waitsFor(),
+      /ACCESS_DENIED.*in: ALTER TABLE.*or remove the table "public_denied"/,
+    );
+    await sql("DROP TABLE public_denied");
+    await table.migrate({});
+    await takeAdvice({ id: 1, email: "a", m: 7 });
+    assertEquals(await rows("denied", ["id", "email", "m"]), ["1,a,7"]);
   });
 
   await t.step("keep_text gives the columns of text", async () => {
