@@ -1,0 +1,60 @@
+/** Rules for the README and the manual as a whole. */
+import { assert, assertEquals } from "@std/assert";
+import manifest from "../deno.json" with { type: "json" };
+import { checkout, readSource } from "../lib/pack/package_files.ts";
+
+const generated = ["docs/commands.md", "docs/limits.md"];
+const pages = ["docs", "docs/connectors"]
+  .flatMap((folder) =>
+    Array.from(
+      Deno.readDirSync(`${checkout}/${folder}`),
+      ({ name }) => `${folder}/${name}`,
+    )
+  )
+  .filter((path) => path.endsWith(".md") && !generated.includes(path))
+  .concat("README.md");
+
+Deno.test("the manual names the libraries of deno.json, its tarball, and the Deno of the gate", () => {
+  const imports: Record<string, string> = {
+    ...manifest.imports,
+    deno: `npm:${/deno@[\d.]+/.exec(readSource(".ci/run"))}`,
+  };
+  const named = new Set<string>();
+  for (const page of pages) {
+    const text = readSource(page);
+    // A function's own import, with `npm:`, can have any version.
+    for (
+      const [found, name] of text.matchAll(
+        /(?<=[\s`]|npm\/)((?:@[\w-]+\/)?[\w-]+)@\d+(?:\.\d+)*/g,
+      )
+    ) {
+      assertEquals(`npm:${found}`, imports[name!], page);
+      named.add(name!);
+    }
+    for (const [, version] of text.matchAll(/conveyor-grpc-(\S+)\.tgz/g)) {
+      assertEquals(version, manifest.version, page);
+    }
+  }
+  assert(
+    named.isSupersetOf(
+      new Set([
+        "deno",
+        "postgres",
+        "mysql2",
+        "vega-datasets",
+      ]),
+    ),
+  );
+});
+
+Deno.test("the manual has at most 45,000 words", () => {
+  const { length } = pages.map(readSource).join("\n").match(/\S+/g)!;
+  assert(length <= 45_000, `it has ${length}`);
+});
+
+Deno.test("the manual calls the command conveyor, except in the upgrade notes", () => {
+  assertEquals(
+    pages.filter((page) => /(?<![\w/])ctl\b/.test(readSource(page))),
+    ["docs/upgrade.md"],
+  );
+});
