@@ -119,11 +119,13 @@ export async function runOnce(
     onProgress,
     onWarning = printWarning,
   } = options;
-  const [{ loadGiven }, { runJob }, { localWorkers }] = await Promise.all([
-    import("./ctl/pipeline_file/pipeline_file.ts"),
-    import("./ctl/once/once_job.ts"),
-    import("../lib/router/local/local_workers.ts"),
-  ]);
+  const [{ loadGiven }, { runJob }, { localWorkers }, { prepareWorkers }] =
+    await Promise.all([
+      import("./ctl/pipeline_file/pipeline_file.ts"),
+      import("./ctl/once/once_job.ts"),
+      import("../lib/router/local/local_workers.ts"),
+      import("../lib/router/local/prepare_workers.ts"),
+    ]);
   const loaded = await loadGiven(pipeline);
   if (signal.aborted) {
     throw new ConveyorError(
@@ -133,12 +135,14 @@ export async function runOnce(
     );
   }
   await using stack = new AsyncDisposableStack();
+  const workers = stack.adopt(localWorkers(), (workers) => workers.close());
+  prepareWorkers(workers, loaded.plan);
   const { result } = await runJob(loaded, {
     ...options,
     waitMs,
     signal,
     onWarning,
-    workers: stack.adopt(localWorkers(), (workers) => workers.close()),
+    workers,
     storing: { timeoutMs: callTimeoutMs },
     progress: (counts, trouble) =>
       onProgress?.({

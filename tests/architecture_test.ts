@@ -29,7 +29,7 @@ const layers: readonly (readonly string[])[] = [
   ["lib/router/"],
   ["lib/plan/"],
   ["lib/connector/host/"],
-  ["lib/connector/connector_options.ts"],
+  ["lib/connector/connector_options.ts", "lib/connector/defined_options.ts"],
   ["lib/connector/builtin/"],
   ["lib/connector/sql/"],
   ["lib/mirror/"],
@@ -246,7 +246,7 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   const door = "lib/base/platform.ts";
   const portable = new Set(
     sources.map(({ path }) => path).filter((path) =>
-      /^(clients\/\w+|clients\/ctl\/(main|conveyor)|lib\/connector\/connector)\.ts$/
+      /^(clients\/\w+|clients\/ctl\/(main|conveyor|files|render)|lib\/cli\/deno_launcher|lib\/connector\/connector)\.ts$/
         .test(
           path,
         )

@@ -111,6 +111,8 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
     "lib/connector/host/worker.ts",
     // The name of a file chooses this format, so no option could ask for its small libraries.
     "lib/formats/zip/format.ts",
+    // A registry can answer with a schema of this format.
+    "lib/formats/protobuf/messages.ts",
   ]);
   const imported = [...always.values()]
     .flatMap(({ dependencies = [] }) => dependencies)

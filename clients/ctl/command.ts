@@ -1,6 +1,7 @@
 /** The types of a `ctl` command and its invocation. */
 import type { Flags } from "../../lib/cli/flags.ts";
 import type { Subcommand } from "../../lib/cli/subcommands.ts";
+import { load, type Part, type PartName } from "./load.ts";
 import type { Findings } from "./output.ts";
 import type { Session } from "./session.ts";
 
@@ -32,9 +33,14 @@ export interface Command extends Subcommand {
 }
 
 /** Runs the function `name` of a module that is loaded only for this call. */
-export function late<Name extends string>(
-  load: () => Promise<Record<NoInfer<Name>, (call: Call) => unknown>>,
-  name: Name,
+export function late<Name extends PartName>(
+  part: Name,
+  name: RunsOf<Part<Name>>,
 ): Command["run"] {
-  return async (call) => void await (await load())[name](call);
+  return async (call) => void await ((await load(part))[name] as Run)(call);
 }
+
+type Run = (call: Call) => unknown;
+type RunsOf<Module> = {
+  [Name in keyof Module]: Module[Name] extends Run ? Name : never;
+}[keyof Module];

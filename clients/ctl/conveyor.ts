@@ -7,11 +7,18 @@
  * conveyor serve --listen-addr 127.0.0.1:50051
  * ```
  *
+ * Each command loads its own code when it runs. In a checkout, that needs the permission to read
+ * `clients`, `lib` and `proto`.
+ *
  * @module
  */
-import process from "node:process";
 import { notAccepted } from "../../lib/base/errors.ts";
-import { denoVersion, print } from "../../lib/base/platform.ts";
+import {
+  commandLine,
+  denoVersion,
+  exit,
+  print,
+} from "../../lib/base/platform.ts";
 import type { Command as ServerCommand } from "../../lib/cli/command.ts";
 import { complete } from "../../lib/cli/completion.ts";
 import {
@@ -19,12 +26,13 @@ import {
   completionRequest,
   completionScript,
 } from "../../lib/cli/completion_scripts.ts";
-import { endWithLauncher, runInDeno } from "../../lib/cli/deno_launcher.ts";
 import type { Flag } from "../../lib/cli/flags.ts";
+import { endWithLauncher } from "../../lib/cli/launcher_watch.ts";
 import { flagsOf } from "../../lib/cli/resolve_config.ts";
 import type { Command } from "./command.ts";
 import { commands as ctlCommands } from "./commands.ts";
 import { globalFlags } from "./global_flags.ts";
+import { load } from "./load.ts";
 import { runCtl } from "./run_ctl.ts";
 
 /** A command that has settings instead of the flags of `ctl`. */
@@ -39,13 +47,12 @@ const servers: readonly Server[] = [
   serverOf(
     "serve",
     "run a router, with the pipelines of a file or a folder if one is named",
-    async () => (await import("./serve/serve.ts")).routerCommand,
+    async () => (await load("./serve/serve")).routerCommand,
   ),
   serverOf(
     "sidecar",
     "run stages beside the services of a pod",
-    async () =>
-      (await import("../../lib/cli/sidecar_command.ts")).sidecarCommand,
+    async () => (await load("../../lib/cli/sidecar_command")).sidecarCommand,
   ),
 ];
 
@@ -89,21 +96,23 @@ function serverNamed(name: string | undefined): Server | undefined {
 function serverOf<Options>(
   name: string,
   help: string,
-  load: () => Promise<ServerCommand<Options>>,
+  loadCommand: () => Promise<ServerCommand<Options>>,
 ): Server {
   return {
     name,
     help,
-    flags: async () => flagsOf((await load()).settings),
+    flags: async () => flagsOf((await loadCommand()).settings),
     run: async (args) => {
-      if (denoVersion === undefined) return await runInDeno();
-      const { runCommand } = await import("../../lib/cli/command.ts");
-      const command = await load();
+      if (denoVersion === undefined) {
+        return await (await load("../../lib/cli/deno_launcher")).runInDeno();
+      }
+      const { runCommand } = await load("../../lib/cli/command");
+      const command = await loadCommand();
       const usage = command.usage.replace(/^\S+/, `conveyor ${name}`);
       return await runCommand({ ...command, usage }, args);
     },
   };
 }
 
-endWithLauncher();
-process.exit(await main(process.argv.slice(2)));
+await endWithLauncher();
+exit(await main(commandLine()));

@@ -23,10 +23,13 @@
  *
  * @module
  */
-import process from "node:process";
+import { commandLine, exit } from "../../lib/base/platform.ts";
 import { commands } from "./commands.ts";
 import { runCtl } from "./run_ctl.ts";
 
+// Deno reads the parts ahead, so this program needs no permission to read its own code.
+void (() => import("./parts.ts"));
+
 if (import.meta.main) {
-  process.exit(await runCtl("ctl", commands, process.argv.slice(2)));
+  exit(await runCtl("ctl", commands, commandLine()));
 }

@@ -1,5 +1,4 @@
 /** Formats the results of commands. */
-import { stringify } from "yaml";
 import type { Form } from "../forms/write_form.ts";
 
 export const outputs = ["table", "json", "yaml"] as const;
@@ -15,24 +14,9 @@ export interface Findings {
   readonly table: () => readonly (readonly string[])[];
 }
 
-/** Formats `found`. A list is one array in JSON, and one document per item in YAML. */
-export function render(
-  output: Output,
-  { forms, table, below = [] }: Findings,
-): string {
-  switch (output) {
-    case "table":
-      return tableOf(table()) + below.map((text) => `${text}\n`).join("");
-    case "json":
-      return escaped(`${JSON.stringify(forms, wideAsText, 2)}\n`);
-    case "yaml":
-      return escaped(
-        (Array.isArray(forms) ? forms : [forms])
-          .map((form) => stringify(form, { lineWidth: 0 })).join("---\n"),
-      );
-    default:
-      return output satisfies never;
-  }
+/** Formats `found` for people. */
+export function renderTable({ table, below = [] }: Findings): string {
+  return tableOf(table()) + below.map((text) => `${text}\n`).join("");
 }
 
 /** The head of a column, with the path of its field or a function that makes its text. */
@@ -116,8 +100,3 @@ function widthOf(text: string): number {
 let graphemes: Intl.Segmenter | undefined;
 const wide =
   /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/u;
-
-/** 64-bit integers are strings in the JSON of protobuf, as most readers would round them. */
-function wideAsText(_key: string, value: unknown): unknown {
-  return typeof value === "bigint" ? `${value}` : value;
-}

@@ -7,13 +7,17 @@ import {
   print,
   type StandardStream,
 } from "../../lib/base/platform.ts";
-import { runInDeno } from "../../lib/cli/deno_launcher.ts";
 import { subcommandHelp } from "../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import type { Call, Command } from "./command.ts";
-import { readText } from "./files.ts";
 import { globalFlags } from "./global_flags.ts";
-import { type Output, printable, render } from "./output.ts";
+import { load } from "./load.ts";
+import {
+  type Findings,
+  type Output,
+  printable,
+  renderTable,
+} from "./output.ts";
 import { Session } from "./session.ts";
 
 /** Resolves with the exit code of the process. `program` is its name in the help. */
@@ -43,17 +47,20 @@ export async function runCtl(
         const { command, words, flags } = line;
         // Only Deno can open a data directory.
         const needsDeno = command.needsDeno || flags.text("data-dir");
-        if (needsDeno && denoVersion === undefined) return await runInDeno();
+        if (needsDeno && denoVersion === undefined) {
+          return await (await load("../../lib/cli/deno_launcher")).runInDeno();
+        }
         const output = flags.text("output") ?? command.output ?? "table";
+        const render = await rendererOf(output as Output);
         await using session = new Session(flags);
         const call: Call = {
           words,
           flags,
           session,
-          read: readText,
+          read: async (path) => await (await load("./files")).readText(path),
           say: (text) => tell("stdout", text),
           note: (text) => tell("stderr", text),
-          show: (found) => print("stdout", render(output as Output, found)),
+          show: (found) => print("stdout", render(found)),
           fail,
         };
         await command.run(call);
@@ -66,6 +73,13 @@ export async function runCtl(
     fail(error);
   }
   return code;
+}
+
+async function rendererOf(
+  output: Output,
+): Promise<(found: Findings) => string> {
+  if (output === "table") return renderTable;
+  return (await load("./render")).render.bind(null, output);
 }
 
 /** The message of an error. The name of the call is left out if the router sent a full sentence. */

@@ -32,6 +32,7 @@ import type { CallOptions, Transport } from "../../lib/net/transport.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { omitUndefined } from "../../lib/cli/omit_undefined.ts";
 import { globalFlags, routerDefault } from "./global_flags.ts";
+import { load } from "./load.ts";
 import { requirePermissions } from "./require_permissions.ts";
 
 export class Session implements AsyncDisposable {
@@ -66,38 +67,38 @@ export class Session implements AsyncDisposable {
    */
   async admin(routers = this.routers): Promise<AdminClient> {
     const transport = await this.#transport(routers);
-    const { AdminClient } = await import("../admin_client.ts");
+    const { AdminClient } = await load("../admin_client");
     return new AdminClient(transport);
   }
 
   async history(): Promise<HistoryClient> {
     const transport = await this.#transport();
-    const { HistoryClient } = await import("../history_client.ts");
+    const { HistoryClient } = await load("../history_client");
     return new HistoryClient(transport);
   }
 
   async cluster(routers = this.routers): Promise<ClusterClient> {
     const transport = await this.#transport(routers);
-    const { ClusterClient } = await import("../cluster_client.ts");
+    const { ClusterClient } = await load("../cluster_client");
     return new ClusterClient(transport);
   }
 
   async registry(): Promise<RegistryClient> {
     const transport = await this.#transport();
-    const { RegistryClient } = await import("../registry_client.ts");
+    const { RegistryClient } = await load("../registry_client");
     return new RegistryClient(transport);
   }
 
   async checkpoints(): Promise<CheckpointClient> {
     const transport = await this.#transport();
-    const { CheckpointClient } = await import("../checkpoint_client.ts");
+    const { CheckpointClient } = await load("../checkpoint_client");
     return new CheckpointClient(transport);
   }
 
   source(sourceId: string): Promise<SourceClient> {
     return this.#connected(async (options) => {
-      const { RouterChannel } = await import("../router_channel.ts");
-      const { SourceClient } = await import("../source_client.ts");
+      const { RouterChannel } = await load("../router_channel");
+      const { SourceClient } = await load("../source_client");
       return new SourceClient(
         await RouterChannel.connect(this.routers, options),
         sourceId,
@@ -107,21 +108,21 @@ export class Session implements AsyncDisposable {
 
   tails(): Promise<TailClient> {
     return this.#connected(async (options) => {
-      const { TailClient } = await import("../tail_client.ts");
+      const { TailClient } = await load("../tail_client");
       return await TailClient.connect(this.routers, options);
     });
   }
 
   async verifier(): Promise<VerifyClient> {
     const transport = await this.#transport();
-    const { VerifyClient } = await import("../verify_client.ts");
+    const { VerifyClient } = await load("../verify_client");
     return new VerifyClient(transport);
   }
 
   /** Without `router`, a client of any router. */
   async letters(router?: string): Promise<DeadLetterClient> {
     const transport = await this.#transport(router ? [router] : this.routers);
-    const { DeadLetterClient } = await import("../dead_letter_client.ts");
+    const { DeadLetterClient } = await load("../dead_letter_client");
     return new DeadLetterClient(transport);
   }
 
@@ -130,7 +131,7 @@ export class Session implements AsyncDisposable {
     const [first, ...others] = this.routers;
     try {
       const transport = await this.#transport([first!]);
-      const { BackupClient } = await import("../backup_client.ts");
+      const { BackupClient } = await load("../backup_client");
       return new BackupClient(transport);
     } catch (error) {
       const { code, message } = asConveyorError(error);
@@ -158,7 +159,7 @@ export class Session implements AsyncDisposable {
       return (await this.local()).transport;
     }
     return await this.#connected(async (options) => {
-      const { RouterChannel } = await import("../router_channel.ts");
+      const { RouterChannel } = await load("../router_channel");
       return await RouterChannel.connect(routers, options);
     });
   }
@@ -167,8 +168,8 @@ export class Session implements AsyncDisposable {
     if (this.#flags.text("router") !== undefined) {
       throw notAccepted("--data-dir", "it cannot be combined with --router");
     }
-    const local = await import("../../lib/router/local/local_router.ts");
-    return await local.LocalRouter.start({ dataDir });
+    const local = await load("../../lib/router/local/local_services");
+    return await local.startWithServices(dataDir);
   }
 
   /** Translates errors about an option to the flag or variable that set it. */

@@ -1,15 +1,12 @@
 /**
  * Hides whether the process runs under Deno or Node.js. The clients, the kit and `ctl`
  * run under both, so only this file says `Deno.` for them. For files and sockets they use the
- * `node:` modules, which both have.
+ * `node:` modules, which both have. This file imports none, because Deno takes 50 ms to set them up.
  */
-import { writeSync } from "node:fs";
-import process from "node:process";
-import { inspect as inspectInNode } from "node:util";
 import { Code, ConveyorError, messageOf } from "./errors.ts";
 
 /** The version of Deno, or undefined under Node.js. */
-export const denoVersion: string | undefined = process.versions.deno;
+export const denoVersion: string | undefined = globalThis.Deno?.version.deno;
 
 const isDeno = denoVersion !== undefined;
 
@@ -25,6 +22,15 @@ export function requireDeno(action: string, command: string): void {
 /** The path of the Deno that runs this process. Undefined under Node.js, and in a compiled binary. */
 export function ownDeno(): string | undefined {
   return isDeno && !Deno.build.standalone ? Deno.execPath() : undefined;
+}
+
+/** The arguments of the program. */
+export function commandLine(): readonly string[] {
+  return isDeno ? Deno.args : process.argv.slice(2);
+}
+
+export function exit(code: number): never {
+  return isDeno ? Deno.exit(code) : process.exit(code);
 }
 
 /** A permission of Deno. */
@@ -44,7 +50,9 @@ export function readVariable(name: string): string | undefined {
 
 /** Windows has no SIGTERM. */
 const endSignals: readonly ("SIGINT" | "SIGTERM")[] =
-  process.platform === "win32" ? ["SIGINT"] : ["SIGINT", "SIGTERM"];
+  (isDeno ? Deno.build.os === "windows" : process.platform === "win32")
+    ? ["SIGINT"]
+    : ["SIGINT", "SIGTERM"];
 
 /** Calls `listener` at each SIGINT and SIGTERM, until the returned function is called. */
 export function onEndSignal(listener: () => void): () => void {
@@ -76,7 +84,10 @@ export function print(to: StandardStream, data: string | Uint8Array): boolean {
       rest = rest.subarray(
         isDeno
           ? Deno[to].writeSync(rest)
-          : writeSync(to === "stdout" ? 1 : 2, rest),
+          : process.getBuiltinModule("node:fs").writeSync(
+            to === "stdout" ? 1 : 2,
+            rest,
+          ),
       );
     } catch (error) {
       if (systemCodeOf(error) === "EPIPE") return false;
@@ -97,7 +108,9 @@ export function standardInput(): AsyncIterable<Uint8Array> {
 
 /** Any value as text for people. */
 export function inspect(value: unknown): string {
-  return isDeno ? Deno.inspect(value) : inspectInNode(value);
+  return isDeno
+    ? Deno.inspect(value)
+    : process.getBuiltinModule("node:util").inspect(value);
 }
 
 /** The code of a failed system call: "ENOENT". */

@@ -35,7 +35,6 @@ import { onEndSignal, print, systemReasonOf } from "../base/platform.ts";
 import {
   type CommandLine,
   parseCommandLine,
-  readConfigFile,
   readEnvironment,
 } from "./resolve_config.ts";
 import type { Setting } from "./setting.ts";
@@ -180,6 +179,7 @@ async function configured(
   }
   const place = file === undefined ? configVariable : "--config";
   const text = await readText(named, place);
+  const { readConfigFile } = await import("./config_file.ts");
   const values = readConfigFile(settings, named, text);
   return new Configuration(settings, [flags, environment, values]);
 }

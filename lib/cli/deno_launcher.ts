@@ -10,12 +10,9 @@ import { constants } from "node:os";
 import process from "node:process";
 import manifest from "../../deno.json" with { type: "json" };
 import { exitCodes } from "../base/exit_codes.ts";
-import { permittedVariable } from "../base/permissions.ts";
 import { print, systemCodeOf } from "../base/platform.ts";
+import { launcherVariable } from "./launcher_watch.ts";
 
-/** Holds the id of the Node.js process that waits for this one. */
-const launcherVariable = "CONVEYOR_LAUNCHER_PID";
-const launcherCheckMs = 500;
 const isWindows = process.platform === "win32";
 
 /** Deno uses the packages that npm installed, and ignores its own files in the current folder. */
@@ -52,17 +49,6 @@ export async function runInDeno(): Promise<number> {
 export function hasDeno(): boolean {
   return packagedDeno() !== undefined ||
     spawnSync("deno", ["--version"]).status === 0;
-}
-
-/** Sends this process SIGTERM if its launcher is killed, so that it frees its ports and files. */
-export function endWithLauncher(): void {
-  const launcher = permittedVariable(launcherVariable);
-  if (launcher === undefined) return;
-  const timer = setInterval(() => {
-    if (`${process.ppid}` === launcher) return;
-    clearInterval(timer);
-    process.kill(process.pid, "SIGTERM");
-  }, launcherCheckMs).unref();
 }
 
 /** The path of the Deno that came as an optional dependency. */

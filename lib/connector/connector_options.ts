@@ -1,17 +1,14 @@
-/** Reads the options of a connector, for a plan and for its driver. */
-import { Code, ConveyorError } from "../base/errors.ts";
-import { Faults } from "../records/pipeline/faults.ts";
-import type { ConnectorSettings } from "../records/pipeline/types.ts";
-import { connectorNamed, connectors, specOf } from "./builtin/connectors.ts";
+/** Reads the options of any connector, by its name. */
+import type { Faults } from "../records/pipeline/faults.ts";
+import { connectors, definitionOf, specOf } from "./builtin/connectors.ts";
+import {
+  type NamedConnector,
+  readDefined,
+  storedOptions,
+} from "./defined_options.ts";
 import { namesOf } from "./definition.ts";
-import { checkPlaceholders } from "./names/placeholder_checks.ts";
 import { unknownName } from "./option.ts";
-import { withAssumedNumbers } from "./references/number_references.ts";
-import { type Secrets, withSecrets } from "./references/secret_references.ts";
-import { variableHint } from "./references/shell_variable.ts";
-import { checkKeyFields } from "./sql/lookup_checks.ts";
-
-export type NamedConnector = Omit<ConnectorSettings, "kind">;
+import type { Secrets } from "./references/secret_references.ts";
 
 /** Reads the options of the connector at `path`. Without `secrets`, references stay as they are. */
 export function readOptions(
@@ -20,10 +17,9 @@ export function readOptions(
   faults: Faults,
   secrets: Secrets = new Map(),
 ): unknown {
-  const { name, role, options } = connector;
+  const { name, role } = connector;
   const at = `${path}.${name}`;
-  const spec = specOf(connector);
-  if (spec === undefined) {
+  if (specOf(connector) === undefined) {
     const names = connectors.flatMap(namesOf).sort();
     const reason = {
       source: "no edge leads to it",
@@ -37,29 +33,7 @@ export function readOptions(
         : unknownName("a connector", name, names),
     );
   }
-  let value: unknown;
-  try {
-    value = withSecrets(options, secrets);
-  } catch {
-    return faults.add(`${path}.options`, "must be a JSON object", options);
-  }
-  const mayLookUp = role === "sink" && connectorNamed(name)!.lookup;
-  if (mayLookUp && Object.hasOwn(value ?? {}, "query")) {
-    return faults.addDescription(
-      `${at}.query`,
-      "belongs to a lookup: give the stage lookup: { key_fields: [json.id] }",
-    );
-  }
-  const { read, type } = spec.options;
-  const before = faults.count;
-  // Earlier releases took such texts as they are, and their pipelines must go on.
-  if (!faults.isStored) checkPlaceholders(value, type, at, faults);
-  if (faults.count > before) return undefined;
-  const found = read(withAssumedNumbers(value, type), at, faults);
-  const hint = faults.count > before && !faults.isStored &&
-    variableHint(options);
-  if (hint) faults.addDescription(at, hint);
-  return found;
+  return readDefined(definitionOf(name)!, connector, path, faults, secrets);
 }
 
 /** The options of a stored pipeline. Throws FailedPrecondition, without the values. */
@@ -67,14 +41,8 @@ export function resolvedOptions(
   connector: NamedConnector,
   secrets?: Secrets,
 ): unknown {
-  const faults = new Faults(true);
-  const options = readOptions(connector, "connector", faults, secrets);
-  if (faults.none && connector.lookup) {
-    checkKeyFields(connector.lookup.keyFields, options, "lookup", faults);
-  }
-  if (faults.none) return options;
-  const rules = faults.withoutValues().map(({ field, description }) =>
-    `${field} ${description}`
+  return storedOptions(
+    connector,
+    (faults) => readOptions(connector, "connector", faults, secrets),
   );
-  throw new ConveyorError(Code.FailedPrecondition, rules.join("; "));
 }

@@ -1,6 +1,6 @@
 /**
  * The definition of a connector: all that is known about it without its drivers. `ctl` and each
- * Worker import all definitions, so a definition imports no library and nothing that needs Deno.
+ * router import all definitions, so a definition imports no library and nothing that needs Deno.
  */
 import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Facts } from "./facts.ts";

@@ -35,7 +35,9 @@ function argumentsFor(stage: string): readonly string[] {
         "--allow-all",
         "--no-check",
         "--exclude-unused-npm",
-        ...lateModules().map((path) => `--include=${path}`),
+        ...[...lateModules(), "clients/ctl/parts.ts"].map((path) =>
+          `--include=${path}`
+        ),
         ...flags,
         program,
       ];

@@ -39,7 +39,7 @@ import {
   pullService,
   type PullSupplyPort,
 } from "../records/pull/pull_handler.ts";
-import { AdminHandler } from "./handlers/admin_handler.ts";
+import type { AdminHandler } from "./handlers/admin_handler.ts";
 import { BackupHandler } from "./handlers/backup_handler.ts";
 import {
   CheckpointHandler,
@@ -50,7 +50,6 @@ import {
   ClusterHandler,
   type ReachablePort,
 } from "./handlers/cluster_handler.ts";
-import type { LeaderStatusPort } from "./handlers/cluster_view.ts";
 import {
   type ClusterProducers,
   DataPlaneHandler,
@@ -58,7 +57,6 @@ import {
   dataPlaneService,
 } from "./handlers/data_plane_handler.ts";
 import { HistoryHandler } from "./handlers/history_handler.ts";
-import type { PendingPort } from "./handlers/pipeline_drain.ts";
 import { RaftHandler } from "./handlers/raft_handler.ts";
 import { RegistryHandler } from "./handlers/registry_handler.ts";
 import { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
@@ -101,8 +99,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   readonly menders?: ReadonlyMap<string, Mend>;
   readonly activity: FlowActivity;
   readonly lags: SourceLags;
-  /** Counts records in flight in the whole cluster. */
-  readonly pending: PendingPort;
+  readonly admin: AdminHandler;
   readonly hosted: HostedLifecycle;
   /** Absent for a router without ports. */
   readonly placement: Pick<RouterPlacement, "handlers"> | undefined;
@@ -113,7 +110,6 @@ export interface PublicServicesParts extends LetterMoverParts {
   /** Makes this node reachable for others when the first one joins. */
   readonly reachable: ReachablePort;
   readonly gate: PeerGate;
-  readonly leader: LeaderStatusPort;
   readonly backups: BackupStore;
   /** Largest message that may be sent. */
   readonly messageBytesMax: number;
@@ -125,7 +121,6 @@ export class PublicServices {
   readonly #parts: PublicServicesParts;
   /** Health of the server for clients. */
   readonly health: Health = new Health(names);
-  readonly admin: AdminHandler;
   readonly #letters: ClusterLetterHandler;
   readonly #mover: LetterMover;
   #raft: RaftHandler | undefined;
@@ -133,14 +128,6 @@ export class PublicServices {
   constructor(parts: PublicServicesParts) {
     this.#parts = parts;
     const { letters, replays, replicated, messageBytesMax } = parts;
-    const { activity, pending, hosted, leader } = parts;
-    this.admin = new AdminHandler(
-      replicated,
-      activity,
-      pending,
-      hosted,
-      leader,
-    );
     const own = new DeadLetterHandler({
       letters,
       flow: replays,
@@ -157,7 +144,7 @@ export class PublicServices {
   /** The services as the dashboard of this router calls them. */
   get own(): OwnRouter {
     return {
-      admin: this.admin,
+      admin: this.#parts.admin,
       tails: this.#parts.tails,
       letters: this.#letters,
       activity: (request) => this.#activity(request),
@@ -178,7 +165,7 @@ export class PublicServices {
     const source = new SourceHandler(flow, caughtUp);
     for (const service of pushServices) server.add(service, source);
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
-      .add(adminService, this.admin)
+      .add(adminService, this.#parts.admin)
       .add(
         sourceAdminService,
         new SourceAdminHandler(replicated, this.#parts.hosted),

@@ -33,7 +33,6 @@ import type {
 } from "../net/channel_options.ts";
 import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
 import type { Dial } from "../net/rpc/dial.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
 import {
   resolveRpcServerOptions,
   type RpcServerOptions,
@@ -152,10 +151,7 @@ export interface ResolvedRouterOptions {
   readonly onLateWrite: OnLateWrite;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
   readonly local?: {
-    readonly server: ServiceHost;
     readonly reads: string | undefined;
-    /** True if nobody opens the data directory again, so that the metadata can stay in memory. */
-    readonly isTemporary: boolean;
     /** They have started before the router. */
     readonly workers: ConnectorWorkers;
   };

@@ -3,30 +3,20 @@
  * in the order in which records flow. The router takes nothing new, waits for records in flight,
  * commits offsets, leaves its cluster, and closes the disk.
  */
-import { Code, ConveyorError, notAccepted } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
-import { FileBackups } from "../metadata/backup/file_backups.ts";
-import {
-  openKvStore,
-  openMemoryStore,
-} from "../metadata/store/open_kv_store.ts";
-import type { RaftStore } from "../metadata/store/store.ts";
+import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import { HttpServer } from "../monitor/http_server.ts";
+import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
-import { ClusterTraces } from "./cluster_traces.ts";
 import type { DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
-import { TailHandler } from "./handlers/tail_handler.ts";
-import { holdingSidecars } from "./holding_sidecars.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
 import type { RouterParts } from "./router_parts.ts";
-import { LetterReplays } from "./letter_replays.ts";
-import { becomeMember, type Membership, membershipOf } from "./membership.ts";
+import { becomeMember, membershipOf } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
-import { PendingRecords } from "./pending_records.ts";
-import { PublicServices } from "./public_services.ts";
+import type { PublicServices } from "./public_services.ts";
 import { Readiness } from "./readiness.ts";
 import {
   isReachable,
@@ -34,16 +24,10 @@ import {
   reachedAt,
   type ResolvedRouterOptions,
 } from "./router_options.ts";
-import { type StartedNode, startNode } from "./start_node.ts";
+import { startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
+import { startServices } from "./start_services.ts";
 import { StartedParts } from "./started_parts.ts";
-
-const noPort: Pick<RpcServer, "listen"> = {
-  listen: () =>
-    Promise.reject(
-      notAccepted("--data-dir", "this command needs a running router"),
-    ),
-};
 
 /** A running router. */
 export class RunningRouter {
@@ -83,10 +67,6 @@ export class RunningRouter {
     return this.#addresses!;
   }
 
-  get records(): StartedRecords {
-    return this.#records!;
-  }
-
   /** Drains records until the deadline, if given, then stops. */
   async stop(drains = true): Promise<void> {
     this.#readiness?.drain();
@@ -118,16 +98,17 @@ export class RunningRouter {
   ): Promise<void> {
     const [options, started] = [this.#options, this.#started];
     const membership = await membershipOf(options, signal);
-    const store = await this.#openStore(membership);
-    const forPeers = options.local ? undefined : await this.#newServer();
-    const peers = new PeerServer(forPeers ?? noPort, options.raftAddr, fail);
+    const store = started.add(
+      await openKvStore({ ...membership, directory: options.dataDir }),
+    );
+    const forPeers = this.#newServer();
+    const peers = new PeerServer(forPeers, options.raftAddr, fail);
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
     const node = await startNode(options, {
       store,
       membership,
-      onPeers: () =>
-        options.local ? fail(inCluster(options)) : peers.peersFound(),
+      onPeers: () => peers.peersFound(),
       fail,
     }, started);
     const { metadata } = node.replicated;
@@ -138,13 +119,15 @@ export class RunningRouter {
       metadata,
       listen: () => peers.listen(),
     });
-    const services = this.#services = await this.#newServices(
+    const services = this.#services = await startServices(
+      options,
       node,
       records,
       own,
+      started,
     );
 
-    if (forPeers) services.addPeers(forPeers);
+    services.addPeers(forPeers);
     const raft = await peers.start(isReachable(options));
     const readiness = this.#readiness = new Readiness(
       metadata,
@@ -159,16 +142,15 @@ export class RunningRouter {
     await own.announce(signal);
     await started.add(records.supervisor).start();
 
-    if (options.local) return services.addPublic(options.local.server);
     await records.placement?.start();
     started.add(records.counts).start();
-    const server = await this.#newServer();
+    const server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
     this.#addresses = { grpc, raft, http };
     started.add(options.guard).start(this.#addresses);
     this.parts = {
-      admin: services.admin,
+      admin: records.admin,
       replicated: node.replicated,
       grants: options.grants,
     };
@@ -176,44 +158,10 @@ export class RunningRouter {
     records.pulls.start(() => reachedAt(grpc, own.url));
   }
 
-  async #openStore({ identity, first }: Membership): Promise<RaftStore> {
-    const { dataDir: directory, local } = this.#options;
-    const open = local?.isTemporary ? openMemoryStore : openKvStore;
-    return this.#started.add(
-      await open({ directory, identity, ...first ? { first } : {} }),
-    );
-  }
-
-  async #newServer(): Promise<RpcServer> {
-    const { guardedServer } = await import("../net/access/guarded_server.ts");
+  #newServer(): RpcServer {
     const server = guardedServer(this.#options.guard);
     this.#started.add({ close: () => server.close(0) });
     return server;
-  }
-
-  async #newServices(
-    node: StartedNode,
-    records: StartedRecords,
-    reachable: OwnAddress,
-  ): Promise<PublicServices> {
-    const { nodeId, dataDir, dial } = this.#options;
-    const { state } = node.replicated;
-    const { flow, letters, supervisor } = records;
-    return new PublicServices({
-      ...node,
-      ...records,
-      replays: this.#started.add(
-        new LetterReplays({ nodeId, state, flow, letters, dial }),
-      ),
-      tails: new TailHandler(flow.taps, node, dial),
-      pending: new PendingRecords({ ...node, flow, dial }),
-      traces: new ClusterTraces({ ...node, flow, letters, dial }),
-      sidecars: holdingSidecars(state, dial),
-      reachable,
-      backups: await FileBackups.open(`${dataDir}/backups`),
-      messageBytesMax: this.#options.local ? Infinity : dial.messageBytesMax,
-      caughtUp: () => supervisor.caughtUp(),
-    });
   }
 
   async #listenHttp(
@@ -233,11 +181,4 @@ export class RunningRouter {
     }, "httpAddr");
     return this.#started.add(server).address;
   }
-}
-
-function inCluster({ dataDir }: ResolvedRouterOptions): ConveyorError {
-  return new ConveyorError(
-    Code.FailedPrecondition,
-    `Cannot use "${dataDir}" without its router: it belongs to a cluster; start the router, and use --router`,
-  );
 }

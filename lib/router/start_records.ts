@@ -21,6 +21,7 @@ import { exporterOf } from "../records/traces/span_exporter.ts";
 import { clusterLags } from "./cluster_lags.ts";
 import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
+import { AdminHandler } from "./handlers/admin_handler.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
 import { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { DedupeFiles } from "./hosted/dedupe_files.ts";
@@ -41,6 +42,7 @@ import { ValueCounts } from "./hosted/value_counts.ts";
 import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
 import { nodeMetrics } from "./node_metrics.ts";
+import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
 import { Peers } from "./placement/peers.ts";
@@ -64,6 +66,7 @@ export interface StartedRecords {
   /** Absent for a router without ports. */
   readonly placement: RouterPlacement | undefined;
   readonly activity: FlowActivity;
+  readonly admin: AdminHandler;
   readonly lags: SourceLags;
   /** Not started yet: the node must be a member of its cluster first. */
   readonly supervisor: PipelineSupervisor;
@@ -158,6 +161,21 @@ export async function startRecords(
   );
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
   const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
+  const activity = new FlowActivity(flow, directory.calls, pulls, {
+    sidecars,
+    letters,
+    lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
+  }, [
+    () => process.metrics(),
+    () => pulls.metrics(),
+    () => lags.metrics(),
+    () => targets.values.metrics(),
+    () => spans?.metrics() ?? [],
+    () => [gapMetric(state)],
+    () => guard.metrics(),
+    () => letters.expiry.metrics(),
+    () => nodeMetrics(nodeId, metadata, letters),
+  ]);
   return {
     flow,
     pulls,
@@ -180,21 +198,14 @@ export async function startRecords(
     menders: new Map(),
     host: targets.host,
     state,
-    activity: new FlowActivity(flow, directory.calls, pulls, {
-      sidecars,
-      letters,
-      lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
-    }, [
-      () => process.metrics(),
-      () => pulls.metrics(),
-      () => lags.metrics(),
-      () => targets.values.metrics(),
-      () => spans?.metrics() ?? [],
-      () => [gapMetric(state)],
-      () => guard.metrics(),
-      () => letters.expiry.metrics(),
-      () => nodeMetrics(nodeId, metadata, letters),
-    ]),
+    activity,
+    admin: new AdminHandler(
+      replicated,
+      activity,
+      new PendingRecords({ ...node, flow, dial }),
+      targets.lifecycle,
+      node.leader,
+    ),
     supervisor: new PipelineSupervisor(
       replicated,
       pipelinesPort({ ...targets, flow, pulls, places: placement?.places }),

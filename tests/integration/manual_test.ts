@@ -5,8 +5,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, RouterServer, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
+import { readConfigFile } from "../../lib/cli/config_file.ts";
 import { Configuration } from "../../lib/cli/configuration.ts";
-import { readConfigFile } from "../../lib/cli/resolve_config.ts";
 import {
   serverSettings,
   toRouterOptions,

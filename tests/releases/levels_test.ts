@@ -5,10 +5,8 @@
 import { assertEquals } from "@std/assert";
 import type { Root } from "protobufjs";
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
-import {
-  type NamedConnector,
-  readOptions,
-} from "../../lib/connector/connector_options.ts";
+import { readOptions } from "../../lib/connector/connector_options.ts";
+import type { NamedConnector } from "../../lib/connector/defined_options.ts";
 import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
 import { Plan } from "../../lib/plan/plan.ts";
 import { Faults } from "../../lib/records/pipeline/faults.ts";

@@ -6,24 +6,24 @@ export const clusterCommands: readonly Command[] = [
   {
     name: "services",
     help: "list registered services",
-    run: late(() => import("../cluster/cluster.ts"), "services"),
+    run: late("./cluster/cluster", "services"),
   },
   {
     name: "nodes",
     help: "list the routers of the cluster",
-    run: late(() => import("../cluster/cluster.ts"), "nodes"),
+    run: late("./cluster/cluster", "nodes"),
   },
   {
     name: "nodes add",
     words: ["NODE", "ADDRESS"],
     help: "add a router as a learner, without a vote",
-    run: late(() => import("../cluster/cluster.ts"), "addNode"),
+    run: late("./cluster/cluster", "addNode"),
   },
   {
     name: "nodes promote",
     words: ["NODE"],
     help: "give a learner its vote",
-    run: late(() => import("../cluster/cluster.ts"), "promoteNode"),
+    run: late("./cluster/cluster", "promoteNode"),
   },
   {
     name: "nodes remove",
@@ -33,36 +33,36 @@ export const clusterCommands: readonly Command[] = [
       name: "lose-dead-letters",
       help: "even if its dead letters cannot move; their loss is a gap",
     }],
-    run: late(() => import("../cluster/cluster.ts"), "removeNode"),
+    run: late("./cluster/cluster", "removeNode"),
   },
   {
     name: "nodes transfer",
     words: ["[NODE]"],
     help: "make another router the leader",
-    run: late(() => import("../cluster/cluster.ts"), "transferLead"),
+    run: late("./cluster/cluster", "transferLead"),
   },
   {
     name: "backup create",
     words: ["[ID]"],
     help: "create a snapshot on the first router",
-    run: late(() => import("../cluster/backups.ts"), "create"),
+    run: late("./cluster/backups", "create"),
   },
   {
     name: "backup list",
     help: "list the snapshots of the first router",
-    run: late(() => import("../cluster/backups.ts"), "list"),
+    run: late("./cluster/backups", "list"),
   },
   {
     name: "backup download",
     words: ["ID", "FILE"],
     help: "write a snapshot to a file",
-    run: late(() => import("../cluster/backups.ts"), "download"),
+    run: late("./cluster/backups", "download"),
   },
   {
     name: "backup delete",
     words: ["ID"],
     help: "delete a snapshot",
-    run: late(() => import("../cluster/backups.ts"), "remove"),
+    run: late("./cluster/backups", "remove"),
   },
   {
     name: "backup restore",
@@ -77,7 +77,7 @@ export const clusterCommands: readonly Command[] = [
       name: "dry-run",
       help: "only check whether the snapshot can be restored",
     }],
-    run: late(() => import("../cluster/backups.ts"), "restore"),
+    run: late("./cluster/backups", "restore"),
   },
   {
     name: "token create",
@@ -95,6 +95,6 @@ export const clusterCommands: readonly Command[] = [
       required: true,
       help: "the file that routers read; created if it is missing",
     }],
-    run: late(() => import("../cluster/tokens.ts"), "create"),
+    run: late("./cluster/tokens", "create"),
   },
 ];

@@ -5,7 +5,7 @@ const enable: Command = {
   name: "enable",
   words: ["ID"],
   help: "enable a pipeline: it takes records",
-  run: late(() => import("../pipelines/pipelines.ts"), "enable"),
+  run: late("./pipelines/pipelines", "enable"),
 };
 
 const disable: Command = {
@@ -16,7 +16,7 @@ const disable: Command = {
     name: "drain",
     help: "wait until no router and no sidecar has records in flight",
   }],
-  run: late(() => import("../pipelines/pipelines.ts"), "disable"),
+  run: late("./pipelines/pipelines", "disable"),
 };
 
 export const pipelineCommands: readonly Command[] = [
@@ -41,31 +41,31 @@ export const pipelineCommands: readonly Command[] = [
       { name: "prune", help: "remove all pipelines that are not in the files" },
       { name: "yes", help: "prune without asking" },
     ],
-    run: late(() => import("../pipelines/apply.ts"), "apply"),
+    run: late("./pipelines/apply", "apply"),
   },
   {
     name: "list",
     help: "list all pipelines",
-    run: late(() => import("../pipelines/pipelines.ts"), "list"),
+    run: late("./pipelines/pipelines", "list"),
   },
   {
     name: "get",
     words: ["ID"],
     help: "print a pipeline as a file for apply",
     output: "yaml",
-    run: late(() => import("../pipelines/pipelines.ts"), "get"),
+    run: late("./pipelines/pipelines", "get"),
   },
   {
     name: "history",
     words: ["ID", "[VERSION]"],
     help: "list who changed a pipeline and when, or print one version",
-    run: late(() => import("../pipelines/history.ts"), "history"),
+    run: late("./pipelines/history", "history"),
   },
   {
     name: "rollback",
     words: ["ID", "[VERSION]"],
     help: "apply an earlier version of a pipeline (default: the previous one)",
-    run: late(() => import("../pipelines/history.ts"), "rollback"),
+    run: late("./pipelines/history", "rollback"),
   },
   {
     name: "delete",
@@ -75,7 +75,7 @@ export const pipelineCommands: readonly Command[] = [
       name: "force",
       help: "even if it is enabled or has records in flight",
     }],
-    run: late(() => import("../pipelines/pipelines.ts"), "remove"),
+    run: late("./pipelines/pipelines", "remove"),
   },
   enable,
   disable,
@@ -86,7 +86,7 @@ export const pipelineCommands: readonly Command[] = [
     words: ["[ID]"],
     help: "show the stages of one pipeline, or of all, on each router",
     flags: [{ name: "rate", help: "measure records/s for one second" }],
-    run: late(() => import("../status/status.ts"), "status"),
+    run: late("./status/status", "status"),
   },
 ];
 
@@ -95,19 +95,19 @@ export const fileCommands: readonly Command[] = [
     name: "init",
     words: ["[RECIPE]", "[FOLDER]"],
     help: "write a small project from a recipe (default: start)",
-    run: late(() => import("../init/init.ts"), "init"),
+    run: late("./init/init", "init"),
   },
   {
     name: "connectors",
     words: ["[NAME]"],
     help: "list the connectors, or the options of one",
-    run: late(() => import("../connectors/connectors.ts"), "describe"),
+    run: late("./connectors/connectors", "describe"),
   },
   {
     name: "schema",
     help: "print the JSON Schema of pipeline files, for editors",
     run: late(
-      () => import("../pipeline_file/pipeline_schema.ts"),
+      "./pipeline_file/pipeline_schema",
       "printSchema",
     ),
   },

@@ -25,7 +25,7 @@ export const recordCommands: readonly Command[] = [
       sourceFlag,
     ],
     needsDeno: true,
-    run: late(() => import("../peek/peek.ts"), "peek"),
+    run: late("./peek/peek", "peek"),
   },
   {
     name: "once",
@@ -42,7 +42,7 @@ export const recordCommands: readonly Command[] = [
       fromSource,
     ],
     needsDeno: true,
-    run: late(() => import("../once/once.ts"), "once"),
+    run: late("./once/once", "once"),
   },
   {
     name: "push",
@@ -66,7 +66,7 @@ export const recordCommands: readonly Command[] = [
         help: "exit with 1 if a record becomes a dead letter",
       },
     ],
-    run: late(() => import("../records/push.ts"), "push"),
+    run: late("./records/push", "push"),
   },
   {
     name: "tail",
@@ -82,7 +82,7 @@ export const recordCommands: readonly Command[] = [
       },
       { name: "limit", value: "N", help: "end after N records" },
     ],
-    run: late(() => import("../records/tail.ts"), "tail"),
+    run: late("./records/tail", "tail"),
   },
   {
     name: "run",
@@ -101,7 +101,7 @@ export const recordCommands: readonly Command[] = [
       jsonFlag,
     ],
     needsDeno: true,
-    run: late(() => import("../records/run.ts"), "run"),
+    run: late("./records/run", "run"),
   },
   {
     name: "test",
@@ -113,13 +113,13 @@ export const recordCommands: readonly Command[] = [
       help: "only the cases with this text in their name",
     }],
     needsDeno: true,
-    run: late(() => import("../cases/suite.ts"), "runSuite"),
+    run: late("./cases/suite", "runSuite"),
   },
   {
     name: "trace",
     words: ["SOURCE", "NUMBER"],
     help: "show where a record is: at a stage, a dead letter, or settled",
     flags: [{ ...partition, help: "partition of the record (default: 0)" }],
-    run: late(() => import("../records/trace.ts"), "trace"),
+    run: late("./records/trace", "trace"),
   },
 ];

@@ -25,6 +25,7 @@ import { readTimestamp } from "../../../proto/time_text.ts";
 import { letterForm } from "../../forms/letter_form.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
+import { load } from "../load.ts";
 import { flagWords } from "../once/next_steps.ts";
 import { type Column, rowsOf } from "../output.ts";
 import { momentRule } from "../pipeline_file/read_form.ts";
@@ -124,7 +125,7 @@ export async function get(call: Call): Promise<void> {
 export async function replay(call: Call): Promise<void> {
   const filter = selective("replay", call);
   if (call.flags.text("data-dir") !== undefined) {
-    const { replayLocally } = await import("./local_commands.ts");
+    const { replayLocally } = await load("./letters/local_commands");
     return await replayLocally(call, () => replayEach(call, filter));
   }
   const flag = ["file", "wait"].find((name) => call.flags.text(name));

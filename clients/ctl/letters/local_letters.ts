@@ -14,15 +14,22 @@ import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
 import { joined } from "../../../lib/table/widening.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
 import { letterFileLinesAtOnce, lettersSampled } from "../../limits.ts";
+import { load } from "../load.ts";
 import { type FiledLetter, lettersIn, saveLetters } from "./letter_file.ts";
-import { type Letter, LetterMender } from "./letter_mender.ts";
+import type { Letter, LetterMender } from "./letter_mender.ts";
 import { typesOf } from "./source_types.ts";
+
+interface LoadedFile {
+  readonly loaded: number;
+  readonly skipped: number;
+  /** Mends one of its dead letters for the replay. */
+  readonly mend: Mend;
+}
 
 export class LocalLetters {
   readonly #records: StartedRecords;
   readonly #plan: Plan;
   readonly #id: string;
-  readonly #mender: LetterMender;
   /** The earlier versions of the pipeline. */
   readonly #plans = new Map<Uint8Array, Plan>();
   /** What the file says about each dead letter of `load`. */
@@ -33,7 +40,6 @@ export class LocalLetters {
     this.#records = records;
     this.#plan = plan;
     this.#id = plan.config.id;
-    this.#mender = new LetterMender(plan);
   }
 
   list(): AsyncIterable<KeptLetter> {
@@ -52,7 +58,8 @@ export class LocalLetters {
   async load(
     path: string,
     byId: boolean,
-  ): Promise<{ readonly loaded: number; readonly skipped: number }> {
+  ): Promise<LoadedFile> {
+    const mender = await this.#newMender();
     const { letters, state } = this.#records,
       counts = { loaded: 0, skipped: 0 };
     // A replay needs them on the disk, not in the pipeline's connector for dead letters.
@@ -66,9 +73,9 @@ export class LocalLetters {
     for await (const { letter, type } of lettersIn(path, this.#id)) {
       if (type) filed = joined(filed, type);
       const failed = letterOf({ ...letter, deadLetterId: "" });
-      if (sampled++ < lettersSampled) this.#mender.sample(failed);
+      if (sampled++ < lettersSampled) mender.sample(failed);
     }
-    await this.#announce(filed);
+    await this.#announce(mender, filed);
     for await (const { letter, ...past } of lettersIn(path, this.#id)) {
       const replayOf = byId && letter.deadLetterId || undefined;
       if (replayOf && !await letters.get(replayOf)) {
@@ -77,40 +84,46 @@ export class LocalLetters {
       }
       const failed = letterOf({ ...letter, deadLetterId: "" });
       const lastFailureMs = systemClock.nowMs();
-      const read = this.#mender.reread(failed, past);
+      const read = mender.reread(failed, past);
       if (past.makers) this.#loaded.set(keyOf(read), past.makers);
       some.push({ ...read, replayOf, lastFailureMs });
       counts.loaded++;
       if (some.length >= letterFileLinesAtOnce) await store();
     }
     await store();
-    return counts;
+    return {
+      ...counts,
+      mend: (letter) => mender.restart(letter, this.#makersOf(letter)),
+    };
   }
-
-  /** Mends a dead letter of `load` for its replay. */
-  readonly mendLoaded: Mend = (letter) =>
-    this.#mender.restart(letter, this.#makersOf(letter));
 
   /** Returns the function that mends a dead letter of an earlier run for its replay. */
   async mending(): Promise<Mend> {
+    const mender = await this.#newMender();
     let sampled = 0;
     for await (const letter of this.list()) {
       if (sampled++ === lettersSampled) break;
-      this.#mender.sample(letter);
+      mender.sample(letter);
     }
-    await this.#announce(unknownType);
+    await this.#announce(mender, unknownType);
     return (letter) => {
       const past = { makers: this.#makersOf(letter), isEdited: false };
-      return this.#mender.restart(
-        this.#mender.reread(letter, past),
+      return mender.restart(
+        mender.reread(letter, past),
         past.makers,
       );
     };
   }
 
+  /** It needs the readers of all text formats, so only a replay loads it. */
+  async #newMender(): Promise<LetterMender> {
+    const { LetterMender } = await load("./letters/letter_mender");
+    return new LetterMender(this.#plan);
+  }
+
   /** The present `types` of a source win over the types of the earlier run. */
-  #announce(earlier: DataType): Promise<void> {
-    const type = joined(this.#mender.type, earlier, (present) => present);
+  #announce(mender: LetterMender, earlier: DataType): Promise<void> {
+    const type = joined(mender.type, earlier, (present) => present);
     return typesOf(this.#records, this.#plan).announce(type);
   }
 

@@ -1,16 +1,28 @@
 /** The start of `once`. Its Workers load their modules on other cores while this thread loads the router. */
+import { notAccepted } from "../../../lib/base/errors.ts";
 import { localWorkers } from "../../../lib/router/local/local_workers.ts";
 import type { Call } from "../command.ts";
+import { load } from "../load.ts";
 
 /** One for a source, and one for a sink. */
 const usualWorkers = 2;
 
 export async function once(call: Call): Promise<void> {
+  const { flags } = call;
+  if (flags.isSet("from-source") && flags.text("replay") === undefined) {
+    throw notAccepted("--from-source", "it needs --replay");
+  }
   const workers = localWorkers();
   try {
     workers.startSpares(usualWorkers);
-    const { onceCommand } = await import("./once_command.ts");
-    await onceCommand(call, workers);
+    const { chosenPipeline } = await load("./pipeline_file/chosen_pipeline");
+    const { prepareWorkers } = await load(
+      "../../lib/router/local/prepare_workers",
+    );
+    const pipeline = await chosenPipeline(call);
+    prepareWorkers(workers, pipeline.plan);
+    const { onceCommand } = await load("./once/once_command");
+    await onceCommand(call, pipeline, workers);
   } finally {
     workers.close();
   }

@@ -1,22 +1,19 @@
 /** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
-import { notAccepted } from "../../../lib/base/errors.ts";
 import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_workers.ts";
 import type { Call } from "../command.ts";
-import { chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
+import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { endSignal, waitOf } from "./local_job.ts";
 import { runJob } from "./once_job.ts";
 import { ProgressLine, reportRun } from "./once_report.ts";
 
 export async function onceCommand(
   call: Call,
+  pipeline: FilePipeline,
   workers: ConnectorWorkers,
 ): Promise<void> {
   const { flags, note, session } = call;
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
-  if (fromSource && replay === undefined) {
-    throw notAccepted("--from-source", "it needs --replay");
-  }
-  const waitMs = waitOf(flags), pipeline = await chosenPipeline(call);
+  const waitMs = waitOf(flags);
   await using stack = new AsyncDisposableStack();
   const line = stack.use(new ProgressLine()), borrowed: string[] = [];
   const outcome = await runJob(pipeline, {

@@ -1,7 +1,6 @@
 /** The steps of `once` and `runOnce`. Only Deno can import this file. */
 import { systemClock } from "../../../lib/base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../../lib/base/errors.ts";
-import { timestampOf } from "../../../lib/base/wire_time.ts";
 import type { CallOptions } from "../../../lib/net/transport.ts";
 import { removalFaults } from "../../../lib/plan/once_checks.ts";
 import {
@@ -16,11 +15,10 @@ import {
   OnceRun,
 } from "../../../lib/router/local/once_run.ts";
 import { ReplacedTables } from "../../../lib/router/local/replaced_tables.ts";
-import { ReplayStatus } from "../../../proto/messages/dead_letters.ts";
 import { AdminClient } from "../../admin_client.ts";
-import { DeadLetterClient } from "../../dead_letter_client.ts";
 import type { RunOnceOptions } from "../../run_once.ts";
 import { LocalLetters } from "../letters/local_letters.ts";
+import { load } from "../load.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
@@ -46,7 +44,7 @@ export async function runJob(
 ): Promise<Outcome> {
   const startMs = systemClock.monotonicMs();
   const { dataDir: givenDir, replay: replayed, borrowed = [] } = options;
-  const { waitMs, workers, storing } = options;
+  const { waitMs, workers, storing, fromSource = false } = options;
   const { plan: written, refusal } = pipeline;
   requireEnd(pipeline);
   const tables = new ReplacedTables(written);
@@ -77,7 +75,6 @@ export async function runJob(
       creates: true,
       isTemporary: dataDir === undefined,
       reads: replayed === undefined ? config.id : undefined,
-      expects: written.pipeline,
       workers,
     }),
   );
@@ -94,14 +91,18 @@ export async function runJob(
   const file = replayed === undefined
     ? undefined
     : await letters.load(replayed, dataDir !== undefined);
-  router.records.menders.set(config.id, letters.mendLoaded);
+  if (file) router.records.menders.set(config.id, file.mend);
   if (file?.skipped) {
     warnings.add(
       `Lines skipped, because their dead letters were replayed or discarded before: ${file.skipped}`,
     );
   }
   const working = file
-    ? run.watch(replay(options, router, config.id, sinceMs, warnings))
+    ? run.watch(
+      load("./once/once_replay").then(({ replay }) =>
+        replay(fromSource, router, config.id, sinceMs, warnings)
+      ),
+    )
     : run.read();
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
@@ -128,25 +129,6 @@ export async function runJob(
     warnings,
     failure,
   });
-}
-
-/** Replays the dead letters that were loaded from `sinceMs` on. The report lists the letters that stay. */
-async function replay(
-  { fromSource = false }: Job,
-  { transport, records }: LocalRouter,
-  pipelineId: string,
-  sinceMs: number,
-  warnings: RunWarnings,
-): Promise<void> {
-  // A replay has too few records in flight to fill a batch.
-  records.flow.endLingering();
-  const results = new DeadLetterClient(transport).replay(
-    { pipelineId, failedFrom: timestampOf(sinceMs) },
-    { fromSource },
-  );
-  for await (const { status, errorMessage } of results) {
-    if (status === ReplayStatus.Refused) warnings.add(errorMessage);
-  }
 }
 
 async function temporaryFolder(

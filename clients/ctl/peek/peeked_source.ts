@@ -5,10 +5,8 @@ import {
   connectorNamed,
   connectors,
 } from "../../../lib/connector/builtin/connectors.ts";
-import {
-  type NamedConnector,
-  readOptions,
-} from "../../../lib/connector/connector_options.ts";
+import { readOptions } from "../../../lib/connector/connector_options.ts";
+import type { NamedConnector } from "../../../lib/connector/defined_options.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";

@@ -7,11 +7,10 @@ import {
 import type { Log } from "../../../lib/base/log.ts";
 import { inTime } from "../../../lib/base/pause.ts";
 import { secretHider } from "../../../lib/base/secret_hider.ts";
-import {
-  type NamedConnector,
-  resolvedOptions,
-} from "../../../lib/connector/connector_options.ts";
+import { specOf } from "../../../lib/connector/builtin/connectors.ts";
+import { resolvedOptions } from "../../../lib/connector/connector_options.ts";
 import type { PipelineTypes, Reader } from "../../../lib/connector/contract.ts";
+import type { NamedConnector } from "../../../lib/connector/defined_options.ts";
 import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
 import { peekBytesMax, peekRecordsMax } from "../../../lib/connector/limits.ts";
 import type { BatchBuilder } from "../../../lib/data/batch_builder.ts";
@@ -43,7 +42,10 @@ export class Sample implements PipelineTypes {
     const sample = new Sample(), ending = new AbortController();
     const log = logTo((text) => warn(hide(text)));
     const read = async (): Promise<Sample> => {
-      const driver = await loadDriver({ ...stage, ...stageName }, options)
+      const driver = await loadDriver(specOf(stage)!, {
+        ...stage,
+        ...stageName,
+      }, options)
         .catch(nameMissingLibrary);
       const context = {
         ...stageName,

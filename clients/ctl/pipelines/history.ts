@@ -6,8 +6,8 @@ import { schema } from "../../../proto/schema.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
 import { writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
-import { render } from "../output.ts";
 import { pipelineType } from "../pipeline_file/pipeline_file.ts";
+import { render } from "../render.ts";
 import { changeOptions } from "./pipelines.ts";
 
 const lineType = schema.lookupType("conveyor.history.HistoryLine");

@@ -2,8 +2,8 @@
 import { withKeysOf } from "../../../lib/plan/key_collisions.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { writeForm } from "../../forms/write_form.ts";
-import { render } from "../output.ts";
 import { pipelineType } from "../pipeline_file/pipeline_file.ts";
+import { render } from "../render.ts";
 import { lineDiff } from "./line_diff.ts";
 
 /** True if applying `config` would store the same pipeline again. */

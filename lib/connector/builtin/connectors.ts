@@ -53,11 +53,15 @@ export function connectorNamed(name: string): Connector | undefined {
   return builtins.find((each) => namesOf(each).includes(name));
 }
 
+/** As `connectorNamed`, and a function that is a source has a definition too. */
+export function definitionOf(name: string): Connector | undefined {
+  return name === pollingFunction.name ? pollingFunction : connectorNamed(name);
+}
+
 export function specOf(
   { name, role }: { readonly name: string; readonly role: Role },
 ): Spec | undefined {
-  const isFunction = name === pollingFunction.name;
-  return (isFunction ? pollingFunction : connectorNamed(name))?.[role];
+  return definitionOf(name)?.[role];
 }
 
 /**

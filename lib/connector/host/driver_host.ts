@@ -7,7 +7,6 @@ import {
   messageOf,
   quote,
 } from "../../base/errors.ts";
-import type { Log, LogFields } from "../../base/log.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type {
@@ -15,8 +14,6 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
-import { specOf } from "../builtin/connectors.ts";
-import { resolvedOptions } from "../connector_options.ts";
 import type {
   Draft,
   Driver,
@@ -26,22 +23,23 @@ import type {
   Recopy,
   SourceTables,
   StageContext,
-  StageMemory,
   WriteCall,
   Writer,
 } from "../contract.ts";
+import { resolveDefined } from "../defined_options.ts";
+import type { Connector } from "../definition.ts";
 import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import type { Move } from "../move.ts";
 import { FolderFallback } from "../sink/folder_fallback.ts";
-import type { SourceGaps } from "./gap_gate.ts";
 import { KnownLease } from "./known_lease.ts";
 import { movedBytesMin } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { portWarnings } from "./listen_port.ts";
-import { loadDriver } from "./load_driver.ts";
+import { loadDefinition, loadDriver } from "./load_driver.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
 import { routerCursors } from "./router_cursors.ts";
+import { gapsOf, logOf, memoryOf, type Router } from "./router_ports.ts";
 import { SourceReads } from "./source_reads.ts";
 import { StageTypes } from "./stage_types.ts";
 import type {
@@ -50,7 +48,6 @@ import type {
   DriverSetup,
   InspectRequest,
   LagRequest,
-  LogLine,
   MoveRequest,
   MoveSetup,
   OfRead,
@@ -61,7 +58,6 @@ import type {
 } from "./worker_calls.ts";
 import { writeResults } from "./write_results.ts";
 
-type Router = Link<DriverCalls, RouterCalls>;
 type Opened = Writer | SourceReads | LookupCalls;
 
 interface Loaded {
@@ -77,6 +73,7 @@ export class DriverHost implements DriverCalls {
   readonly #lease = new KnownLease((id) =>
     this.#router.call("leaseLeftMs", id)
   );
+  #definition!: Connector;
   #loaded!: Loaded;
   #opening: Promise<Opened> | undefined;
   #reads: SourceReads | undefined;
@@ -91,11 +88,13 @@ export class DriverHost implements DriverCalls {
 
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId, dirs } = setup;
-    const options = resolvedOptions(setup, secrets);
+    this.#definition = await loadDefinition(setup.folder);
+    const spec = this.#definition[setup.role]!;
+    const options = resolveDefined(this.#definition, setup, secrets);
     const log = logOf(this.#router), memory = memoryOf(this.#router);
     const gaps = gapsOf(this.#router);
     this.#loaded = {
-      driver: await loadDriver(setup, options) as Loaded["driver"],
+      driver: await loadDriver(spec, setup, options) as Loaded["driver"],
       options,
       setup,
       stage: {
@@ -131,9 +130,9 @@ export class DriverHost implements DriverCalls {
     { source, sinks, holdsPort }: CheckRequest,
   ): Promise<readonly string[]> {
     const { driver, options, setup, stage, hide } = this.#loaded;
-    const { listens } = specOf(setup)!.facts(options, stage);
+    const { listens } = this.#definition[setup.role]!.facts(options, stage);
     const after = sinks.map((each) =>
-      resolvedOptions({ ...each, role: "sink" })
+      resolveDefined(this.#definition, { ...each, role: "sink" })
     );
     return [
       ...await driver.check?.(options, stage, source, after) ?? [],
@@ -153,7 +152,10 @@ export class DriverHost implements DriverCalls {
 
   async update(before: string): Promise<void> {
     const { driver, setup, options, stage } = this.#loaded;
-    const earlier = resolvedOptions({ ...setup, options: before });
+    const earlier = resolveDefined(this.#definition, {
+      ...setup,
+      options: before,
+    });
     await driver.update?.(options, stage, earlier);
   }
 
@@ -192,10 +194,10 @@ export class DriverHost implements DriverCalls {
 
   async openMove({ source, settings }: MoveSetup): Promise<void> {
     const { options, setup, stage } = this.#loaded;
-    const { openMove } = await specOf(setup)!.loadMove!();
+    const { openMove } = await this.#definition[setup.role]!.loadMove!();
     if (this.#isClosed) throw stopped();
     const from = {
-      options: resolvedOptions(source, setup.secrets),
+      options: resolveDefined(this.#definition, source, setup.secrets),
       stage: source,
     };
     this.#move = openMove(from, { options, stage }, settings);
@@ -358,37 +360,4 @@ function callOf(request: WriteRequest, signal: AbortSignal): WriteCall {
 
 function stopped(): ConveyorError {
   return new ConveyorError(Code.Unavailable, "The connector was stopped");
-}
-
-function memoryOf(router: Router): StageMemory {
-  return {
-    load: (name) => router.call("loadText", name),
-    save: (name, text) => router.call("saveText", { name, text }),
-  };
-}
-
-function gapsOf(router: Router): SourceGaps {
-  return {
-    keep: (partition, gap) => router.call("keepGap", { ...gap, partition }),
-    pass: (partition, signal) => router.call("passGaps", partition, signal),
-  };
-}
-
-/** Lines that are written together cross in one message. */
-function logOf(router: Router): Log {
-  const lines: LogLine[] = [];
-  const at =
-    (level: keyof Log) => (message: string, values: LogFields = {}) => {
-      const fields = Object.entries(values).map(([name, value]) =>
-        [name, messageOf(value)] as const
-      );
-      if (lines.push({ level, message, fields }) > 1) return;
-      queueMicrotask(() => router.notify("log", lines.splice(0)));
-    };
-  return {
-    debug: at("debug"),
-    info: at("info"),
-    warn: at("warn"),
-    error: at("error"),
-  };
 }

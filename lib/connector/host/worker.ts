@@ -1,9 +1,9 @@
 /** The entry of a Worker in which a router runs connectors. */
 import { parentPort } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
-import { specOf } from "../builtin/connectors.ts";
 import { DriverHost } from "./driver_host.ts";
 import { Link, type LinkPort } from "./link.ts";
+import { loadDefinition } from "./load_driver.ts";
 import type { CrashCalls, WorkerCalls } from "./worker_calls.ts";
 
 // The listener stays, because the thread would end without one.
@@ -12,7 +12,10 @@ parentPort!.on("message", serve);
 function serve(port: LinkPort): void {
   const link = new Link<WorkerCalls, CrashCalls>(port, {
     addStage: (port) => void new DriverHost(port),
-    preload: (connector) => void specOf(connector)!.load().catch(() => {}),
+    preload: ({ folder, role }) =>
+      void loadDefinition(folder).then((each) => each[role]!.load()).catch(
+        () => {},
+      ),
     ping: () => true,
   });
   // The runtime would print the error, and it can contain a secret.

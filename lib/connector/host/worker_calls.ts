@@ -35,7 +35,7 @@ export interface WorkerCalls {
   /** Answers `DriverCalls` on this port. */
   addStage(port: MessagePort): void;
   /** Imports the driver of a stage that comes later. That stage reports a failure. */
-  preload(connector: ConnectorRole): void;
+  preload(driver: DriverName): void;
   ping(): true;
 }
 
@@ -50,10 +50,13 @@ export interface CrashCalls {
   crashed(reason: string): void;
 }
 
-export interface DriverSetup extends StageName {
+export interface DriverName extends ConnectorRole {
+  /** The main name of the connector, of which `name` can be an alias. */
+  readonly folder: string;
+}
+
+export interface DriverSetup extends StageName, DriverName {
   readonly nodeId: number;
-  readonly name: string;
-  readonly role: Role;
   /** JSON, with references to secrets. */
   readonly options: string;
   readonly secrets: Secrets;

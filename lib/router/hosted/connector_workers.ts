@@ -22,6 +22,7 @@ import {
 import type {
   ConnectorRole,
   CrashCalls,
+  DriverName,
   WorkerCalls,
 } from "../../connector/host/worker_calls.ts";
 import type { Obstacle } from "../../records/flow/failure.ts";
@@ -100,10 +101,9 @@ export class ConnectorWorkers {
   }
 
   /** Starts the Worker for a stage that comes later, so that it loads the driver meanwhile. */
-  prepare({ name, role }: ConnectorRole, needs: WorkerNeeds): void {
-    const connector = { name, role };
+  prepare(driver: DriverName, needs: WorkerNeeds): void {
     if (missingCode().length > 0) return;
-    this.choose(groupOf(connector), needs).preload(connector);
+    this.choose(groupOf(driver), needs).preload(driver);
   }
 
   /** Ends each Worker as soon as it has no stage. */
@@ -161,8 +161,8 @@ export class ConnectorWorker {
     return this.#tenants.values().some((tenant) => tenant.pool === pool);
   }
 
-  preload(connector: ConnectorRole): void {
-    this.#link.notify("preload", connector);
+  preload(driver: DriverName): void {
+    this.#link.notify("preload", driver);
   }
 
   /** Returns the port for the link of the stage. */

@@ -5,7 +5,11 @@ import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import { connectorNamed, specOf } from "../../connector/builtin/connectors.ts";
+import {
+  connectorNamed,
+  definitionOf,
+  specOf,
+} from "../../connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../connector/connector_options.ts";
 import type {
   MirrorFeed,
@@ -193,8 +197,9 @@ export class RemoteDriver implements Tenant {
         this.#offered = this.#admit(batches).catch(() => {});
       },
     });
-    const { dirs } = grants;
-    this.#loaded = this.#link.call("load", { ...stage, nodeId, secrets, dirs })
+    const { dirs } = grants, folder = definitionOf(stage.name)!.name;
+    const setup = { ...stage, folder, nodeId, secrets, dirs };
+    this.#loaded = this.#link.call("load", setup)
       .then(() => {
         this.#isLoaded = this.#worker.hasLoaded = true;
       }, nameMissingLibrary)

@@ -1,7 +1,7 @@
 /** Reads the secrets that a connector or a function refers to, on the router that hosts it. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { specOf } from "../../connector/builtin/connectors.ts";
-import type { NamedConnector } from "../../connector/connector_options.ts";
+import type { NamedConnector } from "../../connector/defined_options.ts";
 import { withNumbers } from "../../connector/references/number_references.ts";
 import {
   type Reference,

@@ -3,17 +3,26 @@
  * services in this process. It reads no source unless `OnceRun` does.
  */
 import { existsSync } from "node:fs";
+import { adminService } from "../../../proto/services.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
-import { specOf } from "../../connector/builtin/connectors.ts";
 import { LockedError } from "../../metadata/store/file_lock.ts";
+import {
+  openKvStore,
+  openMemoryStore,
+} from "../../metadata/store/open_kv_store.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
-import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 import type { ConnectorWorkers } from "../hosted/connector_workers.ts";
-import type { RunningRouter } from "../running_router.ts";
-import type { StartedRecords } from "../start_records.ts";
+import { becomeMember, membershipOf } from "../membership.ts";
+import {
+  type ResolvedRouterOptions,
+  resolveRouterOptions,
+} from "../router_options.ts";
+import { type StartedNode, startNode } from "../start_node.ts";
+import { type StartedRecords, startRecords } from "../start_records.ts";
+import { StartedParts } from "../started_parts.ts";
 import { localWorkers } from "./local_workers.ts";
 
 /** Cursors say where a run goes on. No client asks for offsets, so their commits would only take time. */
@@ -29,29 +38,32 @@ export interface LocalRouterOptions {
   readonly isTemporary?: boolean;
   /** The id of the pipeline whose sources it opens. @default none */
   readonly reads?: string | undefined;
-  /** The pipeline that it will run. Its Workers start while the router does. @default none */
-  readonly expects?: CompiledPipeline | undefined;
   /** The router closes them. @default new ones */
   readonly workers?: ConnectorWorkers;
 }
 
+/** What `addServices` builds on. */
+export interface LocalParts {
+  readonly options: ResolvedRouterOptions;
+  readonly node: StartedNode;
+  readonly records: StartedRecords;
+  readonly server: Loopback;
+  readonly started: StartedParts;
+}
+
 export class LocalRouter implements AsyncDisposable {
-  /** All clients share it, so its `close` does nothing. */
+  /** It serves the admin service, and the others after `addServices`. All clients share it, so its `close` does nothing. */
   readonly transport: Transport;
   /** Aborts if the router stops by itself, as after a failed write to its disk. */
   readonly failed: AbortSignal;
-  readonly #running: RunningRouter;
+  readonly parts: LocalParts;
 
-  private constructor(
-    running: RunningRouter,
-    server: Loopback,
-    failed: AbortSignal,
-  ) {
-    this.#running = running;
+  private constructor(parts: LocalParts, failed: AbortSignal) {
+    this.parts = parts;
     this.failed = failed;
     this.transport = {
-      unary: (...call) => server.unary(...call),
-      stream: (...call) => server.stream(...call),
+      unary: (...call) => parts.server.unary(...call),
+      stream: (...call) => parts.server.stream(...call),
       close: () => Promise.resolve(),
     };
   }
@@ -65,43 +77,31 @@ export class LocalRouter implements AsyncDisposable {
       const rule = 'must be the data directory of "once" or of a router';
       throw invalidArgument("--data-dir", rule, dataDir);
     }
-    const server = new Loopback(), failed = new AbortController();
+    const started = new StartedParts(), failed = new AbortController();
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
-    const { expects, workers = localWorkers() } = options;
+    const { workers = localWorkers() } = options;
     try {
-      for (const { selector: { hosted } } of expects?.stages ?? []) {
-        if (hosted?.kind !== "connector") continue;
-        workers.prepare(hosted, specOf(hosted)!);
-      }
-      workers.endSpares();
-      // These modules take as long to load as those of a Worker.
-      const [{ RunningRouter }, { resolveRouterOptions }] = await Promise.all([
-        import("../running_router.ts"),
-        import("../router_options.ts"),
-      ]);
-      const running = await RunningRouter.start(
-        {
-          ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-          local: { server, reads, isTemporary, workers },
-        },
-        (reason) => failed.abort(forExit(reason)),
-        failed.signal,
-      );
-      return new LocalRouter(running, server, failed.signal);
+      const resolved = {
+        ...resolveRouterOptions({ ...addresses, dataDir, settings }),
+        local: { reads, workers },
+      };
+      const parts = await startParts(resolved, isTemporary, started, failed);
+      return new LocalRouter(parts, failed.signal);
     } catch (error) {
+      await started.close();
       workers.close();
       throw failed.signal.reason ?? forExit(error);
     }
   }
 
   get records(): StartedRecords {
-    return this.#running.records;
+    return this.parts.records;
   }
 
   /** Records in flight were not acked, so the next run reads them again. Idempotent. */
   close(): Promise<void> {
-    return this.#running.stop(false);
+    return this.parts.started.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -109,8 +109,40 @@ export class LocalRouter implements AsyncDisposable {
   }
 }
 
+async function startParts(
+  options: ResolvedRouterOptions,
+  isTemporary: boolean,
+  started: StartedParts,
+  failed: AbortController,
+): Promise<LocalParts> {
+  const membership = await membershipOf(options, failed.signal);
+  const open = isTemporary ? openMemoryStore : openKvStore;
+  const node = await startNode(options, {
+    store: started.add(
+      await open({ ...membership, directory: options.dataDir }),
+    ),
+    membership,
+    onPeers: () => failed.abort(inCluster(options)),
+    fail: (reason) => failed.abort(forExit(reason)),
+  }, started);
+  const records = await startRecords(options, node, started);
+  started.add(
+    await becomeMember(options, node.replicated.metadata, failed.signal),
+  );
+  await started.add(records.supervisor).start();
+  const server = new Loopback().add(adminService, records.admin);
+  return { options, node, records, server, started };
+}
+
+function inCluster({ dataDir }: ResolvedRouterOptions): ConveyorError {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot use "${dataDir}" without its router: it belongs to a cluster; start the router, and use --router`,
+  );
+}
+
 /** A router is restarted after a failed write, but a job needs a person for its full disk. */
-function forExit(cause: unknown): unknown {
+export function forExit(cause: unknown): unknown {
   if (cause instanceof LockedError) {
     const message = `${cause.what}; try again when it has ended`;
     return new ConveyorError(Code.Unavailable, message, { cause });

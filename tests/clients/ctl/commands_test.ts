@@ -1,37 +1,97 @@
 /** A command loads only what it runs, since each module delays its start. */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { posix } from "node:path";
+import { parts } from "../../../clients/ctl/parts.ts";
+import {
+  builtins,
+  definitionOf,
+} from "../../../lib/connector/builtin/connectors.ts";
+import { loadDefinition } from "../../../lib/connector/host/load_driver.ts";
 import { sources } from "../../fixtures/sources.ts";
 
-/** The modules that load before `entries` can run. */
-function loadedBy(...entries: string[]): readonly string[] {
-  const byPath = new Map(sources.map((each) => [each.path, each]));
-  const loaded = new Set(entries);
-  for (const path of loaded) {
-    const imports = byPath.get(path)?.imports ?? [];
-    for (const { target, typeOnly, isLate } of imports) {
-      if (!typeOnly && !isLate) loaded.add(target);
+const byPath = new Map(sources.map((each) => [each.path, each]));
+
+function reachedBy(entries: readonly string[], withLate: boolean): string[] {
+  for (const path of entries) assert(byPath.has(path), path);
+  const reached = new Set(entries);
+  for (const path of reached) {
+    for (
+      const { target, typeOnly, isLate } of byPath.get(path)?.imports ?? []
+    ) {
+      if (!typeOnly && (withLate || !isLate)) reached.add(target);
     }
   }
-  return [...loaded];
+  return [...reached];
 }
 
-Deno.test("conveyor reads its command line, and once starts its Workers, without the contract or a connector", () => {
-  const loaded = loadedBy(
-    "clients/ctl/conveyor.ts",
-    "clients/ctl/once/once.ts",
-  );
+/** The modules that load before `entries` can run. */
+const loadedBy = (...entries: string[]) => reachedBy(entries, false);
+/** The same, and the modules that Deno reads because a literal `import()` names them. */
+const readFor = (...entries: string[]) => reachedBy(entries, true);
+
+function assertNone(paths: readonly string[], ...unwanted: RegExp[]): void {
   assertEquals(
-    loaded.filter((path) => /^proto\/|\/builtin\//.test(path)),
+    paths.filter((path) => unwanted.some((each) => each.test(path))),
     [],
+  );
+}
+
+const program = "clients/ctl/conveyor.ts";
+
+Deno.test("conveyor reads its command line without a library of npm or Node.js", () => {
+  assertEquals(loadedBy(program).filter((path) => !byPath.has(path)).sort(), [
+    "@std/cli",
+    "deno.json",
+  ]);
+});
+
+Deno.test("once starts its Workers before Deno reads the contract, a connector or YAML", () => {
+  assertNone(
+    readFor(program, "clients/ctl/once/once.ts"),
+    /^proto\/|\/builtin\/|^yaml$/,
   );
 });
 
-Deno.test("once runs its router without grpc-js", () => {
-  const loaded = loadedBy(
-    "clients/ctl/once/once_command.ts",
-    "lib/router/running_router.ts",
+Deno.test("once runs its router without gRPC, protobufjs, the public services and the readers of a replay", () => {
+  const entry = "clients/ctl/once/once_command.ts";
+  assertNone(loadedBy(entry), /^@grpc\/|^protobufjs/);
+  assertNone(
+    readFor(entry),
+    /public_services|\/dashboard\/|\/backup\/|row_reader/,
   );
-  assertEquals(loaded.filter((path) => path.startsWith("@grpc/")), []);
+});
+
+Deno.test("a router starts without protobufjs and YAML", () => {
+  assertNone(
+    loadedBy("server.ts", "lib/router/router_server.ts"),
+    /^protobufjs|^yaml$/,
+  );
+});
+
+Deno.test("a Worker reads no definition of a connector before it has a stage", () => {
+  assertNone(readFor("lib/connector/host/worker.ts"), /\/builtin\//);
+});
+
+Deno.test("a Worker finds each connector in the folder with its name", async () => {
+  for (
+    const { name, summary, source } of [...builtins, definitionOf("function")!]
+  ) {
+    const found = await loadDefinition(name);
+    assertEquals(found.summary, summary);
+    assertEquals(
+      Object.keys(found.source?.options.type.fields ?? {}),
+      Object.keys(source?.options.type.fields ?? {}),
+    );
+  }
+});
+
+Deno.test("each part of a command is listed by its own path, and ctl reads all ahead", () => {
+  const { imports } = byPath.get("clients/ctl/parts.ts")!;
+  assertEquals(
+    Object.keys(parts).map((name) => posix.join("clients/ctl", `${name}.ts`)),
+    imports.map(({ target }) => target),
+  );
+  assert(readFor("clients/ctl/main.ts").includes("clients/ctl/parts.ts"));
 });
 
 Deno.test("the library loads the reader of pipeline files and the steps of once only for a call", () => {

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { parse } from "yaml";
-import { printable, render } from "../../../clients/ctl/output.ts";
+import { printable } from "../../../clients/ctl/output.ts";
+import { render } from "../../../clients/ctl/render.ts";
 
 const found = {
   forms: [{ id: "a", offset: 2n ** 64n - 1n }, { id: "b", offset: 1n }],

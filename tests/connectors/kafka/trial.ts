@@ -6,6 +6,7 @@ import {
   ResourceTypes,
 } from "@platformatic/kafka";
 import { assertEquals } from "@std/assert";
+import { specOf } from "../../../lib/connector/builtin/connectors.ts";
 import {
   kafkaSink,
   kafkaSource,
@@ -123,7 +124,7 @@ export async function sinkOf(
     options: "",
     ...context,
   } as const;
-  const driver = await loadDriver(stage, options);
+  const driver = await loadDriver(specOf(stage)!, stage, options);
   return await openSink(driver as SinkDriver<unknown>, options, context);
 }
 

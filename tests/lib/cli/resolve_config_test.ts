@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { readConfigFile } from "../../../lib/cli/config_file.ts";
 import {
   Configuration,
   type PlacedValue,
 } from "../../../lib/cli/configuration.ts";
 import {
   parseCommandLine,
-  readConfigFile,
   readEnvironment,
 } from "../../../lib/cli/resolve_config.ts";
 import type { Setting } from "../../../lib/cli/setting.ts";

@@ -1,7 +1,8 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import type { Call } from "../../../../clients/ctl/command.ts";
 import { describe } from "../../../../clients/ctl/connectors/connectors.ts";
-import { type Output, render } from "../../../../clients/ctl/output.ts";
+import type { Output } from "../../../../clients/ctl/output.ts";
+import { render } from "../../../../clients/ctl/render.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { builtins } from "../../../../lib/connector/builtin/connectors.ts";
 import {

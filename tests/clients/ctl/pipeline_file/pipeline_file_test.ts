@@ -5,12 +5,12 @@
  */
 import process from "node:process";
 import { assert, assertEquals, assertLess, assertThrows } from "@std/assert";
-import { render } from "../../../../clients/ctl/output.ts";
 import {
   pipelineType,
   readPipelines,
   saysAll,
 } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { render } from "../../../../clients/ctl/render.ts";
 import { type Form, writeForm } from "../../../../clients/forms/write_form.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { seededRandom } from "../../../../lib/base/random.ts";

@@ -3,12 +3,12 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Ajv } from "ajv";
 import { parse } from "yaml";
 import { templates } from "../../../../clients/ctl/init/templates.ts";
-import { render } from "../../../../clients/ctl/output.ts";
 import {
   pipelineType,
   readPipelines,
 } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { pipelineSchema } from "../../../../clients/ctl/pipeline_file/pipeline_schema.ts";
+import { render } from "../../../../clients/ctl/render.ts";
 import { writeForm } from "../../../../clients/forms/write_form.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { pages } from "../../../fixtures/manual/connector_tables.ts";

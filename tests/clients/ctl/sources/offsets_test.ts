@@ -3,7 +3,7 @@ import { CheckpointClient } from "../../../../clients/checkpoint_client.ts";
 import type { Call, Command } from "../../../../clients/ctl/command.ts";
 import { commands } from "../../../../clients/ctl/commands.ts";
 import { globalFlags } from "../../../../clients/ctl/global_flags.ts";
-import { render } from "../../../../clients/ctl/output.ts";
+import { render } from "../../../../clients/ctl/render.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { readCommandLine } from "../../../../lib/cli/subcommands.ts";
 import { commitOffsets } from "../../../../lib/metadata/consensus/offset_changes.ts";

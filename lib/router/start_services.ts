@@ -1,0 +1,37 @@
+/** Starts the parts of a router that only its services need. */
+import { FileBackups } from "../metadata/backup/file_backups.ts";
+import { ClusterTraces } from "./cluster_traces.ts";
+import type { ReachablePort } from "./handlers/cluster_handler.ts";
+import { TailHandler } from "./handlers/tail_handler.ts";
+import { holdingSidecars } from "./holding_sidecars.ts";
+import { LetterReplays } from "./letter_replays.ts";
+import { PublicServices } from "./public_services.ts";
+import type { ResolvedRouterOptions } from "./router_options.ts";
+import type { StartedNode } from "./start_node.ts";
+import type { StartedRecords } from "./start_records.ts";
+import type { StartedParts } from "./started_parts.ts";
+
+export async function startServices(
+  { nodeId, dataDir, dial, local }: ResolvedRouterOptions,
+  node: StartedNode,
+  records: StartedRecords,
+  reachable: ReachablePort,
+  started: StartedParts,
+): Promise<PublicServices> {
+  const { state } = node.replicated;
+  const { flow, letters, supervisor } = records;
+  return new PublicServices({
+    ...node,
+    ...records,
+    replays: started.add(
+      new LetterReplays({ nodeId, state, flow, letters, dial }),
+    ),
+    tails: new TailHandler(flow.taps, node, dial),
+    traces: new ClusterTraces({ ...node, flow, letters, dial }),
+    sidecars: holdingSidecars(state, dial),
+    reachable,
+    backups: await FileBackups.open(`${dataDir}/backups`),
+    messageBytesMax: local ? Infinity : dial.messageBytesMax,
+    caughtUp: () => supervisor.caughtUp(),
+  });
+}
