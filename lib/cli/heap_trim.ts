@@ -29,9 +29,10 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
     heap.heapUsed <= heapTrimBytesMax;
 }
 
-/** Trims the heap whenever it has grown. */
+/** Trims the heap now, and whenever it has grown. */
 export function keepHeapTrimmed(): Disposable {
-  // Loading the modules has made the young generation grow, so the first trim does not wait.
+  // Loading the modules has made the young generation grow, and the first pipelines can do so again.
+  trimHeap();
   let last = { ...heapNow(), atMs: -Infinity };
   const look = (): void => {
     if (needsTrim(Deno.memoryUsage(), last, performance.now())) {
