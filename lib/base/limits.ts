@@ -44,3 +44,5 @@ export const heapTrimBytesMax = 128 * 1024 * 1024;
 
 /** Periodic work runs at multiples of this time, so an idle thread wakes no more often. */
 export const beatMs = 200;
+/** A timeout of at least twice this time gets a timer of the runtime only after this time. */
+export const lazyTimerMs = 1_000;

@@ -4,6 +4,7 @@
  */
 import { Beat } from "./beat.ts";
 import { systemClock } from "./clock.ts";
+import { LazyTimers } from "./lazy_timers.ts";
 
 /** Runs work later. */
 export interface Scheduler {
@@ -58,7 +59,7 @@ export const systemScheduler: Scheduler = {
     setImmediate(work);
     setImmediate(endTurn);
   },
-  after,
+  after: new LazyTimers(after, systemClock).after,
   beat: new Beat(after, systemClock),
 };
 
