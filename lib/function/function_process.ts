@@ -5,6 +5,7 @@
 import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
 import { processPermits } from "../base/permissions.ts";
+import { systemScheduler } from "../base/scheduler.ts";
 import { secretHider } from "../base/secret_hider.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import {
@@ -16,7 +17,7 @@ import type { FunctionConsole } from "./function_console.ts";
 import { type FunctionSecrets, LimitExit } from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
 
-/** Up to this size, a copy of a message costs less than a write of its own for its length. */
+/** Up to this size, a copy of a message costs less than a write or a read of its own for its length. */
 const joinedBytesMax = 16_384;
 
 /** Why a process ended instead of answering. */
@@ -54,6 +55,7 @@ export class FunctionProcess {
   readonly #output: ReadableStreamBYOBReader;
   /** Resolves at the end of standard error, with true if V8 reported a full heap there. */
   readonly #printed: Promise<boolean>;
+  #headBuffer: ArrayBuffer = new ArrayBuffer(joinedBytesMax);
   #closed: Promise<unknown> | undefined;
   /** True until the process gets its first records. */
   isFresh = true;
@@ -125,14 +127,14 @@ export class FunctionProcess {
     messages: readonly Uint8Array[],
     timeoutMs: number,
   ): Promise<Uint8Array | Crash> {
-    const timer = setTimeout(
-      () => this.#kill(),
+    const cancelKill = systemScheduler.after(
       timeoutMs + this.#kind.silenceMs,
+      () => this.#kill(),
     );
     try {
       for (const message of messages) await this.#write(message);
-      const length = new Uint32Array((await this.#read(4)).buffer)[0]!;
-      if (length <= 2 * functionResultBytesMax) return await this.#read(length);
+      const answer = await this.#readFrame();
+      if (answer) return answer;
       await this.close();
       return {
         isTimeout: false,
@@ -141,7 +143,7 @@ export class FunctionProcess {
     } catch {
       return await this.#crash(timeoutMs);
     } finally {
-      clearTimeout(timer);
+      cancelKill();
     }
   }
 
@@ -154,11 +156,27 @@ export class FunctionProcess {
     if (!isJoined) await this.#input.write(message);
   }
 
-  async #read(length: number): Promise<Uint8Array> {
+  /** A small frame takes one read. Undefined if the output is no frame. */
+  async #readFrame(): Promise<Uint8Array | undefined> {
+    const head = await this.#read(new Uint8Array(this.#headBuffer), 4);
+    this.#headBuffer = head.buffer;
+    const length = new DataView(head.buffer).getUint32(0, true);
+    const start = head.subarray(4), left = length - start.length;
+    if (left < 0 || length > 2 * functionResultBytesMax) return undefined;
     const bytes = new Uint8Array(length);
-    if (length === 0) return bytes;
-    const { value } = await this.#output.read(bytes, { min: length });
-    if (value?.length !== length) throw new Error("the process has ended");
+    bytes.set(start);
+    if (left === 0) return bytes;
+    const { buffer } = await this.#read(bytes.subarray(start.length), left);
+    return new Uint8Array(buffer);
+  }
+
+  /** The result has the memory of `room`, under a new buffer. */
+  async #read(
+    room: Uint8Array<ArrayBuffer>,
+    min: number,
+  ): Promise<Uint8Array<ArrayBuffer>> {
+    const { value } = await this.#output.read(room, { min });
+    if (!value || value.length < min) throw new Error("the process has ended");
     return value;
   }
 

@@ -16,6 +16,7 @@ import { log } from "../base/log.ts";
 import { forbiddenAddress } from "../base/permissions.ts";
 import { systemRandom } from "../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
+import { systemScheduler } from "../base/scheduler.ts";
 import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
@@ -34,7 +35,7 @@ interface Runner {
   /** Resolves when they have ended. */
   last: Promise<void>;
   process?: FunctionProcess;
-  idleTimer?: ReturnType<typeof setTimeout>;
+  cancelIdle?: () => void;
 }
 
 export interface FunctionHost {
@@ -100,13 +101,13 @@ export class HostedFunction implements TransformPort {
       other.pending < least.pending ? other : least
     );
     runner.pending++;
-    clearTimeout(runner.idleTimer);
+    runner.cancelIdle?.();
     const answer = runner.last.then(() => this.#run(runner, request, limits));
     const end = (): void => {
       if (--runner.pending > 0 || this.#isClosed) return;
-      runner.idleTimer = setTimeout(
-        () => runner.process?.close(),
+      runner.cancelIdle = systemScheduler.after(
         this.#idleMs,
+        () => runner.process?.close(),
       );
     };
     runner.last = answer.then(end, end);
@@ -127,7 +128,7 @@ export class HostedFunction implements TransformPort {
   /** Kills the processes. Open calls reject as unsent. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const { idleTimer } of this.#runners) clearTimeout(idleTimer);
+    for (const { cancelIdle } of this.#runners) cancelIdle?.();
     await Promise.all(this.#processes.map((process) => process.close()));
   }
 

@@ -22,14 +22,17 @@ worker.onmessage = () => {
 
 /** Blocks until the process must end, and returns the exit code. */
 function watch(shared: Int32Array, bytesMax: number): number {
-  for (let lastStep = 0, stepMs = 0;;) {
+  for (let lastStep = 0, stepMs = 0, isWoken = false;;) {
     if (Atomics.load(shared, Shared.isDone) || Deno.ppid !== router) return 0;
-    if (Deno.memoryUsage().rss > bytesMax) return LimitExit.memory;
+    // A batch that has just begun has not used any memory yet.
+    if (!isWoken && Deno.memoryUsage().rss > bytesMax) return LimitExit.memory;
+    isWoken = false;
     const limitMs = Atomics.load(shared, Shared.limitMs);
     const step = Atomics.load(shared, Shared.step);
     if (step === lastStep && limitMs === 0) {
       // The next batch wakes this thread.
       const end = Atomics.wait(shared, Shared.step, step, functionIdleWatchMs);
+      isWoken = Atomics.load(shared, Shared.step) !== step;
       if (end === "timed-out") {
         Atomics.add(shared, Shared.watchedMs, functionIdleWatchMs);
       }
