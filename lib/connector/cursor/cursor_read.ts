@@ -107,6 +107,7 @@ export class CursorRead {
         if (count > 0 && !this.#isReserved) await this.#reserve();
         if (signal.aborted) break;
         yield item;
+        if (this.ledger.size <= cursorLagRecordsMax) continue;
         await this.#settledBut(cursorLagRecordsMax);
       }
     } catch (error) {
@@ -220,13 +221,22 @@ async function* untilAborted<T>(
   const iterator = (async function* () {
     yield* items;
   })();
+  let endWait: ((next?: IteratorResult<T>) => void) | undefined;
+  const abort = (): void => endWait?.();
+  signal.addEventListener("abort", abort);
   try {
     while (!signal.aborted) {
-      const { done, value } = await abortable(iterator.next(), signal);
-      if (done) return;
-      yield value;
+      const next = await new Promise<IteratorResult<T> | undefined>(
+        (resolve, reject) => {
+          endWait = resolve;
+          iterator.next().then(resolve, reject);
+        },
+      );
+      if (!next || next.done) return;
+      yield next.value;
     }
   } finally {
+    signal.removeEventListener("abort", abort);
     iterator.return().catch(() => {});
   }
 }

@@ -3,7 +3,7 @@
  * the partitions had records. So a busy partition can use all the room of the source, and no partition starves.
  * Small batches of different partitions share a message, and then their calls of the next stages.
  *
- * An answer wakes the Worker once more. So if all earlier records are settled, a small message asks for none.
+ * An answer wakes the Worker once more. So a small message asks for none, unless too much is unsettled.
  */
 import type {
   SentBatch,
@@ -41,8 +41,12 @@ export class BatchQueue {
   readonly #unsettled: Map<number, number> = new Map();
   /** The last message, until it is sent. */
   #open: Message | undefined;
+  /** The bytes that were sent since all records were last settled. */
+  #aheadBytes = 0;
+  readonly #aheadBytesMax: number;
 
-  constructor(router: Admission) {
+  constructor(router: Admission, aheadBytesMax = 0) {
+    this.#aheadBytesMax = aheadBytesMax;
     this.#router = router;
   }
 
@@ -71,6 +75,7 @@ export class BatchQueue {
   /** The read gets no further ack. */
   forget(read: number): void {
     this.#unsettled.delete(read);
+    if (this.#unsettled.size === 0) this.#aheadBytes = 0;
   }
 
   /** Resolves when the offered batches of a read are in the flow. */
@@ -79,9 +84,10 @@ export class BatchQueue {
   }
 
   #send(batches: readonly Batch[]): Promise<unknown> | void {
-    const mayOffer = this.#unsettled.size === 0 &&
+    const mayOffer = this.#aheadBytes <= this.#aheadBytesMax &&
       batches.every(({ bytes }) => bytes.length < movedBytesMin);
-    for (const { read, count } of batches) {
+    for (const { read, count, bytes } of batches) {
+      this.#aheadBytes += bytes.length;
       this.#unsettled.set(read, (this.#unsettled.get(read) ?? 0) + count);
     }
     return mayOffer ? this.#router.offer(batches) : this.#router.admit(batches);

@@ -15,6 +15,8 @@ export const workerHeapMibMax = 1_024;
 export const movedBytesMin = 16 * 1024;
 /** Bytes of the batches that share a message to the router. They are copied. More go into the next message. */
 export const sharedMessageBytesMax = 64 * 1024;
+/** Unsettled bytes of small batches that a source sends without an answer of the router. Then each batch waits for one. */
+export const offeredBytesMax = 64 * 1024;
 /** Unsettled records and bytes of a source with a port. Above them, senders must try again. */
 export const deliveredRecordsMax = 100_000;
 export const deliveredBytesMax = 64 * 1024 * 1024;

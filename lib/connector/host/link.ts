@@ -31,7 +31,7 @@ export type LinkMessage =
 
 /** The part of a MessagePort that a link uses. */
 export interface LinkPort {
-  postMessage(message: LinkMessage, moved: Transferable[]): void;
+  postMessage(message: LinkMessage, moved?: Transferable[]): void;
   close?(): void;
   onmessage: ((event: MessageEvent<LinkMessage>) => void) | null;
 }
@@ -95,7 +95,8 @@ export class Link<
     for (const call of this.#incoming.values()) call.abort(error);
   }
 
-  #send(message: LinkMessage, moved: Transferable[] = []): void {
+  /** Without a list, the runtime takes a shorter way. */
+  #send(message: LinkMessage, moved?: Transferable[]): void {
     if (!this.#closedBy) this.#port.postMessage(message, moved);
   }
 
@@ -144,10 +145,10 @@ export class Link<
   }
 }
 
-function movedOf(value: unknown): Transferable[] {
+function movedOf(value: unknown): Transferable[] | undefined {
   if (Array.isArray(value) && value.length === 1) return movedOf(value[0]);
   const { bytes } = (value ?? {}) as { bytes?: Uint8Array<ArrayBuffer> };
   return bytes instanceof Uint8Array && bytes.length >= movedBytesMin
     ? [bytes.buffer]
-    : [];
+    : undefined;
 }

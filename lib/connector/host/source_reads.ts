@@ -21,6 +21,7 @@ import type { CursorStore } from "../cursor/cursor_store.ts";
 import { type Admission, BatchQueue } from "./batch_queue.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
+import { offeredBytesMax } from "./limits.ts";
 import { ReadLag } from "./read_lag.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
 
@@ -47,7 +48,11 @@ export class SourceReads {
   constructor(source: Reader | Listener, parts: SourceParts) {
     this.#source = source;
     this.#parts = parts;
-    this.#queue = new BatchQueue(parts);
+    // The requests of a port collect while a message waits for its answer.
+    this.#queue = new BatchQueue(
+      parts,
+      "listen" in source ? 0 : offeredBytesMax,
+    );
     this.lag = new ReadLag("listen" in source ? {} : source, parts.store);
   }
 

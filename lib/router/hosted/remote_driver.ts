@@ -4,6 +4,7 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { PassingMap } from "../../base/passing_map.ts";
+import { onBeat } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import {
   connectorNamed,
@@ -42,7 +43,6 @@ import type {
   LocalRead,
   ReadRequest,
   SentBatch,
-  SettledRanges,
 } from "../../records/pull/local_source.ts";
 import { connectorCloseMs } from "../limits.ts";
 import type { Peers } from "../placement/peers.ts";
@@ -57,6 +57,7 @@ import type { Grants } from "./grants.ts";
 import { loadFailure, nameMissingLibrary } from "./missing_library.ts";
 import { explained } from "./plain_errors.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
+import { SourceAcks } from "./source_acks.ts";
 import type { ValueCounts } from "./value_counts.ts";
 
 /** The router, as far as its connectors need it. */
@@ -96,7 +97,10 @@ export class RemoteDriver implements Tenant {
   #lastRead = 0;
   /** Resolves when the offered batches are in the flow. */
   #offered: Promise<void> | undefined;
-  readonly #acks: OfRead<SettledRanges>[] = [];
+  readonly #acks: SourceAcks = new SourceAcks(
+    (acks) => this.#link.notify("settled", acks),
+    onBeat(),
+  );
   #closed: Promise<void> | undefined;
   #endedBy: ConveyorError | undefined;
 
@@ -159,8 +163,9 @@ export class RemoteDriver implements Tenant {
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
-      advanceCursors: (all) =>
-        Promise.all(
+      advanceCursors: (all) => {
+        this.#acks.cursorSaved();
+        return Promise.all(
           all.map((saved) =>
             advanceCursor(cursors, name, saved.partition, saved).catch(
               (error) => {
@@ -169,7 +174,8 @@ export class RemoteDriver implements Tenant {
               },
             )
           ),
-        ),
+        );
+      },
       keepGap: (
         { partition, id, what, wayOut = "", onGap, isLikeRemoval = false },
       ) =>
@@ -192,8 +198,12 @@ export class RemoteDriver implements Tenant {
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
       feedsOnlyMirrors: () => host.feedsOnlyMirrors?.(stage) ?? false,
-      admit: (batches) => this.#admit(batches),
+      admit: (batches) => {
+        this.#acks.release();
+        return this.#admit(batches);
+      },
       offer: (batches) => {
+        this.#acks.offered();
         this.#offered = this.#admit(batches).catch(() => {});
       },
     });
@@ -221,6 +231,8 @@ export class RemoteDriver implements Tenant {
       if (!this.#isLoaded || signal?.aborted) {
         await (signal ? abortable(this.#loaded, signal) : this.#loaded);
       }
+      // The lag and the last cursor depend on all acks so far.
+      this.#acks.release();
       return await this.#link.call(name, request, signal) as never;
     } catch (error) {
       throw this.#hidden(error);
@@ -236,14 +248,7 @@ export class RemoteDriver implements Tenant {
     this.#reads.set(read, admit);
     return {
       ended: this.call("read", { ...request, read }, signal),
-      settle: (ranges) => {
-        if (this.#acks.push({ ...ranges, read }) > 1) return;
-        // One answer of a sink can settle many batches. If their acks go together, the source stores a
-        // position at the end of the sink's batch, and the sink can recognise a repeat.
-        queueMicrotask(() =>
-          this.#link.notify("settled", this.#acks.splice(0))
-        );
-      },
+      settle: (ranges) => this.#acks.add({ ...ranges, read }),
       close: async (closing) => {
         this.#reads.delete(read);
         const stored = abortable(this.call("endRead", read), closing);
@@ -285,6 +290,7 @@ export class RemoteDriver implements Tenant {
       ? new ObstacleError(Code.Unavailable, reason, obstacle)
       : new ConveyorError(Code.Unavailable, reason);
     this.#link.close(this.#endedBy);
+    this.#acks.release();
     this.#worker.remove(this);
     return this.#endedBy;
   }

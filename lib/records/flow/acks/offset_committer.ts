@@ -3,6 +3,7 @@
  * records. A failed commit is repeated with the latest offsets.
  */
 import { backoffMs, resolveRetryPolicy } from "../../../base/retry.ts";
+import { onBeat } from "../../../base/scheduler.ts";
 import type { PartitionWindow } from "./partition_window.ts";
 import type { PartitionCommit } from "../ports.ts";
 import { offsetsAtOnceMax } from "../../limits.ts";
@@ -95,7 +96,7 @@ export class OffsetCommitter {
 
   #wait(ms: number): void {
     if (this.#cancelTimer || this.#inFlight.length > 0 || this.#closed) return;
-    this.#cancelTimer = this.#context.ports.scheduler.after(ms, () => {
+    this.#cancelTimer = onBeat(this.#context.ports.scheduler).after(ms, () => {
       this.#cancelTimer = undefined;
       this.#commit();
     });

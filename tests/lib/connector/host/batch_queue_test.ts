@@ -4,7 +4,7 @@ import { BatchQueue } from "../../../../lib/connector/host/batch_queue.ts";
 import { sharedMessageBytesMax } from "../../../../lib/connector/host/limits.ts";
 
 /** The router answers when `room` resolves. */
-function queueOf(room: Promise<void> = Promise.resolve()) {
+function queueOf(room: Promise<void> = Promise.resolve(), aheadBytesMax = 0) {
   const messages: string[] = [];
   const note = (name: string) => (batches: readonly { read: number }[]) => {
     messages.push(`${name} ${batches.map(({ read }) => read)}`);
@@ -12,7 +12,7 @@ function queueOf(room: Promise<void> = Promise.resolve()) {
   const queue = new BatchQueue({
     admit: (batches) => (note("admit")(batches), room),
     offer: note("offer"),
-  });
+  }, aheadBytesMax);
   const add = (read: number, size = 100) =>
     queue.add({ read, bytes: new Uint8Array(size), count: 2 }, true).admitted;
   return { queue, messages, add };
@@ -51,5 +51,19 @@ Deno.test("BatchQueue asks for no answer only if all earlier records are settled
     "offer 2",
     "admit ",
     "offer 3",
+  ]);
+});
+
+Deno.test("BatchQueue offers only a bounded number of bytes before their acks", async () => {
+  const { queue, messages, add } = queueOf(Promise.resolve(), 150);
+  for (let n = 0; n < 4; n++) await add(1);
+  queue.settled({ read: 1, first: 0n, borders: [0, 8] });
+  await add(1);
+  assertEquals(messages, [
+    "offer 1",
+    "offer 1",
+    "admit 1",
+    "admit 1",
+    "offer 1",
   ]);
 });
