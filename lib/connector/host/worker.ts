@@ -1,6 +1,8 @@
 /** The entry of a Worker in which a router runs connectors. */
 import { parentPort } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
+import { timeoutMsMax } from "../../base/limits.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
 import { DriverHost } from "./driver_host.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { loadDefinition } from "./load_driver.ts";
@@ -8,6 +10,8 @@ import type { CrashCalls, WorkerCalls } from "./worker_calls.ts";
 
 // The listener stays, because the thread would end without one.
 parentPort!.on("message", serve);
+// While one long timer runs, the timeouts of calls share a timer of the runtime.
+systemScheduler.after(timeoutMsMax, () => {});
 
 function serve(port: LinkPort): void {
   const link = new Link<WorkerCalls, CrashCalls>(port, {
