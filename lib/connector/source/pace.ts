@@ -6,17 +6,21 @@
  * A source rests only if its batches keep coming faster than its pace. If the rests collect nothing, the
  * writer probably waits for each of its records, so the source stops resting.
  */
+import type { Crowd } from "./crowd.ts";
 import { paceBurstBatches, paceOffMs, paceUselessRestsMax } from "./limits.ts";
 
 export class Pace {
   readonly #intervalMs: number;
+  readonly #crowd: Crowd;
+  readonly #source: symbol = Symbol();
   /** The time until which the batches so far would have lasted, at one for each interval. */
   #usedUntilMs = -Infinity;
   #hasRested = false;
   #uselessRests = 0;
   #offUntilMs = -Infinity;
 
-  constructor(intervalMs: number) {
+  constructor(intervalMs: number, crowd: Crowd) {
+    this.#crowd = crowd;
     this.#intervalMs = intervalMs;
   }
 
@@ -27,11 +31,14 @@ export class Pace {
       this.#uselessRests = 0;
       this.#offUntilMs = nowMs + paceOffMs;
     }
-    const burstEndMs = nowMs + paceBurstBatches * this.#intervalMs;
-    this.#usedUntilMs = this.#intervalMs +
+    const commonMs = this.#crowd.intervalMsAfter(this.#source, nowMs);
+    const intervalMs = commonMs || this.#intervalMs;
+    const burstEndMs = nowMs + paceBurstBatches * intervalMs;
+    this.#usedUntilMs = intervalMs +
       Math.min(Math.max(this.#usedUntilMs, nowMs), burstEndMs);
     const restMs = this.#usedUntilMs - burstEndMs;
     this.#hasRested = restMs >= 1 && nowMs >= this.#offUntilMs;
-    return this.#hasRested ? restMs : 0;
+    if (!this.#hasRested) return 0;
+    return commonMs ? Math.ceil(commonMs - nowMs % commonMs) : restMs;
   }
 }

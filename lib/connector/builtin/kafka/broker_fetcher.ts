@@ -7,6 +7,7 @@
 import { returnBytes } from "../../../base/byte_pool.ts";
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
+import { threadCrowd } from "../../source/crowd.ts";
 import { Pace } from "../../source/pace.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { TopicOptions } from "./definition.ts";
@@ -76,7 +77,7 @@ export class BrokerFetcher {
   /** A feed that gets messages moves to the end, so each has its turn at the start of a request. */
   readonly #feeds = new Set<Feed>();
   readonly #closing = new AbortController();
-  readonly #pace = new Pace(kafkaPaceMs);
+  readonly #pace = new Pace(kafkaPaceMs, threadCrowd);
   /** Set while messages collect at the broker. */
   #restTimer: ReturnType<typeof setTimeout> | undefined;
   #isScheduled = false;
