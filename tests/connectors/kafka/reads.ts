@@ -9,6 +9,7 @@ import {
 } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import {
+  kafkaCollectingPartitionsMax,
   kafkaDecodedBytesMax,
   kafkaLongPollMs,
 } from "../../../lib/connector/builtin/kafka/limits.ts";
@@ -142,6 +143,43 @@ export const readSituations: Situations = {
         ["new", "newer"],
       );
       assertNotEquals(records[0]!.cursor, old!.cursor);
+    },
+
+  "reads a steady stream whole, and finds a quiet partition idle meanwhile":
+    async (server) => {
+      await using drivers = new Drivers(server);
+      // The broker collects the messages of the first topic, and the source waits for those of the second.
+      for (const length of [2, kafkaCollectingPartitionsMax + 2]) {
+        const topic = `steady-${length}`, sent: string[] = [];
+        await server.createTopic(topic, length);
+        await using sink = await drivers.sink(topic);
+        const reader = drivers.reader(topic);
+        const [busy, ...quiet] = Array.from(
+          { length },
+          (_, n) => new Reading(reader, undefined, n),
+        );
+        await Promise.all(
+          quiet.map((each) => each.next().then(() => each.idle())),
+        );
+        let isIdle = false;
+        const writing = (async () => {
+          while (!isIdle) {
+            sent.push(`${sent.length}`);
+            await sink.write(sent.slice(-1));
+          }
+          await sink.write(["last"]);
+        })();
+        const found = payloadsOf(await busy!.take(50));
+        const pausing = server.produce(topic, ["rare"], 1).then(async () => {
+          assertEquals(payloadsOf(await quiet[0]!.take(1)), ["rare"]);
+          await quiet[0]!.idle();
+        }).finally(() => isIdle = true);
+        while (found.at(-1) !== "last") {
+          found.push(...payloadsOf(await busy!.take(1)));
+        }
+        await Promise.all([writing, pausing]);
+        assertEquals(found, [...sent, "last"]);
+      }
     },
 
   "shares connections and memory between partitions": async (server) => {

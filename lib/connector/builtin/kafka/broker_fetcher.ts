@@ -3,6 +3,8 @@
  * that are at their end. No partition can join a poll that the broker holds, and the broker's work
  * grows with the partitions of a poll. So the short poll has all others: partitions that are behind
  * or busy, and partitions that have missed the start of the long poll.
+ *
+ * While messages keep coming, a poll asks the broker to collect them. So the thread wakes once for a batch.
  */
 import { returnBytes } from "../../../base/byte_pool.ts";
 import { systemClock } from "../../../base/clock.ts";
@@ -18,6 +20,9 @@ import {
 } from "./fetch_request.ts";
 import {
   kafkaBusyMsPerPartition,
+  kafkaCollectedBytes,
+  kafkaCollectingPartitionsMax,
+  kafkaIdleMs,
   kafkaLongPollMs,
   kafkaPaceMs,
   kafkaPollMsPerPartition,
@@ -79,7 +84,7 @@ export class BrokerFetcher {
   readonly #closing = new AbortController();
   readonly #pace = new Pace(kafkaPaceMs, threadCrowd);
   /** Set while messages collect at the broker. */
-  #restTimer: ReturnType<typeof setTimeout> | undefined;
+  #restEndMs: number | undefined;
   #isScheduled = false;
 
   constructor(parts: FetcherParts) {
@@ -139,7 +144,6 @@ export class BrokerFetcher {
     while (feed.answers.length > 0) this.#finish(feed);
     if (this.#feeds.size > 0) return;
     this.#closing.abort();
-    clearTimeout(this.#restTimer);
     this.#long.client.close();
     this.#short.client.close();
     this.#parts.budget.cancel(this.#startPolls);
@@ -148,19 +152,22 @@ export class BrokerFetcher {
 
   /** Feeds that become ready together share a request. */
   #schedule(): void {
-    if (this.#isScheduled || this.#restTimer) return;
+    if (this.#isScheduled) return;
     this.#isScheduled = true;
-    Promise.resolve().then(() => {
-      this.#isScheduled = false;
-      if (this.#feeds.size > 0) this.#parts.budget.whenFree(this.#startPolls);
-    });
+    Promise.resolve().then(this.#whenFree);
   }
+
+  readonly #whenFree = (): void => {
+    this.#isScheduled = false;
+    if (this.#feeds.size > 0) this.#parts.budget.whenFree(this.#startPolls);
+  };
 
   readonly #startPolls = (): void => {
     if (this.#long.isRunning && this.#short.isRunning) return;
     // While memory is plentiful, the next fetch runs before the last answer is finished.
     const answersMax = this.#parts.budget.isHalfFull ? 1 : 2;
-    const busyAfterMs = systemClock.monotonicMs() -
+    const nowMs = systemClock.monotonicMs();
+    const busyAfterMs = nowMs -
       this.#feeds.size * kafkaBusyMsPerPartition;
     const quiet: Feed[] = [], others: Feed[] = [];
     for (const feed of this.#feeds) {
@@ -170,18 +177,23 @@ export class BrokerFetcher {
         feed.previousMs < busyAfterMs;
       (feed.isInLongPoll ? quiet : others).push(feed);
     }
-    if (quiet.length > 0) this.#run(this.#long, quiet);
+    if (quiet.length > 0) this.#run(this.#long, quiet, nowMs);
     if (others.length > 0 && !this.#short.isRunning) {
-      this.#run(this.#short, others);
+      this.#run(this.#short, others, nowMs);
     }
   };
 
-  async #run(poll: Poll, feeds: readonly Feed[]): Promise<void> {
+  async #run(
+    poll: Poll,
+    feeds: readonly Feed[],
+    readyMs: number,
+  ): Promise<void> {
     poll.isRunning = true;
     const asked = feeds.map(({ topic, partition, leaderEpoch, position }) => (
       { topic, partition, leaderEpoch, position }
     ));
-    const answerFor = await this.#fetch(poll, asked);
+    const restMs = Math.ceil((this.#restEndMs ?? 0) - readyMs);
+    const answerFor = await this.#fetch(poll, asked, readyMs, restMs);
     const nowMs = systemClock.monotonicMs();
     let messages = 0;
     feeds.forEach((feed, i) => {
@@ -193,7 +205,7 @@ export class BrokerFetcher {
       if (!answer || !isCurrent) return;
       feed.hasPaused ||= poll.startMs - feed.answeredMs > kafkaUnwatchedMs;
       feed.answeredMs = nowMs;
-      this.#accept(feed, answer);
+      this.#accept(feed, answer, restMs > 0);
       messages += feed.position.offset - asked[i]!.position.offset;
     });
     poll.isRunning = false;
@@ -202,29 +214,31 @@ export class BrokerFetcher {
   }
 
   #rest(messages: number, nowMs: number): void {
-    clearTimeout(this.#restTimer);
-    this.#restTimer = undefined;
-    if (this.#feeds.values().some(({ isBehind }) => isBehind)) return;
-    const restMs = this.#pace.restMsAfter(messages, nowMs);
-    if (restMs === 0) return;
-    this.#restTimer = setTimeout(() => {
-      this.#restTimer = undefined;
-      this.#schedule();
-    }, restMs);
+    this.#restEndMs = undefined;
+    for (const { isBehind } of this.#feeds) if (isBehind) return;
+    this.#restEndMs = nowMs + this.#pace.restMsAfter(messages, nowMs);
   }
 
   async #fetch(
     poll: Poll,
     asked: readonly FetchFrom[],
+    nowMs: number,
+    restMs: number,
   ): Promise<(from: FetchFrom) => Fetched | undefined> {
-    const { address, fetchBytes } = this.#parts;
-    const earlyMs = poll.startMs + asked.length * kafkaPollMsPerPartition -
-      systemClock.monotonicMs();
+    const { address, fetchBytes } = this.#parts, { client } = poll;
+    const collects = restMs > 0 && asked.length <= kafkaCollectingPartitionsMax;
+    const earlyMs = collects ? 0 : Math.max(
+      restMs,
+      poll.startMs + asked.length * kafkaPollMsPerPartition - nowMs,
+    );
     if (earlyMs >= 1) await pause(earlyMs, this.#closing.signal);
     poll.startMs = systemClock.monotonicMs();
     try {
-      return await fetchPartitions(await poll.client.connectionTo(address), {
-        waitMs: poll.waitMs,
+      const connection = client.readyConnection(address) ??
+        await client.connectionTo(address);
+      return await fetchPartitions(connection, {
+        waitMs: collects ? restMs : poll.waitMs,
+        bytesMin: collects ? kafkaCollectedBytes : 1,
         bytesMax: fetchBytes(),
         partitions: asked,
       });
@@ -233,19 +247,20 @@ export class BrokerFetcher {
     }
   }
 
-  #accept(feed: Feed, answer: Fetched): void {
+  #accept(feed: Feed, answer: Fetched, hasRested: boolean): void {
     if (answer.kind === "messages") {
       this.#parts.budget.add(answer.bytes.length);
       feed.position = answer.next;
       feed.isBehind = answer.next.offset < answer.endOffset;
       feed.previousMs = feed.lastMs;
-      feed.lastMs = systemClock.monotonicMs();
+      feed.lastMs = feed.answeredMs;
       this.#feeds.delete(feed);
       this.#feeds.add(feed);
     } else if (answer.kind === "nothing") {
       feed.isBehind = feed.position.offset < answer.endOffset;
       // Thousands of idle reads must not wake after each poll.
       if (feed.isBehind || feed.last === "nothing") return;
+      if (hasRested && feed.answeredMs - feed.lastMs < kafkaIdleMs) return;
     }
     feed.last = answer.kind;
     feed.answers.push(answer);

@@ -11,13 +11,17 @@ export class ByteBudget {
     this.#bytesMax = bytesMax;
   }
 
+  get hasRoom(): boolean {
+    return this.#bytes < this.#bytesMax;
+  }
+
   get isHalfFull(): boolean {
     return 2 * this.#bytes >= this.#bytesMax;
   }
 
   /** Runs `work` as soon as there is room, in the order of the calls. A function waits only once. */
   whenFree(work: () => void): void {
-    if (this.#bytes < this.#bytesMax) work();
+    if (this.hasRoom) work();
     else this.#waiting.add(work);
   }
 
@@ -32,7 +36,7 @@ export class ByteBudget {
   free(bytes: number): void {
     this.#bytes -= bytes;
     for (const work of this.#waiting) {
-      if (this.#bytes >= this.#bytesMax) return;
+      if (!this.hasRoom) return;
       this.#waiting.delete(work);
       work();
     }

@@ -1,7 +1,7 @@
 /** Kafka's retention counts from the time of a message. So a message with an old time can be deleted unread. */
 import { systemClock } from "../../../base/clock.ts";
 import type { Log } from "../../../base/log.ts";
-import { kafkaFreshMs, kafkaPatternTopicsMax } from "./limits.ts";
+import { kafkaPatternTopicsMax } from "./limits.ts";
 import { settingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
 
@@ -17,20 +17,18 @@ export class ExpiryWarnings {
   /** Warns once for each topic that gets a message with an expired time. Never rejects. */
   async check(
     client: TopicClient,
-    messages: readonly (readonly [topic: string, timeMs: number])[],
+    topic: string,
+    timeMs: number,
   ): Promise<void> {
     const known = this.#retentionsMs, nowMs = systemClock.nowMs();
     if (known.size > kafkaPatternTopicsMax) known.clear();
-    for (const [topic, timeMs] of messages) {
-      if (nowMs - timeMs < kafkaFreshMs) continue;
-      if (!known.has(topic)) known.set(topic, await retentionOf(client, topic));
-      if (nowMs - timeMs <= known.get(topic)!) continue;
-      known.set(topic, Infinity);
-      this.#log.warn(
-        'Kafka may delete new messages at once, as their time is older than "retention.ms": set timestamp: now',
-        { topic, time: new Date(timeMs).toJSON() },
-      );
-    }
+    if (!known.has(topic)) known.set(topic, await retentionOf(client, topic));
+    if (nowMs - timeMs <= known.get(topic)!) return;
+    known.set(topic, Infinity);
+    this.#log.warn(
+      'Kafka may delete new messages at once, as their time is older than "retention.ms": set timestamp: now',
+      { topic, time: new Date(timeMs).toJSON() },
+    );
   }
 }
 

@@ -28,6 +28,8 @@ import {
 export interface FetchRequest {
   /** The broker holds the request for this time, if no partition has messages. */
   readonly waitMs: number;
+  /** It also holds the request while the messages have fewer bytes. @default 1 */
+  readonly bytesMin?: number;
   readonly bytesMax: number;
   /** The broker fills its answer in this order, but with the partitions of a topic together. */
   readonly partitions: readonly FetchFrom[];
@@ -132,11 +134,11 @@ const offsetOutOfRange = 1;
 
 function writeRequest(
   out: FieldWriter,
-  { waitMs, bytesMax }: FetchRequest,
+  { waitMs, bytesMin = 1, bytesMax }: FetchRequest,
   topics: ByTopic<FetchFrom>,
 ): FieldWriter {
   const { version } = out.api;
-  out.int32(notAReplica).int32(waitMs).int32(1).int32(bytesMax).int8(
+  out.int32(notAReplica).int32(waitMs).int32(bytesMin).int32(bytesMax).int8(
     readCommitted,
   );
   if (version >= 11) out.int32(0).int32(-1); // No session.

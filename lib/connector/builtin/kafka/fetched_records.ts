@@ -103,11 +103,11 @@ export class FetchedRecords {
     { bytes, length, next, aborted }: FetchedMessages,
     from: Position,
   ): void {
-    this.#batches = viewOf(bytes.subarray(0, length));
+    this.#batches = new DataView(bytes.buffer, bytes.byteOffset, length);
     this.#nextHead = 0;
     this.#fromOffset = from.offset;
     this.#aborted = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset);
-    this.#aborting.clear();
+    if (this.#aborting.size > 0) this.#aborting.clear();
     this.#unreported = next;
   }
 
@@ -133,7 +133,10 @@ export class FetchedRecords {
       this.#unreported = undefined;
       this.#batches = noView;
     }
-    if (this.#left === 0) [this.#bytes, this.#view] = [noBytes, noView];
+    if (this.#left === 0) {
+      this.#bytes = noBytes;
+      this.#view = noView;
+    }
     if (batch.count > 0) {
       this.mark = offsets.markAt(batch.count - 1);
       const cursorAfter = cursors(this.#origin, this.#epoch, offsets);

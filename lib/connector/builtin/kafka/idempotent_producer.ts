@@ -11,14 +11,18 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import type { Connections } from "../../connection/pool.ts";
-import type { Session, SessionCall } from "../../connection/session_writer.ts";
+import type { SessionCall } from "../../connection/session_writer.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import { encodingFault } from "../../sink/write_encoded.ts";
 import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import type { ExpiryWarnings } from "./expiry_warnings.ts";
-import { kafkaCutsMax, kafkaRetryMs, kafkaSpareBytesMax } from "./limits.ts";
+import {
+  kafkaCutsMax,
+  kafkaFreshMs,
+  kafkaRetryMs,
+  kafkaSpareBytesMax,
+} from "./limits.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
 import { initProducerId } from "./requests.ts";
@@ -56,14 +60,12 @@ export const refusals: readonly string[] = [
 /** Errors about the producer. The next producer does not have them. */
 const producerFaults = /PRODUCER|SEQUENCE/;
 
-export class IdempotentProducer implements Session {
+export class IdempotentProducer {
   readonly #options: SinkOptions;
-  readonly #clients: Connections<TopicClient>;
   /** Borrowed for the present write. The producer outlives it, because a broker keeps state for each new one. */
   #client!: TopicClient;
   readonly #topics: SinkTopics;
   readonly #expiry: ExpiryWarnings;
-  readonly #closing = new AbortController();
   /** The next sequence number of each partition. */
   readonly #sequences = new Map<string, number>();
   /** The memory for the messages of a batch. */
@@ -74,97 +76,88 @@ export class IdempotentProducer implements Session {
     options: SinkOptions,
     topics: SinkTopics,
     expiry: ExpiryWarnings,
-    clients: Connections<TopicClient>,
   ) {
     this.#options = options;
     this.#topics = topics;
     this.#expiry = expiry;
-    this.#clients = clients;
   }
 
-  write(batch: BatchView, call: SessionCall): Promise<void> {
-    const startMs = systemClock.monotonicMs(), { timeoutMs } = call;
-    return this.#clients.use((client) => {
-      client.serve(this.#options);
-      this.#client = client;
-      return this.#write(batch, call, startMs);
-    }, {
-      timeoutMs,
-      signal: this.#closing.signal,
-      lateCode: Code.DeadlineExceeded,
-    });
-  }
-
-  async #write(
+  /** It ends early if the client is closed. */
+  async write(
+    client: TopicClient,
     batch: BatchView,
     call: SessionCall,
-    startMs: number,
   ): Promise<void> {
     // Giving up before the timeout lets the stage report the broker's reason.
-    const lastTryMs = startMs + call.timeoutMs - 2 * kafkaRetryMs;
+    const lastTryMs = systemClock.monotonicMs() + call.timeoutMs -
+      2 * kafkaRetryMs;
+    client.serve(this.#options);
+    this.#client = client;
     if (!this.#identity) this.#topics.forget();
-    const targets = await this.#topics.targetsOf(batch, this.#client, call);
+    const targets = await this.#topics.targetsOf(batch, client, call);
     this.#identity ??= await this.#newIdentity();
-    this.#buffer.length = 0;
-    const messages = new OutgoingMessages(
-      batch,
-      this.#options,
-      systemClock.nowMs(),
-      this.#buffer,
-    );
-    let backlogs = targets.flatMap((target) =>
-      backlogsOf(target, batch, messages, call)
-    );
-    await this.#expiry.check(
-      this.#client,
-      backlogs.map((
-        { topic, chunks },
-      ) => [topic.name, messages.timesMs[chunks[0]![0]!]!]),
-    );
-    // Only this producer's numbers keep a broker from appending a late chunk.
-    using ending = new DisposableStack();
-    ending.defer(() => {
+    const nowMs = systemClock.nowMs(), out = this.#buffer;
+    out.length = 0;
+    const messages = new OutgoingMessages(batch, this.#options, nowMs, out);
+    let backlogs: Backlog[] = [];
+    for (const target of targets) {
+      addBacklogs(backlogs, target, batch, messages, call);
+    }
+    for (const { topic, chunks } of backlogs) {
+      const timeMs = messages.timesMs[chunks[0]![0]!]!;
+      if (nowMs - timeMs < kafkaFreshMs) continue;
+      await this.#expiry.check(client, topic.name, timeMs);
+    }
+    try {
+      while (backlogs.length > 0) {
+        await this.#sendToLeaders(backlogs, messages, call);
+        backlogs = backlogs.filter(hasChunks);
+        if (backlogs.length > 0) await this.#recover(backlogs, call, lastTryMs);
+      }
+    } catch (error) {
+      // Only this producer's numbers keep a broker from appending a late chunk.
       if (backlogs.some(({ isUnanswered }) => isUnanswered)) {
         call.lostAnswer?.();
       }
-    });
-    while (backlogs.length > 0) {
-      const byLeader = Map.groupBy(
-        backlogs,
-        ({ topic, partition }) => topic.leaders[partition]?.address,
-      );
-      await Promise.all(
-        Array.from(
-          byLeader,
-          ([address, led]) => this.#send(address, led, messages, call),
-        ),
-      );
-      backlogs = backlogs.filter(({ chunks }) => chunks.length > 0);
-      const fatal = backlogs.find(({ fatal }) => fatal)?.fatal;
-      if (fatal) throw fatal;
-      const failed = backlogs.find(({ failure }) => failure);
-      if (!failed) continue;
-      if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
-        const fault = this.#fault(failed, failed.failure);
-        const isSlow = failed.isInDoubt &&
-          silenceOf(failed.failure) === "late";
-        throw isSlow
-          ? new ConveyorError(Code.DeadlineExceeded, fault.message)
-          : fault;
-      }
-      await call.checkLease?.();
-      await this.#beforeRetry(backlogs);
+      throw error;
     }
-    if (this.#buffer.length > kafkaSpareBytesMax) this.#buffer.free();
+    if (out.length > kafkaSpareBytesMax) out.free();
   }
 
-  close(): void {
-    this.#closing.abort();
+  #sendToLeaders(
+    backlogs: readonly Backlog[],
+    messages: OutgoingMessages,
+    call: SessionCall,
+  ): Promise<unknown> {
+    if (backlogs.length === 1) return this.#send(backlogs, messages, call);
+    const byLeader = Map.groupBy(backlogs, leaderAddress).values();
+    return Promise.all(byLeader.map((led) => this.#send(led, messages, call)));
+  }
+
+  /** Throws if the write must end. Otherwise it prepares the next round. */
+  async #recover(
+    backlogs: readonly Backlog[],
+    call: SessionCall,
+    lastTryMs: number,
+  ): Promise<void> {
+    const fatal = backlogs.find(({ fatal }) => fatal)?.fatal;
+    if (fatal) throw fatal;
+    const failed = backlogs.find(({ failure }) => failure);
+    if (!failed) return;
+    if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
+      const fault = this.#fault(failed, failed.failure);
+      const isSlow = failed.isInDoubt && silenceOf(failed.failure) === "late";
+      throw isSlow
+        ? new ConveyorError(Code.DeadlineExceeded, fault.message)
+        : fault;
+    }
+    await call.checkLease?.();
+    await this.#beforeRetry(backlogs);
   }
 
   /** Pauses, and looks for new leaders. */
   async #beforeRetry(backlogs: readonly Backlog[]): Promise<void> {
-    await pause(kafkaRetryMs, this.#closing.signal);
+    await pause(kafkaRetryMs, this.#client.closing);
     const names = [...new Set(backlogs.map(({ topic }) => topic.name))];
     const found = await this.#topics.renew(names, this.#client).catch(
       (error) => {
@@ -185,22 +178,22 @@ export class IdempotentProducer implements Session {
     return brokerFault({ ...this.#options, topic: topic.name }, error);
   }
 
-  /** A broker that has just started must first get a block of ids. `close` ends the wait. */
+  /** A broker that has just started must first get a block of ids. */
   async #newIdentity(): Promise<Identity> {
     for (;;) {
       const identity = await askForIdentity(this.#client, this.#options);
       if (identity) return identity;
-      await pause(kafkaRetryMs, this.#closing.signal);
+      await pause(kafkaRetryMs, this.#client.closing);
     }
   }
 
-  /** Sends the first chunk of each backlog in one request. */
+  /** Sends the first chunk of each backlog in one request. They have the same leader. */
   async #send(
-    address: string | undefined,
     backlogs: readonly Backlog[],
     messages: OutgoingMessages,
     call: SessionCall,
   ): Promise<void> {
+    const address = leaderAddress(backlogs[0]!);
     const chunks = backlogs.map(({ topic, partition, key, chunks }) => ({
       topic: topic.name,
       partition,
@@ -235,7 +228,8 @@ export class IdempotentProducer implements Session {
       }
       return;
     }
-    const byKey = new Map(backlogs.map((each) => [each.key, each]));
+    const byKey = new Map<string, Backlog>();
+    for (const each of backlogs) byKey.set(each.key, each);
     for (const answer of answers) {
       this.#apply(answer, byKey.get(keyOf(answer.topic, answer.index))!, call);
     }
@@ -295,12 +289,13 @@ export async function askForIdentity(
   if (!error.canRetry) throw brokerFault(options, error);
 }
 
-function backlogsOf(
+function addBacklogs(
+  all: Backlog[],
   [topic, records]: Target,
   batch: BatchView,
   messages: OutgoingMessages,
   { refuse }: SessionCall,
-): Backlog[] {
+): void {
   const backlogs = new Map<number, Backlog>();
   for (let n = 0, count = records?.length ?? batch.count; n < count; n++) {
     const i = records ? records[n]! : n;
@@ -316,7 +311,15 @@ function backlogsOf(
       refuse(i, encodingFault(error));
     }
   }
-  return [...backlogs.values()];
+  backlogs.forEach((each) => all.push(each));
+}
+
+function hasChunks({ chunks }: Backlog): boolean {
+  return chunks.length > 0;
+}
+
+function leaderAddress({ topic, partition }: Backlog): string | undefined {
+  return topic.leaders[partition]?.address;
 }
 
 function keyOf(topic: string, partition: number): string {

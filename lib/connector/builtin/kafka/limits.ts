@@ -11,6 +11,12 @@ export const kafkaLongPollMs = 2_000;
 export const kafkaShortPollMs = 20;
 /** Time between the fetches from a broker whose messages keep coming. A partition that is behind does not wait. */
 export const kafkaPaceMs = 30;
+/** Bytes of messages at which the broker ends that time early. */
+export const kafkaCollectedBytes = 512 * 1024;
+/** Partitions of a fetch that waits for that time at the broker, which checks all at each write. With more, the source waits. */
+export const kafkaCollectingPartitionsMax = 64;
+/** Time without messages after which a partition counts as idle while others are busy. */
+export const kafkaIdleMs = 1_000;
 /** Least time between two fetches of a connection. It grows with their partitions, as the work does. */
 export const kafkaPollMsPerPartition = 0.02;
 /** A partition that gets messages twice in this time, for each of its broker's partitions, is busy. */

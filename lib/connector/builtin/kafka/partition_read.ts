@@ -189,7 +189,10 @@ export class PartitionRead {
           }
           records.load(answer, position);
           position = answer.next;
-          yield* this.#decoded(records);
+          while (records.hasNext && !this.#isClosed) {
+            yield this.#inTurn(records);
+            if (records.openBytes === 0) this.#hold(0);
+          }
           if (position.offset >= this.#endOffset) return;
           break;
         case "missing": {
@@ -207,15 +210,11 @@ export class PartitionRead {
     }
   }
 
-  async *#decoded(records: FetchedRecords): AsyncGenerator<ReadEvent> {
-    while (records.hasNext && !this.#isClosed) {
-      // An open batch keeps its memory. If it waited for more, all reads could wait for each other.
-      yield records.openBytes > 0 ? this.#next(records) : this.#inTurn(records);
-      if (records.openBytes === 0) this.#hold(0);
+  #inTurn(records: FetchedRecords): ReadEvent | Promise<ReadEvent> {
+    // An open batch keeps its memory. If it waited for more, all reads could wait for each other.
+    if (records.openBytes > 0 || this.#parts.decoded.hasRoom) {
+      return this.#next(records);
     }
-  }
-
-  #inTurn(records: FetchedRecords): Promise<ReadEvent> {
     return new Promise((resolve) => {
       this.#decode = () => {
         // This closure reaches the event, which an idle read must not keep in memory.

@@ -1,8 +1,13 @@
 /** Writes records to a topic. A record is written when all in-sync replicas have it. */
+import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, hasCode } from "../../../base/errors.ts";
 import { brokerConnectionsMax } from "../../connection/limits.ts";
-import { joinPool, type Pool } from "../../connection/pool.ts";
-import { sessionWriter } from "../../connection/session_writer.ts";
+import {
+  type Connections,
+  joinPool,
+  type Pool,
+} from "../../connection/pool.ts";
+import { type Session, sessionWrite } from "../../connection/session_writer.ts";
 import { Shared } from "../../connection/shared.ts";
 import type { SinkDriver } from "../../contract.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -38,15 +43,21 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
         max: brokerConnectionsMax,
       },
     );
-    const writer = sessionWriter(
-      server,
-      () => new IdempotentProducer(options, topics, expiry, clients),
-      Code.DeadlineExceeded,
+    const idle: IdempotentProducer[] = [];
+    const sessionOn = (client: TopicClient): Pick<Session, "write"> => ({
+      async write(batch, call) {
+        const producer = idle.pop() ??
+          new IdempotentProducer(options, topics, expiry);
+        await producer.write(client, batch, call);
+        // A producer that has failed is not used again.
+        idle.push(producer);
+      },
+    });
+    const write = throttle.around(
+      sessionWrite(withWholeTime(clients), sessionOn, Code.DeadlineExceeded),
     );
-    const write = throttle.around(writer.write);
     return {
-      close: async () =>
-        void await Promise.all([writer.close!(), clients.close()]),
+      close: clients.close,
       write: (batch, call) =>
         write(batch, call).catch((error) => {
           // Records of other partitions can pass while one broker is silent. That proves nothing.
@@ -59,6 +70,23 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     };
   },
 });
+
+/** Only its own retries cause no duplicate, so a producer gets all the time of its call, also on a spare connection. */
+function withWholeTime(
+  { use, close }: Connections<TopicClient>,
+): Connections<TopicClient> {
+  return {
+    close,
+    use(work, call) {
+      const endMs = systemClock.monotonicMs() + call.timeoutMs;
+      return use(
+        (client) =>
+          work(client, { timeoutMs: endMs - systemClock.monotonicMs() }),
+        call,
+      );
+    },
+  };
+}
 
 /** If the records name the topics, only the brokers and the login can be checked. */
 async function check(options: SinkOptions): Promise<readonly string[]> {

@@ -56,6 +56,10 @@ export class TopicClient {
     this.#options = options;
   }
 
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
   }

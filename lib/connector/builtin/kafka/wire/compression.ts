@@ -1,9 +1,13 @@
 /** The compressions of a batch of messages. */
-import { gunzipSync, gzip, zstdCompressSync } from "node:zlib";
+import {
+  gunzipSync,
+  gzip,
+  zstdCompressSync,
+  zstdDecompressSync,
+} from "node:zlib";
 import { ByteReader } from "../../../../formats/byte_reader.ts";
 import { lz4Frame, unlz4Frames } from "../../../../formats/lz4.ts";
 import { snappy, unsnappy } from "../../../../formats/snappy.ts";
-import { unzstd } from "../../../../formats/zstd.ts";
 import { joined } from "../../../connection/node_buffer.ts";
 
 interface Codec {
@@ -27,10 +31,8 @@ export const codecs: Record<typeof compressions[number], Codec> = {
   },
   snappy: { pack: snappy, unpack: unsnappyBlocks },
   lz4: { pack: lz4Frame, unpack: unlz4Frames },
-  zstd: {
-    pack: zstdCompressSync,
-    unpack: (bytes) => unzstd(bytes, bytesMax, 4 * bytes.length),
-  },
+  // It accepts data that is cut off. The batch then has too few messages, which its reader notices.
+  zstd: { pack: zstdCompressSync, unpack: zstdDecompressSync },
 };
 
 /** Java's client writes a head of 16 bytes, and blocks with their sizes. Other clients write one block. */

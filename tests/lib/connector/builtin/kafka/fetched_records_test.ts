@@ -152,3 +152,11 @@ Deno.test("FetchedRecords names a damaged batch, and never reads beyond it", () 
     }
   }
 });
+
+Deno.test("FetchedRecords names a compressed batch that is cut off", () => {
+  for (const compression of ["gzip", "snappy", "lz4", "zstd"] as const) {
+    const cut = stored(7, [{}, {}, {}], { compression }).subarray(0, -6);
+    cut.writeInt32BE(cut.length - batchAt.leaderEpoch, batchAt.length);
+    assertThrows(() => eventsOf([cut]), Error, "the batch at offset 7");
+  }
+});
