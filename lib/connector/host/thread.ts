@@ -33,6 +33,9 @@ export function startThread(
   const program = encodeURIComponent(`import ${JSON.stringify(entry)};`);
   const thread = new NodeWorker(new URL(`data:text/javascript,${program}`), {
     name: setup.name,
+    // If the parent is a Worker, Deno would hold its first message for 0.5 s.
+    workerData: setup.port,
+    transferList: [setup.port as never],
     // Libraries take passwords and hosts from the environment. A connector gets only its options.
     env: {},
     resourceLimits: {
@@ -45,7 +48,6 @@ export function startThread(
     "exit",
     (code) => failed(`its thread ended with exit code ${code}`),
   );
-  thread.postMessage(setup.port, [setup.port as never]);
   return thread;
 }
 

@@ -1,5 +1,5 @@
 /** The entry of a Worker in which a router runs connectors. */
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
 import { timeoutMsMax } from "../../base/limits.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
@@ -8,10 +8,11 @@ import { Link, type LinkPort } from "./link.ts";
 import { loadDefinition } from "./load_driver.ts";
 import type { CrashCalls, WorkerCalls } from "./worker_calls.ts";
 
-// The listener stays, because the thread would end without one.
-parentPort!.on("message", serve);
+// The thread would end without a listener.
+parentPort!.on("message", () => {});
 // While one long timer runs, the timeouts of calls share a timer of the runtime.
 systemScheduler.after(timeoutMsMax, () => {});
+serve(workerData);
 
 function serve(port: LinkPort): void {
   const link = new Link<WorkerCalls, CrashCalls>(port, {

@@ -2,7 +2,7 @@
  * The entry of a `ResultThread`. It copies each result into a temporary table first. So the file is locked
  * only for that time, however slow the pipeline is, and a sink can write to the same file.
  */
-import { parentPort, workerData } from "node:worker_threads";
+import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import type { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { DataType } from "../../../../table/data_type.ts";
 import type { StageContext } from "../../../contract.ts";
@@ -27,6 +27,14 @@ interface Setup
   /** The FROM clause with the user's query. */
   readonly from: string;
 }
+
+export interface ThreadData {
+  /** For calls and answers. */
+  readonly port: MessagePort;
+  readonly stop: Int32Array;
+}
+
+const { port, stop }: ThreadData = workerData;
 
 export interface Call {
   readonly name: keyof Result;
@@ -171,7 +179,7 @@ export class Result {
         (text) => exactNumber(text as string)!,
       );
       database.define(pulseFunction, (_) => {
-        if (Atomics.load(workerData, 0)) throw new Error("the read has ended");
+        if (Atomics.load(stop, 0)) throw new Error("the read has ended");
         return null;
       });
       return work(database);
@@ -181,20 +189,23 @@ export class Result {
 
 const result = new Result();
 
+// The thread would end without a listener.
+parentPort!.on("message", () => {});
+
 // `null` asks for the end of the thread, and confirms that no statement runs.
-parentPort!.on("message", async (call: Call | null) => {
+port.on("message", async (call: Call | null) => {
   if (call === null) {
     result.close();
-    return parentPort!.postMessage(null);
+    return port.postMessage(null);
   }
   try {
     const value = await Reflect.apply(result[call.name], result, call.values);
     const moved = value instanceof Uint8Array
       ? [value.buffer as ArrayBuffer]
       : [];
-    parentPort!.postMessage({ value } satisfies Answer, moved);
+    port.postMessage({ value } satisfies Answer, moved);
   } catch (error) {
     const { code, message } = result.fault(error);
-    parentPort!.postMessage({ code, message } satisfies Answer);
+    port.postMessage({ code, message } satisfies Answer);
   }
 });

@@ -2,15 +2,16 @@
  * A thread for the statements of a query source. A sort or a sum can block SQLite's caller for minutes, and
  * the stages of a Worker share their thread. It takes one call at a time.
  */
-import { Worker } from "node:worker_threads";
+import { MessageChannel, Worker } from "node:worker_threads";
 import { Code, ConveyorError, messageOf } from "../../../../base/errors.ts";
 import { sqliteThreadYoungMib } from "../limits.ts";
-import type { Answer, Call, Result } from "./result.ts";
+import type { Answer, Call, Result, ThreadData } from "./result.ts";
 
 export class ResultThread {
   /** True if the thread takes no further call. */
   hasEnded = false;
-  readonly #worker: Worker;
+  /** Deno would hold the first message on the thread's own port for 0.5 s, because its parent is a Worker. */
+  readonly #channel = new MessageChannel();
   /** The thread reads this flag while a statement runs. */
   readonly #stop = new Int32Array(new SharedArrayBuffer(4));
   #answer: PromiseWithResolvers<unknown> | undefined;
@@ -19,20 +20,25 @@ export class ResultThread {
     const entry = new URL("./result.ts", import.meta.url);
     // Such a thread cannot start from a remote URL, but it can import one.
     const program = encodeURIComponent(`import ${JSON.stringify(entry)};`);
-    this.#worker = new Worker(new URL(`data:text/javascript,${program}`), {
+    const { port1, port2: port } = this.#channel;
+    const worker = new Worker(new URL(`data:text/javascript,${program}`), {
       env: {},
-      workerData: this.#stop,
+      workerData: { port, stop: this.#stop } satisfies ThreadData,
+      transferList: [port],
       resourceLimits: { maxYoungGenerationSizeMb: sqliteThreadYoungMib },
     }).on("error", (error) => this.end(messageOf(error)))
-      .on("exit", () => this.end())
-      .on("message", (answer: Answer | null) => {
-        if (answer === null) return void this.#worker.terminate();
-        if ("value" in answer) this.#answer?.resolve(answer.value);
-        else {this.#answer?.reject(
-            new ConveyorError(answer.code, answer.message),
-          );}
-        this.#answer = undefined;
+      .on("exit", () => {
+        this.end();
+        port1.close();
       });
+    port1.on("message", (answer: Answer | null) => {
+      if (answer === null) return void worker.terminate();
+      if ("value" in answer) this.#answer?.resolve(answer.value);
+      else {this.#answer?.reject(
+          new ConveyorError(answer.code, answer.message),
+        );}
+      this.#answer = undefined;
+    });
   }
 
   get isBusy(): boolean {
@@ -45,7 +51,7 @@ export class ResultThread {
   ): Promise<Awaited<ReturnType<Result[Name]>>> {
     const answer = this.#answer = Promise.withResolvers();
     if (this.hasEnded) this.end();
-    else this.#worker.postMessage({ name, values });
+    else this.#channel.port1.postMessage({ name, values });
     return answer.promise as Promise<Awaited<ReturnType<Result[Name]>>>;
   }
 
@@ -57,6 +63,6 @@ export class ResultThread {
     if (this.hasEnded) return;
     this.hasEnded = true;
     Atomics.store(this.#stop, 0, 1);
-    this.#worker.postMessage(null);
+    this.#channel.port1.postMessage(null);
   }
 }
