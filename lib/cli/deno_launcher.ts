@@ -1,6 +1,6 @@
 /**
  * Starts this program again under Deno. npm starts every program with Node.js, but a router needs
- * Deno.
+ * Deno. This file runs before core-js is loaded.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
