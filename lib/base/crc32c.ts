@@ -55,12 +55,16 @@ function effectOf(word: number, more: number): number {
 /** Row n has the effect of each byte on the checksum if n more bytes follow it. */
 function makeTable(): Int32Array {
   const made = new Int32Array(stride * 256);
-  for (let at = 0; at < made.length; at++) {
-    let crc = at < 256 ? at : made[at - 256]!;
+  for (let at = 0; at < 256; at++) {
+    let crc = at;
     for (let bit = 0; bit < 8; bit++) {
       crc = crc & 1 ? crc >>> 1 ^ polynomial : crc >>> 1;
     }
     made[at] = crc;
+  }
+  for (let at = 256; at < made.length; at++) {
+    const crc = made[at - 256]!;
+    made[at] = made[crc & 255]! ^ crc >>> 8;
   }
   return made;
 }

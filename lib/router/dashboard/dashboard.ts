@@ -19,7 +19,6 @@ import { LiveStreams } from "./live_streams.ts";
 import { Logins, type LoginsParts, requireOwnOrigin } from "./logins.ts";
 import { pageFiles } from "./page_files.ts";
 import { passingRecords } from "./passing_records.ts";
-import { pipelineText } from "./pipeline_text.ts";
 import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
 import { Survey } from "./survey.ts";
@@ -136,9 +135,11 @@ export class Dashboard {
       case "POST /api/pause":
       case "POST /api/resume":
         return json(await this.#switch(pathname, search, session()));
-      case "GET /api/file":
+      case "GET /api/file": {
         requireFileReader(session());
+        const { pipelineText } = await import("./pipeline_text.ts");
         return json(pipelineText(this.#state, new Query(search)));
+      }
       case "GET /api/letters":
       case "GET /api/download":
       case "POST /api/replay":

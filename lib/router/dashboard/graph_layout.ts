@@ -2,7 +2,6 @@
  * Lays out the graph of a pipeline with dagre. The browser cannot do this, because the router may
  * lack the permission to read and serve the files of the library.
  */
-import { Graph, layout } from "@dagrejs/dagre";
 import { nextTurn } from "../../base/pause.ts";
 import { drawnEdgesMax, graphPixelsMax } from "./limits.ts";
 import type { EdgeRow, Layout, Position } from "./types.ts";
@@ -66,6 +65,7 @@ async function arrange(
 ): Promise<Layout> {
   // Other work runs between the layouts of an overview.
   await nextTurn();
+  const { Graph, layout } = await import("@dagrejs/dagre");
   const graph = new Graph();
   graph.setGraph({
     rankdir: isDownwards ? "TB" : "LR",

@@ -61,10 +61,14 @@ Deno.test("once runs its router without gRPC, protobufjs, the public services an
   );
 });
 
-Deno.test("a router starts without protobufjs and YAML", () => {
+Deno.test("a router starts without protobufjs, YAML and dagre", () => {
   assertNone(
-    loadedBy("server.ts", "lib/router/router_server.ts"),
-    /^protobufjs|^yaml$/,
+    loadedBy(
+      "server.ts",
+      "lib/router/router_server.ts",
+      "lib/router/dashboard/dashboard.ts",
+    ),
+    /^protobufjs|^yaml$|dagre/,
   );
 });
 
