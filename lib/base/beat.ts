@@ -1,6 +1,6 @@
 /**
  * Runs the periodic work of a thread at common times. To wake a thread costs much more CPU time than
- * most such work, and writes that start together share one flush of the disk.
+ * most such work, and writes that start together share one flush of the disk. All threads have the same beats.
  */
 import type { Clock } from "./clock.ts";
 import { beatMs } from "./limits.ts";
@@ -15,6 +15,8 @@ interface Due {
 export class Beat {
   readonly #after: After;
   readonly #clock: Clock;
+  /** Each thread has its own monotonic clock. With this added, their beats fall together. */
+  readonly #phaseMs: number;
   /** By the time of the beat. */
   readonly #due: Map<number, Due> = new Map();
   /** The time of the latest beat. Its timer can end a moment before the clock shows that time. */
@@ -23,12 +25,13 @@ export class Beat {
   constructor(after: After, clock: Clock) {
     this.#after = after;
     this.#clock = clock;
+    this.#phaseMs = (clock.nowMs() - clock.monotonicMs()) % beatMs;
   }
 
   /** Runs `work` at the last beat within `ms`. A time shorter than a beat gets its own timer. */
   after(ms: number, work: () => void): () => void {
     if (ms < beatMs) return this.#after(ms, work);
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs() + this.#phaseMs;
     const isEarly = this.#latestMs > nowMs && this.#latestMs < nowMs + beatMs;
     const endMs = (isEarly ? this.#latestMs : nowMs) + ms;
     const atMs = Math.floor(endMs / beatMs) * beatMs;

@@ -42,3 +42,17 @@ Deno.test("Beat keeps a short time, and neither runs nor wakes for canceled work
   time.pass(1_000);
   assertEquals([runs, wakes], [["short", "kept"], [30, 200]]);
 });
+
+Deno.test("Beat has the same times in threads that began at different times", () => {
+  const time = new VirtualTime(), runs = new Set<number>();
+  for (const ageMs of [0, 70, 1_130]) {
+    const clock = {
+      nowMs: () => time.nowMs(),
+      monotonicMs: () => time.monotonicMs() + ageMs,
+    };
+    new Beat((ms, work) => time.after(ms, work), clock)
+      .after(400, () => runs.add(time.monotonicMs()));
+  }
+  time.pass(1_000);
+  assertEquals(runs.size, 1);
+});
