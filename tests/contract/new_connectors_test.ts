@@ -27,17 +27,20 @@ testOrSkip(
           !/^(\.git|dist|node_modules)$/.test(path.slice(root.length)),
       });
       for (const name of names) addConnector(copy, name);
+      // This step of `deno task options` lists their limits.
+      await runDeno(copy, "run", "tests/fixtures/manual/reference_pages.ts");
 
       await t.step("keeps the rules of the tree", async () => {
-        await runTests(
+        await runDeno(
           copy,
+          "test",
           "tests/architecture_test.ts",
           "tests/contract/connectors_test.ts",
         );
       });
       await t.step("passes the acceptance suite", async () => {
         const runs = names.map((name) =>
-          runTests(copy, `tests/contract/connectors/${name}_test.ts`)
+          runDeno(copy, "test", `tests/contract/connectors/${name}_test.ts`)
         );
         await Promise.allSettled(runs);
         for (const run of runs) {
@@ -74,12 +77,13 @@ function addConnector(copy: string, name: string): void {
 }
 
 /** Runs test files in the copy, and returns their output. */
-async function runTests(
+async function runDeno(
   copy: string,
+  tool: "run" | "test",
   ...files: readonly string[]
 ): Promise<string> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["test", "-A", "--quiet", "--no-check", ...files],
+    args: [tool, "-A", "--quiet", "--no-check", ...files],
     cwd: copy,
     env: { NO_COLOR: "1" },
   }).output();
