@@ -8,6 +8,7 @@ import {
 import { ByteReader } from "../../../../formats/byte_reader.ts";
 import { lz4Frame, unlz4Frames } from "../../../../formats/lz4.ts";
 import { snappy, unsnappy } from "../../../../formats/snappy.ts";
+import { unzstd } from "../../../../formats/zstd.ts";
 import { joined } from "../../../connection/node_buffer.ts";
 
 interface Codec {
@@ -31,9 +32,21 @@ export const codecs: Record<typeof compressions[number], Codec> = {
   },
   snappy: { pack: snappy, unpack: unsnappyBlocks },
   lz4: { pack: lz4Frame, unpack: unlz4Frames },
-  // It accepts data that is cut off. The batch then has too few messages, which its reader notices.
-  zstd: { pack: zstdCompressSync, unpack: zstdDecompressSync },
+  zstd: { pack: zstdCompressSync, unpack: unzstdFrames },
 };
+
+/**
+ * The runtime's function is faster for a small batch, but it stops after the first frame. It also accepts
+ * data that is cut off. The batch then has too few messages, which its reader notices.
+ */
+function unzstdFrames(bytes: Uint8Array): Uint8Array {
+  const first = zstdDecompressSync(bytes, { info: true }) as unknown as {
+    readonly buffer: Uint8Array;
+    readonly engine: { readonly bytesWritten: number };
+  };
+  const isAll = first.engine.bytesWritten === bytes.length;
+  return isAll ? first.buffer : unzstd(bytes, bytesMax);
+}
 
 /** Java's client writes a head of 16 bytes, and blocks with their sizes. Other clients write one block. */
 function unsnappyBlocks(bytes: Uint8Array): Uint8Array {

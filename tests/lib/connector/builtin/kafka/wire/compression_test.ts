@@ -55,3 +55,15 @@ Deno.test("kafka's lz4 reads frames with a size, checksums and linked blocks", (
   const plain = codecs.lz4.unpack(Uint8Array.fromHex(frame + frame));
   assertEquals(Buffer.from(plain).toString(), "abcdabcde".repeat(2));
 });
+
+Deno.test("kafka's gzip, lz4 and zstd read all frames of a batch", async () => {
+  for (const name of ["gzip", "lz4", "zstd"] as const) {
+    const { pack, unpack } = codecs[name];
+    for (const size of [0, 5, 16_384, 100_000]) {
+      const parts = [prose.subarray(0, size), ...words];
+      const frames = await Promise.all(parts.map((part) => pack(part)));
+      const plain = unpack(Buffer.concat(frames));
+      assert(Buffer.concat(parts).equals(plain), `${name} ${size}`);
+    }
+  }
+});
