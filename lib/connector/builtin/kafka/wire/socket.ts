@@ -75,14 +75,10 @@ async function openSecure(
   socket.setNoDelay().setKeepAlive(true, kafkaKeepAliveMs);
   await new Promise((resolve, reject) =>
     socket.once("secureConnect", resolve).on("error", reject)
-  ).catch((cause) => {
-    if (!/secure TLS connection was/.test(cause.message)) throw cause;
-    throw new WrongSetup(
-      "TLS handshake failed. Check that the broker uses TLS at this port.",
-      { cause },
-    );
-  });
-  socket.on("error", ended).on("close", () => ended());
+  ).catch((error) => Promise.reject(explained(error)));
+  // With TLS 1.3, the broker checks the client's certificate after the handshake.
+  socket.on("error", (error) => ended(explained(error)));
+  socket.on("close", () => ended());
   socket.on("data", (bytes: Uint8Array<ArrayBuffer>) => {
     try {
       for (let at = 0; at < bytes.length;) {
@@ -98,4 +94,13 @@ async function openSecure(
     }
   });
   return (bytes) => void socket.write(bytes);
+}
+
+function explained(cause: Error): Error {
+  const advice = /secure TLS connection was/.test(cause.message)
+    ? "TLS handshake failed. Check that the broker uses TLS at this port."
+    : /fatal alert: \w*(Certificate|UnknownCA)/.test(cause.message)
+    ? 'The broker needs a client certificate that it trusts. Check "cert" and "key" of "tls".'
+    : undefined;
+  return advice ? new WrongSetup(advice, { cause }) : cause;
 }
