@@ -38,7 +38,9 @@ export const zstdChunkBytes = 64 * 1024;
 export const heapLookMs = 1_000;
 export const heapTrimMs = 60_000;
 /** A heap that has grown by this much since its last trim is trimmed again. */
-export const heapSlackBytes = 16 * 1024 * 1024;
+export const heapSlackBytes = 12 * 1024 * 1024;
+/** A server that has grown by this much returns the free memory of glibc. */
+export const mallocSlackBytes = 2 * 1024 * 1024;
 /** A trim stops the thread for 2 ms for each MiB that is alive. So a heap that uses more than this is left to V8. */
 export const heapTrimBytesMax = 128 * 1024 * 1024;
 

@@ -6,12 +6,14 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import {
+  beatMs,
   heapLookMs,
   heapSlackBytes,
   heapTrimBytesMax,
   heapTrimMs,
 } from "../base/limits.ts";
 import { onBeat } from "../base/scheduler.ts";
+import { openMallocTrim } from "./malloc_trim.ts";
 
 export interface HeapSize {
   readonly heapTotal: number;
@@ -31,18 +33,28 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
 
 /** Trims the heap now, and whenever it has grown. */
 export function keepHeapTrimmed(): Disposable {
-  // Loading the modules has made the young generation grow, and the first pipelines can do so again.
+  // Loading the modules has made the young generation grow, and the first pipelines will do so again.
   trimHeap();
   let last = { ...heapNow(), atMs: -Infinity };
+  const malloc = openMallocTrim();
+  // A process that has just grown is likely to go on.
+  let quickLooks = 0;
   const look = (): void => {
-    if (needsTrim(Deno.memoryUsage(), last, performance.now())) {
+    const memory = Deno.memoryUsage();
+    if (needsTrim(memory, last, performance.now())) {
       trimHeap();
       last = heapNow();
     }
-    cancel = onBeat().after(heapLookMs, look);
+    if (malloc?.look(memory.rss)) quickLooks = heapLookMs / beatMs;
+    cancel = onBeat().after(quickLooks-- > 0 ? beatMs : heapLookMs, look);
   };
   let cancel = onBeat().after(heapLookMs, look);
-  return { [Symbol.dispose]: () => cancel() };
+  return {
+    [Symbol.dispose]: () => {
+      cancel();
+      malloc?.[Symbol.dispose]();
+    },
+  };
 }
 
 export function trimHeap(): void {

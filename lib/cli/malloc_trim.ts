@@ -1,0 +1,36 @@
+/**
+ * Returns the free memory of glibc to the system. The buffers of batches leave holes between small allocations,
+ * and glibc keeps their pages.
+ */
+import { mallocSlackBytes } from "../base/limits.ts";
+import { processPermits } from "../base/permissions.ts";
+
+export interface MallocTrim extends Disposable {
+  /** Trims if the process has grown, and then returns true. */
+  look(rss: number): boolean;
+}
+
+/** Undefined without glibc, and without `--allow-ffi`. */
+export function openMallocTrim(): MallocTrim | undefined {
+  if (Deno.build.os !== "linux" || !processPermits.query({ name: "ffi" })) {
+    return undefined;
+  }
+  try {
+    const glibc = Deno.dlopen("libc.so.6", {
+      malloc_trim: { parameters: ["usize"], result: "i32" },
+    });
+    let leastRss = 0;
+    return {
+      look(rss) {
+        leastRss = Math.min(leastRss, rss);
+        if (rss - leastRss < mallocSlackBytes) return false;
+        glibc.symbols.malloc_trim(0n);
+        leastRss = Deno.memoryUsage().rss;
+        return true;
+      },
+      [Symbol.dispose]: () => glibc.close(),
+    };
+  } catch {
+    return undefined;
+  }
+}
