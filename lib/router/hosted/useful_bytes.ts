@@ -1,18 +1,24 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds how many bytes in flight keep the stages of a pipeline busy. More bytes would only take memory. */
-import { creditWindowRecords } from "../../records/limits.ts";
+import { batchBytes, creditWindowRecords } from "../../records/limits.ts";
 import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 
 /**
  * Each lane needs two batches: one in its call and one in its queue. Infinity if a stage collects records
  * or is a service, because the time for which it keeps records is not known.
+ *
+ * The outputs of a function are in memory beside its inputs, so with one, large batches count half.
  */
 export function usefulBytes({ stages }: CompiledPipeline): number {
+  const hasFunction = stages.some(({ selector }) =>
+    selector.hosted?.kind === "function"
+  );
   let bytes = 0;
   for (const { kind, selector, batch, parallelism } of stages) {
     if (kind === "source") continue;
     if (!selector.hosted || batch.lingerMs > 0) return Infinity;
-    bytes += 2 * parallelism * batch.bytesMax;
+    const batches = hasFunction && batch.bytesMax > 2 * batchBytes ? 1 : 2;
+    bytes += batches * parallelism * batch.bytesMax;
   }
   return bytes;
 }

@@ -31,7 +31,7 @@ export const kafkaPartitionFetchBytes = 1024 * 1024;
 /** Bytes that a source has fetched and not decoded. Above them, no fetch starts. */
 export const kafkaFetchedBytesMax = 4 * 1024 * 1024;
 /** Bytes that a source has decoded and not sent. Above them, its partitions wait in turn. */
-export const kafkaDecodedBytesMax = 4 * 1024 * 1024;
+export const kafkaDecodedBytesMax = 2 * 1024 * 1024;
 /** Records and bytes of one event of a read. More go into the next event. With their ids they fit one batch. */
 export const kafkaEventRecords = 2_000;
 export const kafkaEventBytes = 896 * 1024;

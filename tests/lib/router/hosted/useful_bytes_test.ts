@@ -25,6 +25,7 @@ Deno.test("usefulBytes() counts two batches for each lane, unless a stage can ke
   assertEquals(mibFor("connector: log"), 4);
   assertEquals(mibFor("connector: log, parallelism: 4"), 10);
   assertEquals(mibFor("connector: { file: { folder: out } }"), Infinity);
+  assertEquals(mibFor("connector: log, batch: { max_bytes: 4194304 }"), 6);
   assertEquals(mibFor("sink: archive"), Infinity);
 });
 
