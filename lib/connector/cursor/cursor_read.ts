@@ -47,6 +47,7 @@ export class CursorRead {
   readonly #before: SavedCursor | undefined;
   #isReserved = false;
   #saving: Promise<void> | undefined;
+  #skipsPause = false;
   #wake: () => void = () => {};
 
   private constructor(
@@ -134,6 +135,11 @@ export class CursorRead {
     this.#saveSoon();
   }
 
+  /** The next acks have waited already. If a save is running, another one follows it at once. */
+  skipPause(): void {
+    this.#skipsPause = true;
+  }
+
   /** Waits until all records are settled and their cursor is stored. Throws if it is not. */
   async finish(): Promise<void> {
     await this.#settledBut(0);
@@ -187,6 +193,7 @@ export class CursorRead {
     let hasFailed = false;
     savers++;
     while (this.#isUnsaved) {
+      this.#skipsPause = false;
       try {
         await this.#save(this.ledger.cursor!);
       } catch (error) {
@@ -195,6 +202,7 @@ export class CursorRead {
         if (signal.aborted) break;
       }
       const shareMs = savers * 1_000 / cursorSavesPerSecond;
+      if (this.#skipsPause && shareMs <= cursorSaveMs) continue;
       await pause(Math.max(cursorSaveMs, shareMs), signal, onBeat());
     }
     savers--;

@@ -9,10 +9,7 @@ import {
 } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
-import type {
-  ReadRequest,
-  SettledRanges,
-} from "../../records/pull/local_source.ts";
+import type { ReadRequest } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
 import type {
   Draft,
@@ -43,6 +40,7 @@ import { gapsOf, logOf, memoryOf, type Router } from "./router_ports.ts";
 import { SourceReads } from "./source_reads.ts";
 import { StageTypes } from "./stage_types.ts";
 import type {
+  Acks,
   CheckRequest,
   DriverCalls,
   DriverSetup,
@@ -303,8 +301,8 @@ export class DriverHost implements DriverCalls {
     await (await this.#opened() as SourceReads).read(request, signal);
   }
 
-  settled(acks: readonly OfRead<SettledRanges>[]): void {
-    for (const ack of acks) this.#reads?.settled(ack);
+  settled({ ranges, wereHeld }: Acks): void {
+    for (const each of ranges) this.#reads?.settled(each, wereHeld);
   }
 
   async endRead(read: number): Promise<void> {

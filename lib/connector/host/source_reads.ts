@@ -71,10 +71,11 @@ export class SourceReads {
     else await this.#fetch(source, request, signal);
   }
 
-  settled(ranges: OfRead<SettledRanges>): void {
-    const { read, first, borders } = ranges;
+  settled(ranges: OfRead<SettledRanges>, wereHeld = false): void {
+    const read = this.#reads.get(ranges.read);
     this.#queue.settled(ranges);
-    this.#reads.get(read)?.settle(first, borders);
+    if (wereHeld && read instanceof CursorRead) read.skipPause();
+    read?.settle(ranges.first, ranges.borders);
   }
 
   async endRead(read: number): Promise<void> {

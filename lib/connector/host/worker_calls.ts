@@ -162,7 +162,7 @@ export interface DriverCalls {
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;
-  settled(acks: readonly OfRead<SettledRanges>[]): void;
+  settled(acks: Acks): void;
   /** No further acks come for this read. Resolves when its cursor is stored. */
   endRead(read: number): Promise<void>;
   close(): Promise<void>;
@@ -207,3 +207,9 @@ export type PartitionCursor = SavedCursor & { readonly partition: number };
 
 /** The result of `advanceCursor`, or its error. */
 export type Advanced = boolean | Pick<ConveyorError, "code" | "message">;
+
+export interface Acks {
+  readonly ranges: readonly OfRead<SettledRanges>[];
+  /** True if they have waited in the router for the next save of the cursors. */
+  readonly wereHeld: boolean;
+}

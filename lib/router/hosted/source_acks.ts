@@ -4,20 +4,19 @@
  */
 import type { Timers } from "../../base/scheduler.ts";
 import { cursorSaveMs } from "../../connector/cursor/limits.ts";
-import type { OfRead } from "../../connector/host/worker_calls.ts";
-import type { SettledRanges } from "../../records/pull/local_source.ts";
+import type { Acks } from "../../connector/host/worker_calls.ts";
 
-type Ack = OfRead<SettledRanges>;
+type Ack = Acks["ranges"][number];
 
 export class SourceAcks {
-  readonly #send: (acks: readonly Ack[]) => void;
+  readonly #send: (acks: Acks) => void;
   readonly #timers: Timers;
   readonly #acks: Ack[] = [];
   #isTrickle = false;
   /** Set while acks are held. */
   #cancelHold: (() => void) | undefined;
 
-  constructor(send: (acks: readonly Ack[]) => void, timers: Timers) {
+  constructor(send: (acks: Acks) => void, timers: Timers) {
     this.#send = send;
     this.#timers = timers;
   }
@@ -46,8 +45,10 @@ export class SourceAcks {
   }
 
   readonly #flush = (): void => {
+    const wereHeld = this.#cancelHold !== undefined;
     this.#cancelHold?.();
     this.#cancelHold = undefined;
-    if (this.#acks.length > 0) this.#send(this.#acks.splice(0));
+    if (this.#acks.length === 0) return;
+    this.#send({ ranges: this.#acks.splice(0), wereHeld });
   };
 }

@@ -4,9 +4,12 @@ import { SourceAcks } from "../../../../lib/router/hosted/source_acks.ts";
 import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";
 
 function acksOf() {
-  const time = new VirtualTime(), messages: number[][] = [];
+  const time = new VirtualTime(), messages: string[] = [];
   const acks = new SourceAcks(
-    (sent) => messages.push(sent.map(({ read }) => read)),
+    ({ ranges, wereHeld }) =>
+      messages.push(
+        `${wereHeld ? "held " : ""}${ranges.map(({ read }) => read)}`,
+      ),
     time,
   );
   const add = (...reads: number[]): Promise<void> => {
@@ -23,10 +26,10 @@ Deno.test("SourceAcks holds the acks of a trickle from one save of the cursor to
   acks.cursorSaved();
   await add(3);
   await add(4);
-  assertEquals(messages, [[1, 2]]);
+  assertEquals(messages, ["1,2"]);
   time.pass(cursorSaveMs);
   await add(5);
-  assertEquals(messages, [[1, 2], [3, 4], [5]]);
+  assertEquals(messages, ["1,2", "held 3,4", "5"]);
 });
 
 Deno.test("SourceAcks holds no ack of a source that waits for the router", async () => {
@@ -37,5 +40,5 @@ Deno.test("SourceAcks holds no ack of a source that waits for the router", async
   acks.release();
   acks.cursorSaved();
   await add(2);
-  assertEquals(messages, [[1], [2]]);
+  assertEquals(messages, ["held 1", "2"]);
 });
