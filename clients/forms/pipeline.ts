@@ -828,6 +828,8 @@ export type PipelineConnector = {
     since?: string | undefined;
     /** `skip` drops messages without a value. @default "keep" */
     tombstones?: "keep" | "skip" | undefined;
+    /** Lets messages that keep coming collect for a moment. `false` costs CPU time. @default true */
+    collect?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
     /** Values have Confluent's framing, with the id of their schema. */

@@ -12,14 +12,16 @@ import { paceBurstBatches, paceOffMs, paceUselessRestsMax } from "./limits.ts";
 export class Pace {
   readonly #intervalMs: number;
   readonly #crowd: Crowd;
-  readonly #source: symbol = Symbol();
+  readonly #source: object;
   /** The time until which the batches so far would have lasted, at one for each interval. */
   #usedUntilMs = -Infinity;
   #hasRested = false;
   #uselessRests = 0;
   #offUntilMs = -Infinity;
 
-  constructor(intervalMs: number, crowd: Crowd) {
+  /** A source with several servers has a pace for each, but counts once in the crowd. */
+  constructor(intervalMs: number, crowd: Crowd, source: object) {
+    this.#source = source;
     this.#crowd = crowd;
     this.#intervalMs = intervalMs;
   }

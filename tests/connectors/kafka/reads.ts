@@ -149,11 +149,12 @@ export const readSituations: Situations = {
     async (server) => {
       await using drivers = new Drivers(server);
       // The broker collects the messages of the first topic, and the source waits for those of the second.
-      for (const length of [2, kafkaCollectingPartitionsMax + 2]) {
+      // Those of the third do not wait.
+      for (const length of [2, kafkaCollectingPartitionsMax + 2, 3]) {
         const topic = `steady-${length}`, sent: string[] = [];
         await server.createTopic(topic, length);
         await using sink = await drivers.sink(topic);
-        const reader = drivers.reader(topic);
+        const reader = drivers.reader(topic, { collect: length !== 3 });
         const [busy, ...quiet] = Array.from(
           { length },
           (_, n) => new Reading(reader, undefined, n),

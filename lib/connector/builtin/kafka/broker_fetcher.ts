@@ -12,7 +12,7 @@ import { pause } from "../../../base/pause.ts";
 import { threadCrowd } from "../../source/crowd.ts";
 import { Pace } from "../../source/pace.ts";
 import type { ByteBudget } from "./byte_budget.ts";
-import type { TopicOptions } from "./definition.ts";
+import type { SourceOptions } from "./definition.ts";
 import {
   type Fetched,
   type FetchFrom,
@@ -33,7 +33,7 @@ import type { Position } from "./position.ts";
 import { TopicClient } from "./topic_client.ts";
 
 export interface FetcherParts {
-  readonly options: TopicOptions;
+  readonly options: SourceOptions;
   readonly address: string;
   /** For the answers that are not finished. */
   readonly budget: ByteBudget;
@@ -82,7 +82,7 @@ export class BrokerFetcher {
   /** A feed that gets messages moves to the end, so each has its turn at the start of a request. */
   readonly #feeds = new Set<Feed>();
   readonly #closing = new AbortController();
-  readonly #pace = new Pace(kafkaPaceMs, threadCrowd);
+  readonly #pace: Pace;
   /** Set while messages collect at the broker. */
   #restEndMs: number | undefined;
   #isScheduled = false;
@@ -95,6 +95,7 @@ export class BrokerFetcher {
       startMs: -Infinity,
     });
     this.#parts = parts;
+    this.#pace = new Pace(kafkaPaceMs, threadCrowd, parts.options);
     this.#long = poll(kafkaLongPollMs);
     this.#short = poll(kafkaShortPollMs);
   }
@@ -215,6 +216,7 @@ export class BrokerFetcher {
 
   #rest(messages: number, nowMs: number): void {
     this.#restEndMs = undefined;
+    if (!this.#parts.options.collect) return;
     for (const { isBehind } of this.#feeds) if (isBehind) return;
     this.#restEndMs = nowMs + this.#pace.restMsAfter(messages, nowMs);
   }

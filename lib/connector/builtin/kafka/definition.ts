@@ -30,6 +30,7 @@ import { hasPlaceholder } from "../../names/template.ts";
 import {
   address,
   choice,
+  flag,
   type Group,
   group,
   list,
@@ -148,6 +149,11 @@ const sourceOptions = group({
     choice("keep", "skip"),
     "`skip` drops messages without a value.",
     { default: "keep" },
+  ),
+  collect: optional(
+    flag,
+    "Lets messages that keep coming collect for a moment. `false` costs CPU time.",
+    { default: true, since: 4 },
   ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",

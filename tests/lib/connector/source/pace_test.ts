@@ -4,7 +4,7 @@ import { Pace } from "../../../../lib/connector/source/pace.ts";
 
 /** Ten seconds of records at a steady rate. */
 function trickle(perSecond: number) {
-  const pace = new Pace(25, new Crowd()), gapMs = 1_000 / perSecond;
+  const pace = new Pace(25, new Crowd(), {}), gapMs = 1_000 / perSecond;
   let batches = 0, restMsMax = 0;
   for (let nowMs = 0, sent = 0; nowMs < 10_000; batches++) {
     const count = Math.max(1, Math.floor(nowMs / gapMs) + 1 - sent);
@@ -29,7 +29,7 @@ Deno.test("Pace gives a faster source one batch for each interval", () => {
 });
 
 Deno.test("Pace hardly slows a writer that waits for each of its records", () => {
-  const pace = new Pace(25, new Crowd());
+  const pace = new Pace(25, new Crowd(), {});
   let nowMs = 0;
   for (let n = 0; n < 10_000; n++) {
     nowMs += Math.max(2, pace.restMsAfter(1, nowMs));
@@ -38,10 +38,10 @@ Deno.test("Pace hardly slows a writer that waits for each of its records", () =>
 });
 
 /** The times of the batches of each source in one thread, from second 10 to second 20. */
-function batchTimes(rates: readonly number[]): number[][] {
+function batchTimes(rates: readonly number[], source?: object): number[][] {
   const crowd = new Crowd();
   const sources = rates.map((perSecond) => ({
-    pace: new Pace(25, crowd),
+    pace: new Pace(25, crowd, source ?? {}),
     gapMs: 1_000 / perSecond,
     waiting: 0,
     untilMs: 0,
@@ -70,4 +70,8 @@ Deno.test("Pace slows no source for quiet neighbours, and no quiet source for bu
     batchTimes([...Array(20).fill(10), 1]).at(-1),
     Array.from({ length: 10 }, (_, second) => 10_740 + 1_000 * second),
   );
+});
+
+Deno.test("Pace does not take the servers of one source for a crowd", () => {
+  assertEquals(batchTimes(Array(20).fill(200), {})[0]!.length, 400);
 });
