@@ -196,7 +196,7 @@ parentPort!.on("message", () => {});
 port.on("message", async (call: Call | null) => {
   if (call === null) {
     result.close();
-    return port.postMessage(null);
+    return parentPort!.postMessage(null);
   }
   try {
     const value = await Reflect.apply(result[call.name], result, call.values);

@@ -27,12 +27,9 @@ export class ResultThread {
       transferList: [port],
       resourceLimits: { maxYoungGenerationSizeMb: sqliteThreadYoungMib },
     }).on("error", (error) => this.end(messageOf(error)))
-      .on("exit", () => {
-        this.end();
-        port1.close();
-      });
-    port1.on("message", (answer: Answer | null) => {
-      if (answer === null) return void worker.terminate();
+      .on("exit", () => this.end());
+    worker.on("message", () => void worker.terminate());
+    port1.on("message", (answer: Answer) => {
       if ("value" in answer) this.#answer?.resolve(answer.value);
       else {this.#answer?.reject(
           new ConveyorError(answer.code, answer.message),
@@ -64,5 +61,6 @@ export class ResultThread {
     this.hasEnded = true;
     Atomics.store(this.#stop, 0, 1);
     this.#channel.port1.postMessage(null);
+    this.#channel.port1.close();
   }
 }
