@@ -37,7 +37,7 @@ export function keepHeapTrimmed(): Disposable {
   trimHeap();
   let last = { ...heapNow(), atMs: -Infinity };
   const malloc = openMallocTrim();
-  // A process that has just grown is likely to go on.
+  // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;
   const look = (): void => {
     const memory = Deno.memoryUsage();

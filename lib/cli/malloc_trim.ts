@@ -10,7 +10,7 @@ export interface MallocTrim extends Disposable {
   look(rss: number): boolean;
 }
 
-/** Undefined without glibc, and without `--allow-ffi`. */
+/** Undefined if the system has no glibc, or the process lacks `--allow-ffi`. */
 export function openMallocTrim(): MallocTrim | undefined {
   if (Deno.build.os !== "linux" || !processPermits.query({ name: "ffi" })) {
     return undefined;

@@ -51,7 +51,7 @@ export interface CrashCalls {
 }
 
 export interface DriverName extends ConnectorRole {
-  /** The main name of the connector, of which `name` can be an alias. */
+  /** The connector's folder in `builtin/`. It differs from `name` if the pipeline uses an alias. */
   readonly folder: string;
 }
 

@@ -7,6 +7,6 @@ export const paceBurstBatches = 8;
 /** Rests in a row that collect no second record. Then the source does not rest for this time. */
 export const paceUselessRestsMax = 4;
 export const paceOffMs = 3_000;
-/** Busy sources in one thread from which they send at common times. With three times as many, they keep the longest pace. */
+/** If a thread has this many busy sources, they send together. With three times as many, they wait up to this time. */
 export const crowdSourcesMin = 5;
 export const crowdPaceMsMax = 200;

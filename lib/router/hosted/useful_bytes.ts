@@ -7,7 +7,8 @@ import type { CompiledPipeline } from "../../records/pipeline/types.ts";
  * Each lane needs two batches: one in its call and one in its queue. Infinity if a stage collects records
  * or is a service, because the time for which it keeps records is not known.
  *
- * The outputs of a function are in memory beside its inputs, so with one, large batches count half.
+ * The inputs and the outputs of a function are both in memory. So if the pipeline has a function, a lane with
+ * large batches counts only one.
  */
 export function usefulBytes({ stages }: CompiledPipeline): number {
   const hasFunction = stages.some(({ selector }) =>
