@@ -244,6 +244,26 @@ testOrSkip(
   },
 );
 
+test("nats source pulls again if its first pull finds no consumer yet", async (server) => {
+  await addStream(server);
+  await publish(server, ["a"]);
+  await using proxy = new TcpProxy(Number(server.address.split(":")[1]));
+  const pull = "MSG.NEXT.orders.";
+  let wasMissed = false;
+  proxy.tamper = (bytes) => {
+    const at = new TextDecoder().decode(bytes).indexOf(pull);
+    if (wasMissed || at < 0) return;
+    wasMissed = true;
+    bytes.set(bytesOf("x"), at + pull.length);
+  };
+  await using reader = await openReader(
+    sourceDriver,
+    sourceOptions(server, { servers: [`127.0.0.1:${proxy.port}`] }),
+  );
+  assertEquals(payloadsOf(await readAfter(reader, undefined, 1)), ["a"]);
+  assertEquals(wasMissed, true);
+});
+
 test("nats source shows that it works while it is idle", async (server) => {
   await addStream(server);
   await using reader = await openReader(sourceDriver, sourceOptions(server));

@@ -44,6 +44,8 @@ export interface Pulled {
 
 /** The error code of JetStream for an idle time above the `consumer_limits` of the stream. */
 const idleTimeTooLong = 10153;
+/** The status of a request that has reached no subscriber. */
+const noResponders = 503;
 
 /** Yields messages as soon as they arrive, and no messages while the stream is idle. */
 export async function* orderedMessages(
@@ -169,6 +171,8 @@ class OrderedConsumer {
     const subscription = core.subscribe(reply, {
       callback: (error, message) => {
         if (error || !message.reply) {
+          // A server of a cluster may not yet have the route to the consumer. `#verify` finds out if it is gone.
+          if (!error && message.headers?.code === noResponders) return;
           this.#wasPullAnswered = true;
           this.#failure = error ?? failureOf(message);
           return this.endPull();
