@@ -14,6 +14,7 @@ import {
   kafkaLongPollMs,
 } from "../../../lib/connector/builtin/kafka/limits.ts";
 import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import { Pace } from "../../../lib/connector/source/pace.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { bytesOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import { assertRead, payloadsOf } from "../../fixtures/drivers/open_reader.ts";
@@ -149,12 +150,11 @@ export const readSituations: Situations = {
     async (server) => {
       await using drivers = new Drivers(server);
       // The broker collects the messages of the first topic, and the source waits for those of the second.
-      // Those of the third do not wait.
-      for (const length of [2, kafkaCollectingPartitionsMax + 2, 3]) {
+      for (const length of [2, kafkaCollectingPartitionsMax + 2]) {
         const topic = `steady-${length}`, sent: string[] = [];
         await server.createTopic(topic, length);
         await using sink = await drivers.sink(topic);
-        const reader = drivers.reader(topic, { collect: length !== 3 });
+        const reader = drivers.reader(topic);
         const [busy, ...quiet] = Array.from(
           { length },
           (_, n) => new Reading(reader, undefined, n),
@@ -182,6 +182,22 @@ export const readSituations: Situations = {
         assertEquals(found, [...sent, "last"]);
       }
     },
+
+  "keeps no pace with collect: false": async (server) => {
+    await using drivers = new Drivers(server);
+    await server.createTopic("paced");
+    await server.produce("paced", ["a"]);
+    using stack = new DisposableStack();
+    const { restMsAfter } = Pace.prototype;
+    stack.defer(() => Pace.prototype.restMsAfter = restMsAfter);
+    let rests = 0;
+    Pace.prototype.restMsAfter = () => ++rests;
+    for (const collect of [false, true]) {
+      await using reading = new Reading(drivers.reader("paced", { collect }));
+      assertEquals(payloadsOf(await reading.take(1)), ["a"]);
+      assertEquals(rests > 0, collect);
+    }
+  },
 
   "shares connections and memory between partitions": async (server) => {
     await using drivers = new Drivers(server);
