@@ -27,6 +27,8 @@ export interface Backlog {
   readonly waitsFor: string;
   /** Changes while the wait gets shorter. */
   readonly progress: string;
+  /** True if the wait is for acks. One batch can have many migrations, and gets its ack after the last. */
+  readonly needsAcks?: true;
 }
 
 export interface SourceInspector extends BacklogInspector {

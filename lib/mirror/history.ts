@@ -150,6 +150,11 @@ export class History {
   }
 }
 
+/** The position of the last write. `text` can also be the cursor of a source that had the stage's id. */
+export function positionIn(text = ""): string {
+  return /,"position":"([^"]*)"/.exec(text)?.[1] ?? "";
+}
+
 function idOf({ schema, name }: TableName): string {
   return digest([schema, name]).slice(0, 12);
 }

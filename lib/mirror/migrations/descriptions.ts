@@ -4,6 +4,11 @@ import { digest } from "../../connector/digest.ts";
 import type { SourceTable, TableNotice } from "../../data/table_change.ts";
 import type { Description, MigrationStep } from "./steps.ts";
 
+/** Under this name, the memory of a stage gives a digest of all its entries. */
+export const descriptionsDigestName = "descriptions";
+/** Begins the name of each entry. */
+export const entryPrefix = "table-";
+
 /** The stored form. Later versions must read it. */
 export interface Entry {
   readonly id: string;
@@ -51,7 +56,7 @@ export class Descriptions {
 
   /** The table whose copy has this name. */
   async holderOf(table: TableName, origin: string): Promise<Entry | undefined> {
-    const id = await this.#load<string>(entryName(nameKey(table), "name"));
+    const id = await this.#load<string>(entryName(nameKey(table), "name-"));
     const entry = id === undefined ? undefined : await this.get(id, origin);
     return entry && !entry.isReplaced &&
         nameKey(entry.description) === nameKey(table)
@@ -60,7 +65,7 @@ export class Descriptions {
   }
 
   hold(table: SourceTable): Promise<void> {
-    return this.#save(entryName(nameKey(table), "name"), idOf(table));
+    return this.#save(entryName(nameKey(table), "name-"), idOf(table));
   }
 
   async #load<T>(name: string): Promise<T | undefined> {
@@ -86,6 +91,6 @@ export function nameKey({ schema, name }: TableName): string {
   return `${schema}\0${name}`;
 }
 
-function entryName(id: string, kind = "table"): string {
-  return `${kind}-${digest([id]).slice(0, 16)}`;
+function entryName(id: string, prefix = entryPrefix): string {
+  return `${prefix}${digest([id]).slice(0, 16)}`;
 }

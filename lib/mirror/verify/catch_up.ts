@@ -10,6 +10,8 @@ export interface Backlogs {
   readonly pipelineId: string;
   /** In the order of the flow. */
   readonly inspectors: readonly Omit<BacklogInspector, "close">[];
+  /** As `workDoneIn`. Its cost grows with the tables, so only the start of a wait and a stall ask for it. */
+  readonly workDone: () => Promise<string>;
   readonly signal: AbortSignal;
   /** Follows "Cannot". @default "verify" */
   readonly action?: string | undefined;
@@ -20,6 +22,7 @@ export async function* catchUp(
   {
     pipelineId,
     inspectors,
+    workDone,
     signal,
     action = "verify",
     stallMs = verifyStallMs,
@@ -29,10 +32,16 @@ export async function* catchUp(
   for (const inspector of inspectors) {
     const mark = await inspector.mark({ writers });
     let progress: string | undefined, movedMs = 0;
+    let work = await workDone();
     for (let backlog; (backlog = await inspector.backlog(mark));) {
       const nowMs = systemClock.monotonicMs();
       if (backlog.progress !== progress) movedMs = nowMs;
       progress = backlog.progress;
+      if (backlog.needsAcks && nowMs - movedMs >= stallMs) {
+        const before = work;
+        work = await workDone();
+        if (work !== before) movedMs = nowMs;
+      }
       if (nowMs - movedMs >= stallMs) {
         throw new ConveyorError(
           Code.Unavailable,

@@ -1,4 +1,4 @@
-/** What the cluster remembers about a mirror and `verify` must know: tables that wait, and partitions that are kept. */
+/** What the cluster remembers about a mirror and `verify` must know. */
 import type { StageMemory } from "../../connector/contract.ts";
 import type {
   RowSet,
@@ -6,7 +6,12 @@ import type {
   SourceTable,
 } from "../../data/table_change.ts";
 import { type StoredWait, waitsName } from "../copy_report.ts";
-import { Descriptions, idOf } from "../migrations/descriptions.ts";
+import { historyName, positionIn } from "../history.ts";
+import {
+  Descriptions,
+  descriptionsDigestName,
+  idOf,
+} from "../migrations/descriptions.ts";
 import { presentRows } from "../migrations/partitions.ts";
 
 export interface Remembered {
@@ -26,4 +31,10 @@ export function remembered(memory: StageMemory): Remembered {
     kept: async (table) => (await describe(table))?.kept ?? [],
     present: (table) => describe(table).then((it) => it && presentRows(it)),
   };
+}
+
+/** Changes when the mirror writes later changes or takes a step of a migration, even inside a batch. */
+export async function workDoneIn(memory: StageMemory): Promise<string> {
+  const position = positionIn(await memory.load(historyName));
+  return `${position} ${await memory.load(descriptionsDigestName)}`;
 }

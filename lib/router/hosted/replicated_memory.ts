@@ -4,6 +4,7 @@
  */
 import type { StageMemory, StageName } from "../../connector/contract.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
+import { digest } from "../../connector/digest.ts";
 import { typesName } from "../../connector/host/stage_types.ts";
 import { levelName, openLevelName } from "../../connector/sink/router_level.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
@@ -11,6 +12,10 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { reportName } from "../../mirror/copy_report.ts";
 import { historyName } from "../../mirror/history.ts";
+import {
+  descriptionsDigestName,
+  entryPrefix,
+} from "../../mirror/migrations/descriptions.ts";
 import { copyReports, keepReport } from "./copy_reports.ts";
 import {
   gapCheckpoint,
@@ -62,6 +67,10 @@ export class ReplicatedMemory implements StageMemory {
       const entries = state.checkpoints.under(gapKeysOf(pipelineId))
         .map((each) => gapEntryIn(state, each));
       return JSON.stringify(entries.filter((each) => each && "type" in each));
+    }
+    if (name === descriptionsDigestName) {
+      const start = this.#keyOf(entryPrefix).slice(0, -"/".length);
+      return digest(state.checkpoints.under(start).map(({ data }) => data));
     }
     const entry = gapEntryIn(state, state.checkpoints.get(this.#keyOf(name)));
     return entry && "note" in entry ? entry.note : undefined;

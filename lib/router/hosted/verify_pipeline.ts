@@ -17,7 +17,7 @@ import {
   checkMirror,
   type MirrorParts,
 } from "../../mirror/verify/mirror_check.ts";
-import { remembered } from "../../mirror/verify/remembered.ts";
+import { remembered, workDoneIn } from "../../mirror/verify/remembered.ts";
 import {
   expectedRows,
   type RowFunction,
@@ -119,8 +119,10 @@ export async function partsOf(
     stops.push(() => port.close());
     return [{ stage, port }];
   });
+  const memory = run.host.memoryOf({ pipelineId, stageId: path.at(-1)!.id });
+  const workDone = () => workDoneIn(memory);
   return {
-    ...remembered(run.host.memoryOf({ pipelineId, stageId: path.at(-1)!.id })),
+    ...remembered(memory),
     source,
     target: { keys: target.keys, compare: (it) => target.compare(it.bytes) },
     tables: source.tables,
@@ -129,7 +131,7 @@ export async function partsOf(
     recopy: source.recopy,
     expected: (table, rows) => expectedRows(functions, table, rows, signal),
     catchUp: (writers) =>
-      catchUp({ pipelineId, inspectors, signal, action }, writers),
+      catchUp({ pipelineId, inspectors, workDone, signal, action }, writers),
   };
 }
 

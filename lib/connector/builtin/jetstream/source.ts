@@ -358,7 +358,7 @@ function bufferInspector(
       const { sequence = 0, left = 0 } = parseCursor(progress) ?? {};
       return (left > 0 ? sequence - 1 : sequence) >= Number(mark)
         ? undefined
-        : { waitsFor: "the records in the buffer", progress };
+        : { waitsFor: "the records in the buffer", progress, needsAcks: true };
     },
     close: () => connection.close(),
   };

@@ -13,7 +13,15 @@ async function waits(...steps: string[][]): Promise<string[]> {
     },
   }));
   const { signal } = new AbortController();
-  const backlogs = { pipelineId: "shop", inspectors, signal, stallMs: 1 };
+  // The mirror works all the time, which does not help these backlogs.
+  const workDone = () => Promise.resolve(crypto.randomUUID());
+  const backlogs = {
+    pipelineId: "shop",
+    inspectors,
+    workDone,
+    signal,
+    stallMs: 1,
+  };
   return await Array.fromAsync(catchUp(backlogs, false), ({ text }) => text);
 }
 
@@ -27,4 +35,25 @@ Deno.test("catchUp() waits while a backlog moves, and fails if it stands still",
     Error,
     "without progress for stage 0",
   );
+});
+
+Deno.test("catchUp() waits for acks until the mirror stops working at its batch", async () => {
+  const work = ["a", "b", "c", "c"];
+  const backlog = { waitsFor: "acks", progress: "", needsAcks: true } as const;
+  const waiting = catchUp({
+    pipelineId: "shop",
+    inspectors: [{
+      mark: () => Promise.resolve(""),
+      backlog: () => Promise.resolve(backlog),
+    }],
+    workDone: () => Promise.resolve(work.shift()!),
+    signal: new AbortController().signal,
+    stallMs: 1,
+  }, false);
+  await assertRejects(
+    () => Array.fromAsync(waiting),
+    Error,
+    "without progress",
+  );
+  assertEquals(work, []);
 });

@@ -1,5 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { hasRouterBelow } from "../../../../lib/connector/sink/router_level.ts";
+import { History } from "../../../../lib/mirror/history.ts";
+import {
+  Descriptions,
+  type Entry,
+} from "../../../../lib/mirror/migrations/descriptions.ts";
+import { workDoneIn } from "../../../../lib/mirror/verify/remembered.ts";
 import { gapKey } from "../../../../lib/router/hosted/gap_checkpoints.ts";
 import { ReplicatedMemory } from "../../../../lib/router/hosted/replicated_memory.ts";
 import { adminService } from "../../../../proto/services.ts";
@@ -89,4 +95,24 @@ Deno.test("ReplicatedMemory tells a driver of a router of an earlier version", a
     const stage = { ...stageOf(), memory: memoryOf(cluster, 1) };
     assertEquals(await hasRouterBelow(4, stage), level === 3);
   }
+});
+
+Deno.test("another router sees the writes and migrations of a mirror as work, but not its retries", async () => {
+  await using cluster = await StateCluster.start(3);
+  await create(cluster);
+  const memory = memoryOf(cluster, 1), seen = new Set<string>();
+  const isWork = async (step?: Promise<void>): Promise<boolean> => {
+    await step;
+    return seen.size < seen.add(await workDoneIn(memoryOf(cluster, 2))).size;
+  };
+  const migrate = (at: string, of = memory) =>
+    new Descriptions(of).set({ id: "orders", origin: "shop", at } as Entry);
+  await isWork();
+  assertEquals(await isWork(migrate("1")), true);
+  assertEquals(await isWork(migrate("1")), false);
+  assertEquals(await isWork(migrate("2")), true);
+  assertEquals(await isWork(migrate("3", memoryOf(cluster, 1, "out"))), false);
+  const history = new History({ ...stageOf(), memory });
+  history.wrote("4");
+  assertEquals(await isWork(history.close()), true);
 });

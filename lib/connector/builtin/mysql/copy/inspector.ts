@@ -93,6 +93,7 @@ export class MySqlSourceInspector implements SourceInspector {
         return {
           waitsFor: "the pipeline to write the earlier changes",
           progress: cursor,
+          needsAcks: true,
         };
       }
       if (!await this.#visibility.sees(end)) {

@@ -30,7 +30,7 @@ export async function backlogAt(
   const state = stateOf(cursor);
   if (!state || (partsOf(cursor)?.lsn ?? 0n) < lsnOf(lsn)) {
     const waitsFor = "the pipeline to write the earlier changes";
-    return { waitsFor, progress: cursor ?? "" };
+    return { waitsFor, progress: cursor ?? "", needsAcks: true };
   }
   // The source may not have noticed a migration yet.
   catalog.copied = state.tables;
