@@ -109,7 +109,7 @@ Deno.test("a dedupe stage loses no key when its router is killed at random point
 });
 
 if (Deno.args.includes("long")) {
-  Deno.test("a dedupe stage lets a duplicate pass once after a move to another router", async () => {
+  Deno.test("a dedupe stage takes its keys along when it moves to another router", async () => {
     await using cluster = await RouterCluster.start(3, { deno: onLoopback });
     const files = new Files(cluster), { folder } = cluster;
     await cluster.apply(
@@ -124,7 +124,7 @@ if (Deno.args.includes("long")) {
     files.send([1, 3, 1, 3, 4]);
     await files.arrived(4);
     // The next router may also read the first rows again.
-    const ids = files.written.map(({ id }) => id).filter((id) => id !== 2);
-    assertEquals(ids, [1, 1, 3, 4]);
+    const rows = new Map(files.written.map(({ n, id }) => [n, id]));
+    assertEquals([...rows.values()], [1, 2, 3, 4]);
   });
 }
