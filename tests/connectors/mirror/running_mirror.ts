@@ -6,7 +6,6 @@ import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 import { difference, type Target } from "./targets.ts";
 
-/** A comparison reads all rows, and would take the processors from the mirror. */
 const comparisonPollMs = 500;
 const writers = 3;
 /** The default of a call is too short for a busy machine. */
@@ -111,7 +110,11 @@ export class RunningMirror {
       const status = await this.#status();
       await this.#passGap(status);
       await this.#obey(status);
-      return !(differs = await this.source.difference(this.target));
+      // A comparison reads all rows, and would take the processors from the mirror.
+      differs = status.stageStatuses.copy?.recordsBuffered
+        ? "Records still wait for the mirror"
+        : await this.source.difference(this.target);
+      return !differs;
     }, comparisonPollMs).catch((error) => {
       throw new Error(`${error.message}\n${differs}`, { cause: error });
     });
