@@ -17,23 +17,21 @@ const missing = peersMissing ?? postgresMissing ?? calcMissing;
 testOrSkip(
   missing,
   "the files of pandas, polars, DuckDB, pyarrow and Calc keep each type",
-  () => assertKept([[0, 50]]),
+  () => assertKept(0, 50),
 );
 
-testOrSkip(
-  missing,
-  "random tables keep their types and values through each format",
-  () =>
-    assertKept(
-      isLong
-        ? [[100, 1], [200, 7], [300, 300], [400, 3_000], [500, 40_000]]
-        : [[100, 2_500]],
-    ),
-);
+const sizes = isLong ? [1, 7, 300, 3_000, 40_000] : [2_500];
+for (const [at, rows] of sizes.entries()) {
+  testOrSkip(
+    missing,
+    `random tables of length ${rows} keep their types and values through each format`,
+    () => assertKept(100 * (at + 1), rows),
+  );
+}
 
-function assertKept(jobs: readonly [seed: number, rows: number][]) {
+function assertKept(seed: number, rows: number): Promise<void> {
   return inFolder(async (folder) => {
-    const written = await inPython<Load[]>("writers", folder, ...jobs);
+    const written = await inPython<Load[]>("writers", folder, [seed, rows]);
     const loads = await withFilesOfCalc(written, folder);
     await using server = await PostgresServer.start();
     await loadAll(loads, folder, server);
