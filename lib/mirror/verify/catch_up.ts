@@ -10,7 +10,7 @@ export interface Backlogs {
   readonly pipelineId: string;
   /** In the order of the flow. */
   readonly inspectors: readonly Omit<BacklogInspector, "close">[];
-  /** As `workDoneIn`. Its cost grows with the tables, so only the start of a wait and a stall ask for it. */
+  /** Changes while the mirror works. It is costly with many tables, so it is read only at the start and at a stall. */
   readonly workDone: () => Promise<string>;
   readonly signal: AbortSignal;
   /** Follows "Cannot". @default "verify" */

@@ -33,7 +33,7 @@ export function remembered(memory: StageMemory): Remembered {
   };
 }
 
-/** Changes when the mirror writes later changes or takes a step of a migration, even inside a batch. */
+/** Changes with each step of a migration, even inside a batch. For a target with a position, later writes change it too. */
 export async function workDoneIn(memory: StageMemory): Promise<string> {
   const position = positionIn(await memory.load(historyName));
   return `${position} ${await memory.load(descriptionsDigestName)}`;
