@@ -53,7 +53,15 @@ export class RowReader {
       this.#probe = (start) => hasJsonLines(start, options) && lines("jsonl");
     } else if (format === "text or tsv") {
       this.#rows = lines("text");
-      this.#probe = (start) => hasUnicodeTable(start, options) && lines("tsv");
+      this.#probe = (start) => {
+        if (!hasUnicodeTable(start, options)) return false;
+        // Releases differ in this guess, so a pipeline may expect either form.
+        out.warn?.(
+          'Text file read as a table, so its records are JSON objects. Set "format: text" for its lines, or "format: tsv" for the table',
+          {},
+        );
+        return lines("tsv");
+      };
     } else if (format === "tsv or csv") {
       this.#rows = lines("tsv");
       this.#probe = (start) => hasCsv(start, options) && lines("csv");
@@ -61,7 +69,7 @@ export class RowReader {
       const given = { ...options, isOfSpark: format !== "csv" };
       this.#rows = lines("csv");
       this.#probe = (start) =>
-        new LineRows("csv", csvOptions(start, given), out, from);
+        new LineRows("csv", csvOptions(start, given, out), out, from);
     } else this.#rows = lines(format);
   }
 
@@ -136,11 +144,20 @@ export class RowReader {
 }
 
 /** Adds what the first bytes of a CSV file show. */
-function csvOptions(start: Uint8Array, given: ReadOptions): ReadOptions {
+function csvOptions(
+  start: Uint8Array,
+  given: ReadOptions,
+  out: RowOutput,
+): ReadOptions {
   const delimiter = given.delimiter ??
     (given.columns ? undefined : delimiterBelow(start, given));
   const options = { ...given, delimiter };
-  return !given.quote_escape && hasBackslashes(start, options)
-    ? { ...options, quote_escape: "backslash" }
-    : options;
+  if (given.quote_escape || !hasBackslashes(start, options)) return options;
+  if (!hasBackslashes(start, { ...options, isOfSpark: false })) {
+    out.warn?.(
+      'Doubled backslashes read as one, because the name of the file suggests the format of Spark. Set "quote_escape: quote" to keep both, or "quote_escape: backslash"',
+      {},
+    );
+  }
+  return { ...options, quote_escape: "backslash" };
 }

@@ -174,7 +174,7 @@ function withFlagNames(fault: string): string {
   return fault.replaceAll(
     /"(encoding|delimiter|skip_lines|columns|records_at|sheet)"/g,
     (_, name: string) => `--${name.replace("_", "-")}`,
-  );
+  ).replaceAll(/"format: (\w+)"/g, "--format $1");
 }
 
 /** Without the flag `--format`, the first bytes show a binary format. */

@@ -204,7 +204,7 @@ Deno.test("CsvParser halves doubled backslashes only in a file with a name from 
     return [JSON.parse(texts.at(-1)!).v, warnings.length];
   };
   const halved = String.raw`C:\a, b`, kept = String.raw`C:\\a, b`;
-  assertEquals(await lastOf(spark, '""\n'), [halved, 0]);
+  assertEquals(await lastOf(spark, '""\n'), [halved, 1]);
   assertEquals(await lastOf("paths.csv", ""), [kept, 0]);
   for (const rows of ['"5"" disk"\n', String.raw`"C:\a,"` + "\n", padding]) {
     assertEquals(await lastOf(spark, rows), [kept, 1]);
