@@ -1,7 +1,7 @@
 /**
  * One file of a `file` source in a binary format. In its bookmark, `byte` and `line` count rows,
  * `checksum` is that of the format, and `start` is the size of the file once all of it is reported.
- * `checked` is 1 if the file is damaged, or has data that is in no record. Zips have their own positions.
+ * `checked` is 1 if the file is damaged, or may have data that is in no record. Zips have their own positions.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { nextTurn } from "../../../base/pause.ts";
@@ -121,19 +121,31 @@ class OpenBinaryFile implements SourceFile {
     if (binaryNameOf(head, this.found.path, options) !== name) return true;
     if (byte === 0) return false;
     if (await this.#checksum(info.size) !== bookmark.checksum) return true;
-    // The cursor of an earlier version has no sum. Its checksum misses the middle of a large Parquet file,
-    // so a touch of that file counts as a correction.
-    if (bookmark.summed === 0) {
-      return name === "parquet" && info.size > readChunkBytes &&
-        timesOf(info).modifiedMs !== bookmark.modifiedMs;
-    }
     return await this.#sum.isEdited(info, bookmark, this.#version === "");
+  }
+
+  /**
+   * The cursor of d4ace07 has no sum, and its checksum misses the middle of a large file. A correction
+   * seldom keeps both the size and that checksum, so the file counts as touched. It is never deleted.
+   */
+  #doubtTouch(info: Deno.FileInfo): void {
+    const { byte, summed, modifiedMs, start } = this.bookmark;
+    const hasGrown = start > 0 && info.size > start;
+    if (byte === 0 || summed > 0 || info.size <= readChunkBytes) return;
+    if (hasGrown || timesOf(info).modifiedMs === modifiedMs) return;
+    this.bookmark = { ...this.bookmark, checked: 1 };
+    this.#settings.stage.log.warn(
+      "File with a new time not read again: it looks unchanged, but an earlier release stored no checksum of its middle. " +
+        "If you have corrected the file, load a copy under another name",
+      { file: this.found.path },
+    );
   }
 
   async *read(nowMs: number, others: string): AsyncGenerator<ReadRecords> {
     const info = this.handle.statSync(), { size } = info;
     if (versionOf(info) === this.#version) return;
     if (await this.checkOverwritten()) return;
+    this.#doubtTouch(info);
     const times = timesOf(info), before = this.bookmark;
     this.hasGrown ||= this.#version !== "" && size !== this.size;
     [this.#version, this.size, this.#cut] = [versionOf(info), size, undefined];

@@ -43,7 +43,8 @@ const forms: Record<
     }
     return out.written;
   },
-  "a.parquet": (rows) => parquetOf(rows.map((v) => ({ v }))),
+  // A page begins with its checksum. The first column moves that of `v` to the middle of the file.
+  "a.parquet": (rows) => parquetOf(rows.map((v) => ({ first: rows[0], v }))),
 };
 
 function write(path: string, bytes: Uint8Array, seconds: number): void {
@@ -87,7 +88,7 @@ for (const [name, form] of Object.entries(forms)) {
             const rows = [...await files.read(), ...await files.read()];
             assertEquals(rows.length, count, way);
             if (count === 0) continue;
-            assert(rows[1]!.includes("m2"), way);
+            assert(/(^|")m2("|$)/.test(rows[1]!), way);
             assert(keys.isDisjointFrom(new Set(files.keys.slice(-3))), way);
           }
           cursor = restarted.cursor;
@@ -96,17 +97,29 @@ for (const [name, form] of Object.entries(forms)) {
     }
   });
 
-  Deno.test(`file adds the sum to an earlier cursor of ${name}, and reads nothing twice`, () =>
+  Deno.test(`file adds the sum to an earlier cursor of a touched ${name}, and reads nothing twice`, () =>
     inFolder(async (folder) => {
       const path = `${folder}/${name}`, once = { follow: false };
       write(path, await form(rowsWith("1")), 1);
       using first = new Follower(path, "", once);
       await first.read();
+      Deno.utimeSync(path, 2, 2);
       using second = new Follower(path, withoutSum(first.cursor), once);
-      assertEquals(await second.read(), []);
-      write(path, await form(rowsWith("2")), 2);
+      assertEquals((await second.read()).length, 0);
+      write(path, await form(rowsWith("2")), 3);
       using third = new Follower(path, second.cursor, once);
       assertEquals((await third.read()).length, 3);
+    }));
+
+  Deno.test(`file reads a changed ${name} again after an earlier cursor`, () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/${name}`, once = { follow: false };
+      write(path, await form(rowsWith("1")), 1);
+      using first = new Follower(path, "", once);
+      await first.read();
+      write(path, await form(rowsWith("1").reverse()), 2);
+      using second = new Follower(path, withoutSum(first.cursor), once);
+      assertEquals((await second.read()).length, 3);
     }));
 }
 
@@ -124,22 +137,53 @@ Deno.test("file gives a Parquet file the same keys whenever it was written", () 
     assertEquals(await keysNow(), first);
   }));
 
-Deno.test("file reads a touched file again only if its earlier cursor can miss a correction", () =>
+Deno.test("file warns once of a touched file whose earlier cursor can miss a correction", () =>
   inFolder(async (folder) => {
     const cases = [
-      ["a.parquet", ["a", "b", "c"], 0],
-      ["a.avro", rowsWith("1"), 0],
-      ["a.parquet", rowsWith("1"), 3],
+      ["a.parquet", ["a", "b", "c"], 2, 0],
+      ["a.parquet", rowsWith("1"), 1, 0],
+      ["a.parquet", rowsWith("1"), 2, 1],
+      ["a.avro", rowsWith("1"), 2, 1],
     ] as const;
-    for (const [name, rows, count] of cases) {
-      const path = `${folder}/${name}`, once = { follow: false };
+    for (const [name, rows, seconds, warnings] of cases) {
+      const path = `${folder}/${name}`;
       write(path, await forms[name]!([...rows]), 1);
-      using first = new Follower(path, "", once);
+      using first = new Follower(path);
       await first.read();
-      Deno.utimeSync(path, 2, 2);
-      using second = new Follower(path, withoutSum(first.cursor), once);
-      assertEquals((await second.read()).length, count, name);
+      Deno.utimeSync(path, seconds, seconds);
+      let cursor = withoutSum(first.cursor);
+      for (const count of [warnings, 0]) {
+        using next = new Follower(path, cursor);
+        assertEquals([...await next.read(), ...await next.read()], [], name);
+        const { logged } = next.stage;
+        assertEquals(logged.length, count, name);
+        assert(logged.every((line) => line.includes("load a copy")));
+        cursor = next.cursor;
+      }
     }
+  }));
+
+Deno.test("file deletes no file whose earlier cursor can miss a correction, and loads its copy", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.parquet`, form = forms["a.parquet"]!;
+    write(path, await form(rowsWith("1")), 1);
+    using first = new Follower(`${folder}/*`);
+    await first.read();
+    write(path, await form(rowsWith("2")), 2);
+    Deno.copyFileSync(path, `${folder}/b.parquet`);
+    using second = new Follower(`${folder}/*`, withoutSum(first.cursor), {
+      when_done: { delete: true, after: "1ms" },
+    });
+    const rows = await second.read();
+    assertEquals([rows.length, JSON.parse(rows[1]!).v], [3, "m2"]);
+    const names = () =>
+      Array.from(Deno.readDirSync(folder), ({ name }) => name);
+    await until(async () => {
+      second.files.stored(second.cursor);
+      await second.read(performance.now());
+      return !names().includes("b.parquet");
+    });
+    assertEquals(names(), ["a.parquet"]);
   }));
 
 Deno.test("file does not read a gzip file again for the time in its header", () =>
