@@ -21,6 +21,13 @@ import {
   ServerProcess,
 } from "../fixtures/process/server_process.ts";
 
+const csv = fileURLToPath(
+  new URL(
+    "../data/seattle-weather.csv",
+    import.meta.resolve("vega-datasets"),
+  ),
+);
+
 /** Runs the commands under a heading in a clone, then `more`. Returns what they print. */
 async function walkThrough(
   page: string,
@@ -54,12 +61,6 @@ async function walkThrough(
 
 Deno.test("the first pipeline of the README works as written, from the command and from a program", () =>
   inFolder(async (cwd) => {
-    const csv = fileURLToPath(
-      new URL(
-        "../data/seattle-weather.csv",
-        import.meta.resolve("vega-datasets"),
-      ),
-    );
     const script = `curl() { cp "${csv}" .; }
       ${await blockUnder("README.md", "Your first pipeline")}
       deno run -A --config "${root}deno.json" program.ts`;
@@ -86,11 +87,12 @@ Deno.test("the router of the README works as written, without a warning", async 
   const { stderr } = await walkThrough(
     "README.md",
     "Keep it running",
-    "echo again | conveyor push people",
+    `head -n 20 "${csv}" | conveyor push people`,
   );
+  const days = Deno.readTextFileSync(csv).split("\n", 20);
   assertEquals(stderr.match(/payload=.*|.*warn.*/gi), [
     "payload=HELLO",
-    "payload=AGAIN",
+    ...days.map((day) => `payload=${day.toUpperCase()}`),
   ]);
 });
 

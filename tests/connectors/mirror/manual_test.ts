@@ -1,6 +1,7 @@
-/** Runs the page "Mirror a database" with users who are no superusers, and the commands of a mirror. */
+/** Runs "Mirror a database" of the README and the manual with users who are no superusers, and the commands of a mirror. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { parse } from "yaml";
+import { airports } from "../../demo/dataset.ts";
 import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -21,11 +22,17 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
     clients.adopt(server.clientOf(name), (sql) => sql.end());
   const source = clientOf("shop"), target = clientOf("shop_copy");
   await source.unsafe(`set local role app;
+    create table airports (code text primary key, name text, city text, state text);
     create table customers (id int primary key, email text);
     create table orders (id int primary key, total numeric(8, 2));
     create table history (note text);
     insert into customers values (1, 'ada@example.com');
     insert into orders select i, i / 4.0 from generate_series(1, 3000) i; analyze orders`);
+  const places = Array.from(
+    await airports(),
+    ([code, rest]) => ({ code, ...rest }),
+  );
+  await source`insert into airports ${source(places)}`;
   const at = `secret@127.0.0.1:${server.port}`;
   await using router = await HostedRouter.start({
     env: {
@@ -48,15 +55,20 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
   await t.step(
     "copies and follows, and the status says what it waits for",
     async () => {
-      assertEquals(parse(blocksOf("README.md", "yaml")[0]!), parse(file!));
+      const [ofReadme] = blocksOf("README.md", "yaml");
+      assertEquals(parse(ofReadme!), parse(file!));
       assertStringIncludes(
-        await router.apply(file!),
+        await router.apply(ofReadme!),
         "Table history is left out",
       );
       await source`delete from orders where id < 10`;
       await isEqual();
+      const all = "select * from airports order by code";
+      await holds(all, await source.unsafe(all));
+      await source`update airports set name = upper(name) where state = 'WA'`;
+      await holds(all, await source.unsafe(all));
       await shows(
-        /LAG[^]*source .* [\d.]+ (bytes|.iB) [^]*2 of 3 tables copied, the slot holds [\d.]+ (bytes|.iB)[^]*history +left out +a fix: it has no key[^]*public.orders +following +about 3000/,
+        /LAG[^]*source .* [\d.]+ (bytes|.iB) [^]*3 of 4 tables copied, the slot holds [\d.]+ (bytes|.iB)[^]*history +left out +a fix: it has no key[^]*public.orders +following +about 3000/,
       );
       await source`revoke select on orders from app`;
       await router.ctl("recopy", "shop", "orders");
@@ -64,7 +76,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
         /public.orders +copying +0 of about \d+ +the server .*permission denied/,
       );
       await source`grant select on orders to app`;
-      await shows(/2 of 3 tables copied/);
+      await shows(/3 of 4 tables copied/);
     },
   );
 
@@ -99,7 +111,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
       "public.orders",
     );
     await isEqual();
-    await shows(/2 of 3 tables copied/);
+    await shows(/3 of 4 tables copied/);
     assertEquals((await router.ctl("gaps", "-o", "json")).stdout, "[]\n");
   });
 });
