@@ -18,8 +18,7 @@ import { OpenSearch, openSearchMissing } from "../servers/opensearch.ts";
 import { tombstone } from "../sql/table_tombstones.ts";
 
 testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
-  await using server = new OpenSearch();
-  await server.ready();
+  await using server = await OpenSearch.start();
   const options = (index: string, given = {}) =>
     optionsOf(elasticsearchSink, { url: server.url, index, ...given });
 

@@ -40,8 +40,7 @@ export async function clickHouseTarget(): Promise<
 export async function openSearchTarget(): Promise<
   StoreTarget & { readonly server: OpenSearch }
 > {
-  const server = new OpenSearch();
-  await server.ready();
+  const server = await OpenSearch.start();
   return {
     ...storeOf("opensearch", openSearchCopies(server)),
     server,

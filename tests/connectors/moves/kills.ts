@@ -36,10 +36,9 @@ const names = flags.fault.flatMap((text) => {
 
 const missing = kafkaMissing ?? postgresMissing ?? openSearchMissing;
 if (missing) throw new Error(missing);
-await using openSearch = new OpenSearch();
+await using openSearch = await OpenSearch.start();
 await using postgres = await PostgresServer.start();
 await using kafka = await KafkaServer.start();
-await openSearch.ready();
 
 const failed: number[] = [];
 for (let at = 0; at < Number(flags.seeds); at++) {

@@ -1,4 +1,4 @@
-/** The schema registry Apicurio, in memory. `.ci/long_servers/registry` installs it. */
+/** The schema registry Apicurio, in memory. `.ci/servers/registry` installs it. */
 import { existsSync } from "node:fs";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { ServerProgram, serversFolder } from "./server_program.ts";
@@ -11,7 +11,7 @@ export const confluentPython = `${home}/python/bin/python`;
 export const apicurioMissing: string | undefined =
   existsSync(`${home}/installed`)
     ? undefined
-    : "Apicurio is not installed; run .ci/long_servers/registry";
+    : "Apicurio is not installed; run .ci/servers/registry";
 
 export class Apicurio extends ServerProgram {
   readonly url: string;

@@ -2,13 +2,13 @@
  * A MySQL or MariaDB server for one test. `.ci/servers/mysql` and `mariadb` install them. With
  * CONVEYOR_TEST_MYSQL, MySQL comes from that folder of the servers.
  */
-import { cpSync, existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync } from "node:fs";
 import { withConnection } from "../../../lib/connector/builtin/mysql/connection.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { signalled } from "../../fixtures/process/signalled.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { serversFolder, tlsFolder } from "./server_program.ts";
+import { output, serversFolder, tlsFolder } from "./server_program.ts";
+import { copyFolder, template } from "./template.ts";
 
 export const flavors = ["mysql", "mariadb"] as const;
 export type Flavor = typeof flavors[number];
@@ -27,7 +27,6 @@ const kinds = {
     missing: "MySQL is not installed; run .ci/servers/mysql",
     server: `${home}/bin/mysqld`,
     client: `${home}/bin/mysql`,
-    template: `${home}/template`,
     install: [`${home}/bin/mysqld`, "--initialize-insecure", "--skip-log-bin"],
     sizes: ["--innodb-redo-log-capacity=16M", "--performance-schema=OFF"],
     flags: [
@@ -40,7 +39,6 @@ const kinds = {
     missing: "MariaDB is not installed; run .ci/servers/mariadb",
     server: "/usr/sbin/mariadbd",
     client: "/usr/bin/mariadb",
-    template: `${serversFolder}/mariadb/template`,
     install: ["/usr/bin/mariadb-install-db", "--skip-test-db"],
     sizes: ["--innodb-log-file-size=16M"],
     flags: [
@@ -89,7 +87,7 @@ export class MySqlServer implements AsyncDisposable {
     await using unlessStarted = new AsyncDisposableStack();
     const server = unlessStarted.use(new MySqlServer(flavor));
     const { folder } = server;
-    cpSync(await templateOf(flavor), `${folder}/data`, { recursive: true });
+    await copyFolder(await templateOf(flavor), `${folder}/data`);
     await Deno.writeTextFile(`${folder}/first.sql`, firstStatements);
     await server.restart(`--init-file=${folder}/first.sql`, ...flags);
     unlessStarted.move();
@@ -187,10 +185,12 @@ export class MySqlServer implements AsyncDisposable {
   async client(script: string): Promise<string> {
     const path = `${this.folder}/${crypto.randomUUID()}.sql`;
     await Deno.writeTextFile(path, script);
-    return await run("sh", [
-      ...["-c", `exec "$@" <${path}`, "sh", ...this.clientCommand],
-      `--socket=${this.socket}`,
-    ]);
+    return await output("sh", {
+      args: [
+        ...["-c", `exec "$@" <${path}`, "sh", ...this.clientCommand],
+        `--socket=${this.socket}`,
+      ],
+    });
   }
 
   async kill(): Promise<void> {
@@ -244,29 +244,12 @@ function startError(log: string): Error {
   return new Error(`The server ended at its start: ${cause}\n${log}${cause}`);
 }
 
-/** A new data directory takes MySQL ten seconds, so the first test makes one for all. */
-async function templateOf(flavor: Flavor): Promise<string> {
-  const { template, install: [program, ...flags], sizes } = kinds[flavor];
-  await Deno.mkdir(dirname(template), { recursive: true });
-  using lock = await Deno.open(`${template}.lock`, {
-    create: true,
-    write: true,
+function templateOf(flavor: Flavor): Promise<string> {
+  const { server, install: [program, ...flags], sizes } = kinds[flavor];
+  const args = [...sharedFlags, ...sizes, ...flags];
+  return template(server, args, async (data) => {
+    await output(program!, { args: [...args, `--datadir=${data}`] });
+    // Each server makes its own UUID.
+    if (flavor === "mysql") await Deno.remove(`${data}/auto.cnf`);
   });
-  await lock.lock(true);
-  if (existsSync(template)) return template;
-  const data = await Deno.makeTempDir({ dir: dirname(template) });
-  await run(program!, [
-    ...[...sharedFlags, ...sizes, ...flags, `--datadir=${data}`],
-  ]);
-  // Each server makes its own UUID.
-  if (flavor === "mysql") await Deno.remove(`${data}/auto.cnf`);
-  await Deno.rename(data, template);
-  return template;
-}
-
-async function run(program: string, args: string[]): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(program, { args })
-    .output();
-  if (!success) throw new Error(new TextDecoder().decode(stderr));
-  return new TextDecoder().decode(stdout);
 }

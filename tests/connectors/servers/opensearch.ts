@@ -1,13 +1,16 @@
 /** An OpenSearch node for one test. `.ci/servers/opensearch` installs it. */
-import { cpSync, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { signalled } from "../../fixtures/process/signalled.ts";
-import { until } from "../../fixtures/time/until.ts";
-import { serversFolder } from "./server_program.ts";
+import {
+  javaFlags,
+  JavaServer,
+  savedClasses,
+  savingClasses,
+} from "./java_server.ts";
+import { ordinaryUser, output, serversFolder } from "./server_program.ts";
+import { copyFolder, template } from "./template.ts";
 
 const home = `${serversFolder}/opensearch`;
-const nobody = 65_534;
-const isRoot = Deno.uid() === 0;
 
 export const openSearchMissing: string | undefined =
   existsSync(`${home}/installed`)
@@ -18,59 +21,60 @@ export class OpenSearch implements AsyncDisposable {
   readonly port: number = freePort();
   readonly url: string = `http://127.0.0.1:${this.port}`;
   readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-opensearch-" });
-  #process: Deno.ChildProcess;
+  #process: JavaServer | undefined;
 
-  constructor() {
-    const folder = this.#folder;
-    // OpenSearch must run as an ordinary user, who needs a copy outside the home of root.
-    cpSync(home, folder, { recursive: true });
-    if (isRoot) {
-      new Deno.Command("chown", { args: ["-R", `${nobody}`, folder] })
-        .outputSync();
-    }
-    this.#process = this.#spawn();
+  static async start(): Promise<OpenSearch> {
+    await using unlessStarted = new AsyncDisposableStack();
+    const server = unlessStarted.use(new OpenSearch());
+    await server.restart();
+    unlessStarted.move();
+    return server;
   }
 
-  /** Kills the node, and starts it with the same data. */
+  /** Starts the node, unless it runs. */
+  async ready(): Promise<void> {
+    if (!this.#process) await this.restart();
+  }
+
+  /** Kills the node if it runs, and starts it with the same data. */
   async restart(): Promise<void> {
-    signalled(this.#process, "SIGKILL");
-    await this.#process.status;
-    this.#process = this.#spawn();
-    await this.ready();
+    await this.#process?.kill();
+    const copy = await template(home, javaFlags, OpenSearch.#fillTemplate);
+    await this.#launch(copy, savedClasses(copy));
   }
 
-  #spawn(): Deno.ChildProcess {
+  /** All nodes run from one copy of the program, which an ordinary user may read. */
+  static async #fillTemplate(copy: string): Promise<void> {
+    await copyFolder(home, copy);
+    await handOver(copy);
+    await using server = new OpenSearch();
+    await server.#launch(copy, savingClasses(copy));
+    await server.ask("POST", "first/_doc", { loads: "more classes" });
+    await server.documents("first");
+    await server.#process!.kill("SIGTERM");
+  }
+
+  async #launch(copy: string, classes: string): Promise<void> {
     const folder = this.#folder;
-    return new Deno.Command("java", {
-      args: [
-        ...["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
-        "-Djava.security.manager=allow",
-        "-Dlog4j2.disable.jmx=true",
-        `-Djava.io.tmpdir=${folder}`,
-        `-Dopensearch.path.home=${folder}`,
-        `-Dopensearch.path.conf=${folder}/config`,
-        ...["-cp", `${folder}/lib/*`, "org.opensearch.bootstrap.OpenSearch"],
-        "-Ediscovery.type=single-node",
-        `-Epath.repo=${folder}/backups`,
-        "-Enetwork.host=127.0.0.1",
-        `-Ehttp.port=${this.port}`,
-        `-Etransport.port=${freePort()}`,
-        "-Ecluster.routing.allocation.disk.threshold_enabled=false",
-      ],
-      cwd: folder,
-      ...isRoot && { uid: nobody, gid: nobody },
-      stdin: "null",
-      stdout: "null",
-      stderr: "null",
-    }).spawn();
-  }
-
-  ready(): Promise<void> {
-    return until(() =>
-      this.ask("GET", "_cluster/health").then(
-        (text) => /"(green|yellow)"/.test(text),
-        () => false,
-      )
+    await handOver(folder);
+    this.#process = new JavaServer(folder, [
+      classes,
+      "-Djava.security.manager=allow",
+      "-Dlog4j2.disable.jmx=true",
+      `-Dopensearch.path.home=${copy}`,
+      `-Dopensearch.path.conf=${copy}/config`,
+      ...["-cp", `${copy}/lib/*`, "org.opensearch.bootstrap.OpenSearch"],
+      "-Ediscovery.type=single-node",
+      `-Epath.data=${folder}/data`,
+      `-Epath.logs=${folder}/logs`,
+      `-Epath.repo=${folder}/backups`,
+      "-Enetwork.host=127.0.0.1",
+      `-Ehttp.port=${this.port}`,
+      `-Etransport.port=${freePort()}`,
+      "-Ecluster.routing.allocation.disk.threshold_enabled=false",
+    ], ordinaryUser);
+    await this.#process.ready(async () =>
+      /"(green|yellow)"/.test(await this.ask("GET", "_cluster/health"))
     );
   }
 
@@ -95,8 +99,12 @@ export class OpenSearch implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    signalled(this.#process, "SIGKILL");
-    await this.#process.status;
+    await this.#process?.kill();
     await Deno.remove(this.#folder, { recursive: true });
   }
+}
+
+async function handOver(folder: string): Promise<void> {
+  if (!ordinaryUser) return;
+  await output("chown", { args: ["-R", `${ordinaryUser.uid}`, folder] });
 }

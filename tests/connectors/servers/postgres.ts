@@ -5,7 +5,14 @@ import postgres from "postgres";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { signalled } from "../../fixtures/process/signalled.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { serversFolder, tlsFolder } from "./server_program.ts";
+import { renewSystemIdentifier } from "./postgres_identifier.ts";
+import {
+  ordinaryUser as user,
+  output,
+  serversFolder,
+  tlsFolder,
+} from "./server_program.ts";
+import { copyFolder, template } from "./template.ts";
 
 const programs = globSync("/usr/lib/postgresql/*/bin").sort()
   .findLast((folder) => existsSync(`${folder}/initdb`));
@@ -21,9 +28,6 @@ const initdbArgs = [
   ...["--username=postgres", "--pwfile=password", "--auth=scram-sha-256"],
   ...["--encoding=UTF8", "--locale=C", "--no-sync"],
 ];
-
-/** PostgreSQL refuses to run as root. */
-const user = Deno.uid() === 0 ? { uid: 65534, gid: 65534 } : undefined;
 
 /** Asks for a password, and offers TLS for "localhost" with `tests/fixtures/net/tls/ca.pem`. */
 export class PostgresServer implements AsyncDisposable {
@@ -47,12 +51,6 @@ export class PostgresServer implements AsyncDisposable {
     const server = unlessStarted.use(new PostgresServer());
     if (version === 18) server.#programs = Deno.realPathSync(`${home18}/bin`);
     await server.#create();
-    // Without a limit, `apply` warns for each source.
-    await Deno.writeTextFile(
-      `${server.folder}/data/postgresql.conf`,
-      "max_slot_wal_keep_size = 100GB\n",
-      { append: true },
-    );
     await server.restart();
     unlessStarted.move();
     return server;
@@ -63,7 +61,8 @@ export class PostgresServer implements AsyncDisposable {
     await using unlessStarted = new AsyncDisposableStack();
     const standby = unlessStarted.use(new PostgresServer());
     standby.#programs = this.#programs;
-    await standby.#create("pg_basebackup", [
+    await standby.#writeSecrets();
+    await standby.#makeData("pg_basebackup", [
       ...[`--dbname=${this.url}`, "--write-recovery-conf", "--no-sync"],
       ...["--create-slot", "--slot=standby", "--checkpoint=fast"],
     ]);
@@ -78,16 +77,9 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** The answer of the real psql. Undefined if it fails. */
-  async psql(url: string, query: string): Promise<string | undefined> {
-    const { success, stdout } = await new Deno.Command(
-      `${this.#programs}/psql`,
-      {
-        args: ["-XAtwc", query, url],
-        clearEnv: true,
-        env: { HOME: this.folder },
-      },
-    ).output();
-    return success ? new TextDecoder().decode(stdout).trim() : undefined;
+  psql(url: string, query: string): Promise<string | undefined> {
+    return this.#client("psql", "-XAtwc", query, url)
+      .then((text) => text.trim(), () => undefined);
   }
 
   /** The script of `pg_dump --schema-only`. */
@@ -158,7 +150,14 @@ export class PostgresServer implements AsyncDisposable {
       "ssl_key_file=../server.key",
       ...settings,
     ].map((setting) => `--${setting}`);
-    this.#process = this.#command("postgres", flags, "null").spawn();
+    this.#process = new Deno.Command(`${this.#programs}/postgres`, {
+      args: ["-D", "data", ...flags],
+      cwd: this.folder,
+      stdin: "null",
+      stdout: "null",
+      stderr: "null",
+      ...user,
+    }).spawn();
     await until(() => this.sql`select`.then(() => true, () => false));
   }
 
@@ -168,7 +167,24 @@ export class PostgresServer implements AsyncDisposable {
     await Deno.remove(this.folder, { recursive: true });
   }
 
-  async #create(program = "initdb", args = initdbArgs): Promise<void> {
+  async #create(): Promise<void> {
+    const data = `${this.folder}/data`, initdb = `${this.#programs}/initdb`;
+    await this.#writeSecrets();
+    const empty = await template(initdb, initdbArgs, async (folder) => {
+      await this.#makeData("initdb", initdbArgs);
+      await copyFolder(data, folder);
+    });
+    await copyFolder(empty, data);
+    renewSystemIdentifier(data);
+    // Without a limit, `apply` warns for each source.
+    await Deno.writeTextFile(
+      `${data}/postgresql.conf`,
+      "max_slot_wal_keep_size = 100GB\n",
+      { append: true },
+    );
+  }
+
+  async #writeSecrets(): Promise<void> {
     const files = {
       "password": "elephant",
       "server.pem": await Deno.readTextFile(`${tlsFolder}/server.pem`),
@@ -180,32 +196,22 @@ export class PostgresServer implements AsyncDisposable {
       await Deno.writeTextFile(path, text, { mode: 0o600 });
       if (user) await Deno.chown(path, user.uid, user.gid);
     }
-    const { success, stderr } = await this.#command(program, args, "piped")
-      .output();
-    if (!success) throw new Error(new TextDecoder().decode(stderr));
   }
 
-  async #client(program: string, ...args: string[]): Promise<string> {
-    const { success, stdout, stderr } = await new Deno.Command(
-      `${this.#programs}/${program}`,
-      { args, clearEnv: true, env: { HOME: this.folder } },
-    ).output();
-    if (!success) throw new Error(new TextDecoder().decode(stderr));
-    return new TextDecoder().decode(stdout);
-  }
-
-  #command(
-    program: string,
-    args: readonly string[],
-    stderr: "piped" | "null",
-  ): Deno.Command {
-    return new Deno.Command(`${this.#programs}/${program}`, {
+  async #makeData(program: string, args: readonly string[]): Promise<void> {
+    await output(`${this.#programs}/${program}`, {
       args: ["-D", "data", ...args],
       cwd: this.folder,
-      stdin: "null",
-      stdout: "null",
-      stderr,
       ...user,
+    });
+  }
+
+  #client(program: string, ...args: string[]): Promise<string> {
+    const env = { HOME: this.folder };
+    return output(`${this.#programs}/${program}`, {
+      args,
+      clearEnv: true,
+      env,
     });
   }
 }

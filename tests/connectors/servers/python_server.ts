@@ -10,6 +10,9 @@ export const pythonMissing: string | undefined =
     ? undefined
     : "the Python servers are not installed; run .ci/servers/python";
 
+/** The packages are installed without bytecode, so the first start must store it for the later ones. */
+const keepsBytecode = { PYTHONDONTWRITEBYTECODE: "" };
+
 export class PythonServer extends ServerProgram {
   readonly port: number;
   readonly url: string;
@@ -29,6 +32,6 @@ export class PythonServer extends ServerProgram {
     return this.launch(async () => {
       (await Deno.connect({ hostname: "127.0.0.1", port: this.port })).close();
       return true;
-    });
+    }, keepsBytecode);
   }
 }

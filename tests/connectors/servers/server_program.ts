@@ -22,6 +22,21 @@ export function findProgram(
     .map((folder) => `${folder}/${name}`).find(existsSync);
 }
 
+/** For `Deno.Command`, if a server refuses to run as root. */
+export const ordinaryUser: { uid: number; gid: number } | undefined =
+  Deno.uid() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
+
+/** Runs a program, and returns what it printed. Throws if it fails. */
+export async function output(
+  program: string,
+  options: Deno.CommandOptions,
+): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(program, options)
+    .output();
+  if (!success) throw new Error(new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout);
+}
+
 export class ServerProgram implements AsyncDisposable {
   readonly folder: string = Deno.makeTempDirSync({
     prefix: "conveyor-server-",

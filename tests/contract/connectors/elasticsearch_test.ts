@@ -20,11 +20,7 @@ const properties = {
 accept({
   connector: "elasticsearch",
   missing: openSearchMissing,
-  async start() {
-    const server = new OpenSearch();
-    await server.ready();
-    return server;
-  },
+  start: () => OpenSearch.start(),
   sink: {
     async open({ name, stack }, server) {
       await server.ask("PUT", name, { mappings: { properties } });
