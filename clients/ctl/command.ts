@@ -4,6 +4,7 @@ import type { Subcommand } from "../../lib/cli/subcommands.ts";
 import { load, type Part, type PartName } from "./load.ts";
 import type { Findings } from "./output.ts";
 import type { Session } from "./session.ts";
+import type { Terminal } from "./terminal.ts";
 
 /** One invocation of a command. */
 export interface Call {
@@ -13,6 +14,8 @@ export interface Call {
   readonly session: Session;
   /** Reads a file, or standard input for "-". */
   readonly read: (path: string) => Promise<string>;
+  /** Prints data as it is. Returns false if the reader has closed the stream. */
+  readonly print: Terminal["print"];
   /** Prints a line to standard output. */
   readonly say: (line: string) => void;
   /** Prints a line to standard error. */

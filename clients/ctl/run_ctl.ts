@@ -2,11 +2,7 @@
 import manifest from "../../deno.json" with { type: "json" };
 import { ConveyorError, messageOf } from "../../lib/base/errors.ts";
 import { exitCodeFor } from "../../lib/base/exit_codes.ts";
-import {
-  denoVersion,
-  print,
-  type StandardStream,
-} from "../../lib/base/platform.ts";
+import { denoVersion, type StandardStream } from "../../lib/base/platform.ts";
 import { subcommandHelp } from "../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import type { Call, Command } from "./command.ts";
@@ -19,13 +15,18 @@ import {
   renderTable,
 } from "./output.ts";
 import { Session } from "./session.ts";
+import { processTerminal, type Terminal } from "./terminal.ts";
 
 /** Resolves with the exit code of the process. `program` is its name in the help. */
 export async function runCtl(
   program: string,
   commands: readonly Command[],
   args: readonly string[],
+  { print, variable }: Terminal = processTerminal,
 ): Promise<number> {
+  // A router may have sent control characters.
+  const tell = (to: StandardStream, text: string): void =>
+    void print(to, `${printable(text)}\n`);
   let code = 0;
   const fail = (error: unknown): void => {
     tell("stderr", sentenceOf(error));
@@ -52,12 +53,13 @@ export async function runCtl(
         }
         const output = flags.text("output") ?? command.output ?? "table";
         const render = await rendererOf(output as Output);
-        await using session = new Session(flags);
+        await using session = new Session(flags, variable);
         const call: Call = {
           words,
           flags,
           session,
           read: async (path) => await (await load("./files")).readText(path),
+          print,
           say: (text) => tell("stdout", text),
           note: (text) => tell("stderr", text),
           show: (found) => print("stdout", render(found)),
@@ -85,9 +87,4 @@ async function rendererOf(
 /** The message of an error. The name of the call is left out if the router sent a full sentence. */
 function sentenceOf(error: unknown): string {
   return messageOf(error).replace(/^Cannot call "\/[^"]+": (?=Cannot )/, "");
-}
-
-/** Prints a line, without control characters that a router may have sent. */
-function tell(to: StandardStream, text: string): void {
-  print(to, `${printable(text)}\n`);
 }

@@ -24,24 +24,24 @@ import {
 } from "../../lib/base/errors.ts";
 import { callTimeoutMs } from "../../lib/net/limits.ts";
 import { operatorConnectTimeoutMs } from "../limits.ts";
-import {
-  needsOfAddress,
-  permittedVariable,
-} from "../../lib/base/permissions.ts";
+import { needsOfAddress } from "../../lib/base/permissions.ts";
 import type { CallOptions, Transport } from "../../lib/net/transport.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { omitUndefined } from "../../lib/cli/omit_undefined.ts";
 import { globalFlags, routerDefault } from "./global_flags.ts";
 import { load } from "./load.ts";
 import { requirePermissions } from "./require_permissions.ts";
+import type { Terminal } from "./terminal.ts";
 
 export class Session implements AsyncDisposable {
   readonly #flags: Flags;
+  readonly #variable: Terminal["variable"];
   /** The router that this process runs for `--data-dir`. */
   #local: Promise<LocalRouter> | undefined;
 
-  constructor(flags: Flags) {
+  constructor(flags: Flags, variable: Terminal["variable"]) {
     this.#flags = flags;
+    this.#variable = variable;
   }
 
   /** Router addresses without repeats: otherwise a router's own data would be printed twice. */
@@ -240,7 +240,7 @@ export class Session implements AsyncDisposable {
   #value(name: string): string | undefined {
     const { variable } = globalFlag(name);
     return this.#flags.text(name) ??
-      (variable && permittedVariable(variable) || undefined);
+      (variable && this.#variable(variable) || undefined);
   }
 }
 

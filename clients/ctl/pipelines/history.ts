@@ -1,6 +1,5 @@
 /** `history` and `rollback`: who changed a pipeline, and the way back to an earlier version. */
 import { invalidArgument } from "../../../lib/base/errors.ts";
-import { print } from "../../../lib/base/platform.ts";
 import { changeText } from "../../../lib/metadata/state/history.ts";
 import { schema } from "../../../proto/schema.ts";
 import { writeTimestamp } from "../../../proto/time_text.ts";
@@ -33,7 +32,9 @@ async function list({ session, words: [id], show }: Call): Promise<void> {
   });
 }
 
-async function printVersion({ session, words, flags }: Call): Promise<void> {
+async function printVersion(
+  { session, words, flags, print }: Call,
+): Promise<void> {
   const version = versionOf(words[1]);
   await using history = await session.history();
   const { config } = await history.version(words[0]!, version);

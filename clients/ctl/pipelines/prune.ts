@@ -2,7 +2,6 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { Code, ConveyorError, notAccepted } from "../../../lib/base/errors.ts";
-import { print } from "../../../lib/base/platform.ts";
 import { Plan } from "../../../lib/plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../admin_client.ts";
@@ -41,7 +40,7 @@ export async function listPruned(
 }
 
 /** Throws unless the operator agrees, at the terminal or with `--yes`. */
-export async function confirmPrune({ flags }: Call): Promise<void> {
+export async function confirmPrune({ flags, print }: Call): Promise<void> {
   if (flags.isSet("yes")) return;
   if (!process.stdin.isTTY || flags.texts("file").includes("-")) {
     throw notAccepted(

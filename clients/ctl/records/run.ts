@@ -5,7 +5,6 @@ import {
   invalidArgument,
 } from "../../../lib/base/errors.ts";
 import { invariant } from "../../../lib/base/invariant.ts";
-import { print } from "../../../lib/base/platform.ts";
 import type { Call } from "../command.ts";
 import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import { readRecords } from "./record_input.ts";
@@ -14,7 +13,7 @@ import { sourceReading } from "./source_reading.ts";
 
 /** Prints the records that arrive at sinks. The sequence number of a record is its line. */
 export async function run(call: Call): Promise<void> {
-  const { words: [file], flags, note } = call;
+  const { words: [file], flags, note, print } = call;
   const path = flags.text("input") ?? "-";
   if (file === "-" && path === "-") {
     throw invalidArgument(

@@ -8,7 +8,6 @@ import {
   quote,
 } from "../../../lib/base/errors.ts";
 import { nearest } from "../../../lib/base/nearest.ts";
-import { print } from "../../../lib/base/platform.ts";
 import { tailRecordsPerSecondMax } from "../../../lib/records/limits.ts";
 import type { Call } from "../command.ts";
 import { integerFlag } from "../integer_flag.ts";
@@ -25,7 +24,7 @@ export function tail(call: Call): Promise<void> {
 }
 
 async function printRecords(call: Call): Promise<void> {
-  const { flags, session, note } = call;
+  const { flags, session, note, print } = call;
   const lineOf = recordLine(flags);
   const recordsPerSecond = integerFlag(
     flags,
