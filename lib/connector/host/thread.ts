@@ -5,6 +5,7 @@
  */
 import { Worker as NodeWorker } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
+import { pollVariables } from "../../base/poll.ts";
 import { workerHeapMibMax, workerYoungMib } from "./limits.ts";
 
 export interface ThreadSetup {
@@ -37,7 +38,7 @@ export function startThread(
     workerData: setup.port,
     transferList: [setup.port as never],
     // Libraries take passwords and hosts from the environment. A connector gets only its options.
-    env: {},
+    env: pollVariables(),
     resourceLimits: {
       maxYoungGenerationSizeMb: setup.youngMib ?? workerYoungMib,
       maxOldGenerationSizeMb: workerHeapMibMax,

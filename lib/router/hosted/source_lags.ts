@@ -7,6 +7,7 @@ import type { StageLag } from "../../../proto/messages/sidecar.ts";
 import { systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { inTime, pause } from "../../base/pause.ts";
+import { pollMs } from "../../base/poll.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import {
@@ -100,7 +101,7 @@ export class SourceLags {
   async #keepLooking(): Promise<void> {
     const { signal } = this.#closing;
     for (;;) {
-      await pause(lagLookMs, signal, onBeat());
+      await pause(pollMs(lagLookMs), signal, onBeat());
       if (signal.aborted) return;
       await this.refresh(0);
     }

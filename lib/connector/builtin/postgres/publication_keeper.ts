@@ -8,6 +8,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
+import { pollMs } from "../../../base/poll.ts";
 import type { Connections } from "../../connection/pool.ts";
 import type { ReadGap, StageMemory } from "../../contract.ts";
 import { serverFault, type Sql } from "./database.ts";
@@ -116,7 +117,7 @@ export class PublicationKeeper {
     const call = { timeoutMs: postgresSetupTimeoutMs, signal };
     for (let tookMs = 0, hasFailed = false;;) {
       const shareMs = tookMs / postgresTablesCheckShare;
-      await pause(Math.max(postgresTablesCheckMs, shareMs), signal);
+      await pause(Math.max(pollMs(postgresTablesCheckMs), shareMs), signal);
       if (signal.aborted) return;
       const startMs = systemClock.monotonicMs();
       try {

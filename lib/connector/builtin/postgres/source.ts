@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { systemClock } from "../../../base/clock.ts";
+import { pollMs } from "../../../base/poll.ts";
 import { Delivered } from "../../../mirror/copy/delivered.ts";
 import { mirrorGap } from "../../../mirror/copy/operator.ts";
 import { streamCursorOf } from "../../../mirror/copy/progress.ts";
@@ -267,7 +268,7 @@ class SlotReader implements Reader {
           return await wal.finish();
         }
         if (systemClock.monotonicMs() >= progressDueMs) {
-          progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
+          progressDueMs = systemClock.monotonicMs() + pollMs(postgresStatusMs);
           yield changes.progress(slotStart);
         }
       }

@@ -6,6 +6,7 @@
 import postgres from "postgres";
 import { systemClock } from "../../../base/clock.ts";
 import { nextTurn } from "../../../base/pause.ts";
+import { pollMs } from "../../../base/poll.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import { socketReadBytes } from "../../connection/limits.ts";
 import type { PacedSocket } from "../../connection/paced_socket.ts";
@@ -40,7 +41,8 @@ const frame = {
 export class WalStream {
   readonly #socket: PacedSocket;
   readonly #onNotice: (notice: postgres.PostgresError) => void;
-  readonly #statusTimer = setInterval(() => this.#tick(), postgresStatusMs);
+  readonly #statusMs = pollMs(postgresStatusMs);
+  readonly #statusTimer = setInterval(() => this.#tick(), this.#statusMs);
   readonly #forData = new Wait();
   readonly #forRoom = new Wait();
   readonly #betweenReads = new Wait();
@@ -191,7 +193,7 @@ export class WalStream {
   /** Sends the status. A healthy server answers, unless the stream is full and asks for no answer. */
   #tick(): void {
     const wantsAnswer = !this.#isFull;
-    if (wantsAnswer) this.#silentMs += postgresStatusMs;
+    if (wantsAnswer) this.#silentMs += this.#statusMs;
     if (this.#silentMs > postgresSilenceMs) {
       return this.fail(
         new Error(`it did not answer within ${postgresSilenceMs} ms`),

@@ -3,6 +3,7 @@
  * reads the catalog, a chunk and the end of the binlog. It arrives when the stream has reached that end.
  */
 import { systemClock } from "../../../../base/clock.ts";
+import { pollMs } from "../../../../base/poll.ts";
 import { exclusionsName } from "../../../../mirror/copy/exclusions.ts";
 import { type ChunkRead, isWanted } from "../../../../mirror/copy/progress.ts";
 import type { Wait } from "../../../../mirror/copy/reporter.ts";
@@ -312,7 +313,10 @@ export class Copier {
     this.#catalog = new Map(tables.map((it) => [nameKey(it), it]));
     const nowMs = systemClock.monotonicMs();
     this.#dueMs.catalog = nowMs +
-      Math.max(mysqlCatalogCheckMs, (nowMs - startMs) / mysqlCatalogCheckShare);
+      Math.max(
+        pollMs(mysqlCatalogCheckMs),
+        (nowMs - startMs) / mysqlCatalogCheckShare,
+      );
   }
 
   async #read(): Promise<Read | undefined> {

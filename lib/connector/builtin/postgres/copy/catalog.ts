@@ -3,6 +3,7 @@
  * table's next change, and never of a new enum label. So the catalog is read again every few seconds.
  */
 import { systemClock } from "../../../../base/clock.ts";
+import { pollMs } from "../../../../base/poll.ts";
 import {
   type ExcludedTables,
   excludedTables,
@@ -145,7 +146,7 @@ export class Catalog {
     }]));
     const nowMs = systemClock.monotonicMs();
     this.dueMs = nowMs + Math.max(
-      postgresCatalogCheckMs,
+      pollMs(postgresCatalogCheckMs),
       (nowMs - startMs) / postgresTablesCheckShare,
     );
   }

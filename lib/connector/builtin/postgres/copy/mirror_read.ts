@@ -5,6 +5,7 @@
 import { abortable } from "../../../../base/abortable.ts";
 import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
+import { pollMs } from "../../../../base/poll.ts";
 import type { BatchBuilder } from "../../../../data/batch_builder.ts";
 import { cursorWith } from "../../../../mirror/copy/progress.ts";
 import { CopyRecords, type Place } from "../../../../mirror/copy/records.ts";
@@ -164,7 +165,7 @@ export class MirrorRead {
         if (step) yield* this.#atMarker(step, stream);
       }
       if (systemClock.monotonicMs() >= progressDueMs) {
-        progressDueMs = systemClock.monotonicMs() + postgresStatusMs;
+        progressDueMs = systemClock.monotonicMs() + pollMs(postgresStatusMs);
         changes.progress(slotStart);
         yield this.#progress(stream);
       }
