@@ -4,7 +4,7 @@
  * own process.
  */
 import { assert, assertEquals } from "@std/assert";
-import { assertSays, ctl, withRouter } from "../fixtures/process/ctl.ts";
+import { assertSays, ctlProcess, withRouter } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 
@@ -110,10 +110,13 @@ Deno.test("ctl applies none of several files if one is invalid, and reports all 
 Deno.test("ctl checks a file without a router, with permission to read only that file", () =>
   inFolder(async (folder) => {
     await Deno.writeTextFile(`${folder}/orders.yaml`, orders);
-    const ended = await ctl(["apply", "--dry-run", "-f", "orders.yaml"], {
-      cwd: folder,
-      deno: ["--allow-read=orders.yaml", "--ignore-env", "--no-prompt"],
-    });
+    const ended = await ctlProcess(
+      ["apply", "--dry-run", "-f", "orders.yaml"],
+      {
+        cwd: folder,
+        deno: ["--allow-read=orders.yaml", "--ignore-env", "--no-prompt"],
+      },
+    );
     assertSays(ended, 'pipeline "orders" is valid\n');
   }));
 
@@ -130,7 +133,7 @@ Deno.test("ctl names all missing permissions", () =>
         [["apply", "-f", "orders.yaml"], "--allow-read=orders.yaml"],
       ] as const
     ) {
-      const ended = await ctl(args, { cwd: folder, deno });
+      const ended = await ctlProcess(args, { cwd: folder, deno });
       assertEquals(ended, { code: 77, stdout: "", stderr: said(needs) });
     }
   }));
@@ -146,7 +149,7 @@ Deno.test("ctl works with exactly the permissions that it names", () =>
     ];
     const args = ["apply", "-f", "orders.yaml", "--router", router];
     assertSays(
-      await ctl(args, { cwd: folder, deno }),
+      await ctlProcess(args, { cwd: folder, deno }),
       'pipeline "orders" created\n',
       archiveMissing,
     );
@@ -195,7 +198,7 @@ Deno.test("ctl refuses input that is not UTF-8, too large, or a folder without p
         ],
       ] as const
     ) {
-      const ended = await ctl([...dry, file], { cwd });
+      const ended = await ctlProcess([...dry, file], { cwd });
       assertEquals(ended, { code: 64, stdout: "", stderr: says });
     }
   }));
@@ -231,8 +234,8 @@ Deno.test("ctl sends its certificate to a router that requires one", () =>
       "--tls-key",
       `${tls}client.key`,
     ];
-    assertSays(await ctl(["list", "-o", "yaml", ...own], { env }), "");
-    const refused = await ctl(["list", "--timeout-ms", "1000"], { env });
+    assertSays(await ctlProcess(["list", "-o", "yaml", ...own], { env }), "");
+    const refused = await ctlProcess(["list", "--timeout-ms", "1000"], { env });
     assertEquals([refused.code, refused.stdout], [69, ""], refused.stderr);
   }));
 
@@ -296,7 +299,7 @@ for (
   ] as const
 ) {
   Deno.test(`ctl ${args.join(" ")} ends with ${code} and one sentence`, async () => {
-    const ended = await ctl(args);
+    const ended = await ctlProcess(args);
     assertEquals([ended.code, ended.stdout], [code, ""]);
     assertEquals(ended.stderr.trim().split("\n").length, 1, ended.stderr);
     assert(ended.stderr.includes(says), ended.stderr);

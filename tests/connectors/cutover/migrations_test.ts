@@ -4,7 +4,7 @@
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { churnSql, kinds, Scene } from "../mirror/migrations/scene.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { Moving } from "./moving.ts";
@@ -15,7 +15,7 @@ for (const flag of Deno.args.includes("long") ? ["--check", "--prepare"] : []) {
     `cutover follows all migrations after ${flag}`,
     async () => {
       await using server = await PostgresServer.start();
-      await using router = await HostedRouter.start();
+      await using router = await EmbeddedRouter.start();
       await using moving = await Moving.create("shop", router, server);
       const scenes = Object.keys(kinds).map((name, at) =>
         new Scene(`k${100 + at}`, [name])
@@ -46,7 +46,7 @@ for (const isPrepared of Deno.args.includes("long") ? [false, true] : []) {
     }`,
     async () => {
       await using server = await PostgresServer.start();
-      await using router = await HostedRouter.start();
+      await using router = await EmbeddedRouter.start();
       await using moving = await Moving.create("shop", router, server);
       await moving.source.unsafe(logs);
       await moving.mirror({ old_partitions: "keep" });
@@ -70,7 +70,7 @@ if (Deno.args.includes("long")) {
     "cutover does not wait for a table that the source has dropped",
     async () => {
       await using server = await PostgresServer.start();
-      await using router = await HostedRouter.start();
+      await using router = await EmbeddedRouter.start();
       await using moving = await Moving.create("shop", router, server);
       await moving.source.unsafe(
         `${logs}; create table drafts (id int primary key); insert into drafts values (1)`,
@@ -91,7 +91,7 @@ if (Deno.args.includes("long")) {
     "cutover's advice removes old rows among new ones",
     async () => {
       await using server = await PostgresServer.start();
-      await using router = await HostedRouter.start();
+      await using router = await EmbeddedRouter.start();
       await using moving = await Moving.create("shop", router, server);
       await moving.source.unsafe(logs);
       await moving.mirror({ old_partitions: "keep" });
@@ -115,7 +115,7 @@ testOrSkip(
   "cutover follows a partitioned table that was replaced",
   async () => {
     await using server = await PostgresServer.start();
-    await using router = await HostedRouter.start();
+    await using router = await EmbeddedRouter.start();
     await using moving = await Moving.create("shop", router, server);
     const kind = "new type of a partition key", scene = new Scene("k", [kind]);
     await moving.source.unsafe(churnSql);
@@ -134,7 +134,7 @@ testOrSkip(
   "a parent shows no rows of children that were set aside",
   async () => {
     await using server = await PostgresServer.start();
-    await using router = await HostedRouter.start();
+    await using router = await EmbeddedRouter.start();
     await using moving = await Moving.create("shop", router, server);
     await moving.source.unsafe(`
       create table logs (id int primary key, size text);

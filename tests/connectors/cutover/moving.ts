@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import postgres from "postgres";
 import type { Ended } from "../../fixtures/process/server_process.ts";
-import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import type { TestRouter } from "../../fixtures/routers/test_router.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 
 /** The output of `cutover -o json`. */
@@ -29,17 +29,23 @@ export class Moving implements AsyncDisposable {
   readonly targetUrl: string;
   readonly source: postgres.Sql;
   readonly target: postgres.Sql;
+  /** The URLs for the pipeline, under the conditions of the servers. */
+  readonly #urls: { readonly read: string; readonly copy: string };
 
   /** `server` has the target, and its programs can read both. */
   private constructor(
     readonly id: string,
-    readonly router: HostedRouter,
+    readonly router: TestRouter,
     readonly server: PostgresServer,
     from: PostgresServer,
   ) {
     const options = { max: 1, prepare: false, onnotice: () => {} };
-    this.sourceUrl = from.url.replace(/postgres$/, id);
-    this.targetUrl = server.url.replace(/postgres$/, `${id}_copy`);
+    this.sourceUrl = from.directUrl.replace(/postgres$/, id);
+    this.targetUrl = server.directUrl.replace(/postgres$/, `${id}_copy`);
+    this.#urls = {
+      read: from.unpooledUrl.replace(/postgres$/, id),
+      copy: server.url.replace(/postgres$/, `${id}_copy`),
+    };
     this.source = postgres(this.sourceUrl, options);
     this.target = postgres(this.targetUrl, options);
   }
@@ -47,7 +53,7 @@ export class Moving implements AsyncDisposable {
   /** Creates both databases. `id` names the source and the pipeline. */
   static async create(
     id: string,
-    router: HostedRouter,
+    router: TestRouter,
     server: PostgresServer,
     from = server,
   ): Promise<Moving> {
@@ -62,8 +68,8 @@ export class Moving implements AsyncDisposable {
     target: object = {},
     other?: object,
   ): Promise<void> {
-    const read = { url: this.sourceUrl, tables: ["*.*"], existing_rows: true };
-    const copy = { url: this.targetUrl, mirror: true, ...target };
+    const read = { url: this.#urls.read, tables: ["*.*"], existing_rows: true };
+    const copy = { url: this.#urls.copy, mirror: true, ...target };
     await this.router.apply(JSON.stringify({
       id: this.id,
       enabled: true,

@@ -1,11 +1,11 @@
 /** Goal: `apply` warns of a port that is in use, but not of the pipeline's own. Method: a real router. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 Deno.test("apply warns if a source cannot listen on its port", async () => {
-  await using router = await HostedRouter.start();
+  await using router = await EmbeddedRouter.start();
   for (const id of ["http", "otlp"]) {
     const address = { hostname: "127.0.0.1", port: freePorts(1)[0]! };
     const other = Deno.listen(address);

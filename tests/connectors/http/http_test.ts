@@ -21,7 +21,7 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";
 import { tlsFolder } from "../servers/server_program.ts";
@@ -355,7 +355,7 @@ Deno.test("http source tells the sender whether to send again", async () => {
 Deno.test("http runs the documented pipeline, and answers only for settled records", async () => {
   let status = 503;
   await using server = receiver(() => new Response("the words", { status }));
-  await using router = await HostedRouter.start();
+  await using router = await EmbeddedRouter.start();
   const port = freePort();
   const url = `http://127.0.0.1:${port}`;
   await router.apply(pageExample("http", { 8080: port, 8081: server.port }));

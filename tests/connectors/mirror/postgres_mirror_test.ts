@@ -3,6 +3,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import type postgres from "postgres";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -10,6 +11,8 @@ import { postgres18Missing } from "../servers/postgres18.ts";
 import { serversFolder } from "../servers/server_program.ts";
 import { createEveryType, insertEveryValue } from "./all_types.ts";
 import { Trial } from "./trial.ts";
+
+shortenPolls();
 
 const shapeOf = async (sql: postgres.Sql, table: string) => [
   ...await sql`

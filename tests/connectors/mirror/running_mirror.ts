@@ -2,6 +2,7 @@
 import { AdminClient } from "../../../clients/admin_client.ts";
 import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import type { PipelineStatus } from "../../../proto/messages/router.ts";
+import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 import { difference, type Target } from "./targets.ts";
@@ -25,7 +26,7 @@ export type Step = string | (() => Promise<void>);
 
 /** It has the tables whose names start with `prefix`. */
 export function postgresSource(
-  { url, sql }: PostgresServer,
+  { unpooledUrl: url, sql }: PostgresServer,
   prefix = "",
 ): Source {
   const tables = [`public.${prefix}*`];
@@ -115,9 +116,10 @@ export class RunningMirror {
         ? "Records still wait for the mirror"
         : await this.source.difference(this.target);
       return !differs;
-    }, comparisonPollMs).catch((error) => {
-      throw new Error(`${error.message}\n${differs}`, { cause: error });
-    });
+    }, { pollMs: comparisonPollMs, progress: progressOf(this.router, this.id) })
+      .catch((error) => {
+        throw new Error(`${error.message}\n${differs}`, { cause: error });
+      });
     this.mayHaveGap = false;
   }
 

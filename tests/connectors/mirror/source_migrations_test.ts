@@ -7,8 +7,11 @@ import {
   untilSound,
 } from "../../fixtures/releases/watching.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { Trial } from "./trial.ts";
+
+shortenPolls();
 
 const events = `
   create table events (day date primary key, n int) partition by range (day);

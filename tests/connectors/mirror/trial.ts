@@ -2,7 +2,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import postgres from "postgres";
 import { AdminClient } from "../../../clients/admin_client.ts";
-import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import type { TestRouter } from "../../fixtures/routers/test_router.ts";
+import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 import { difference, rowsOf, type Table } from "./targets.ts";
@@ -17,36 +18,36 @@ interface Settings {
   readonly buffer?: object;
 }
 
-/** A pipeline between two new databases of the server. */
+/** A pipeline between two new databases of the server, under the server's conditions. */
 export class Trial implements AsyncDisposable {
   readonly source: postgres.Sql;
   readonly target: postgres.Sql;
   readonly urls: readonly [string, string];
   readonly id: string;
-  readonly #router: HostedRouter;
+  readonly #router: TestRouter;
 
   private constructor(
     server: PostgresServer,
-    router: HostedRouter,
+    router: TestRouter,
     id: string,
   ) {
-    const urlOf = (end: string) => server.url.replace(/postgres$/, id + end);
-    this.urls = [urlOf(""), urlOf("_copy")];
+    const urlOf = (url: string, end = "") => url.replace(/postgres$/, id + end);
+    this.urls = [urlOf(server.unpooledUrl), urlOf(server.url, "_copy")];
     const connection = {
       DateStyle: "ISO",
       IntervalStyle: "postgres",
       TimeZone: "UTC",
     };
     const options = { onnotice: () => {}, connection };
-    this.source = postgres(this.urls[0], options);
-    this.target = postgres(this.urls[1], options);
+    this.source = postgres(urlOf(server.directUrl), options);
+    this.target = postgres(urlOf(server.directUrl, "_copy"), options);
     this.#router = router;
     this.id = id;
   }
 
   static async start(
     server: PostgresServer,
-    router: HostedRouter,
+    router: TestRouter,
     id: string,
   ): Promise<Trial> {
     for (const name of [id, `${id}_copy`]) {
@@ -81,7 +82,7 @@ export class Trial implements AsyncDisposable {
     let differs: string | undefined;
     await until(
       async () => !(differs = await difference(this.source, target)),
-      pollMs,
+      { pollMs, progress: progressOf(this.#router, this.id) },
     )
       .catch(async () => {
         throw new Error(

@@ -3,12 +3,15 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { VerifyClient } from "../../../clients/verify_client.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { createEveryType, insertEveryValue } from "./all_types.ts";
 import { difference, rowsOf } from "./targets.ts";
 import { longStep, VerifiedMirror } from "./verified_mirror.ts";
+
+shortenPolls();
 
 testOrSkip(postgresMissing, "verify of PostgreSQL", async (t) => {
   await using target = await PostgresServer.start();

@@ -1,11 +1,14 @@
 /** MySQL and MariaDB as the source of a mirror. `SEED` chooses the random writes, and the argument `long` runs `verify` 20 times. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+
+shortenPolls();
 
 const isLong = Deno.args.includes("long");
 const values = {
@@ -38,7 +41,7 @@ for (const flavor of flavors) {
     async (t) => {
       await using source = await MySqlServer.start(flavor);
       await using target = await PostgresServer.start();
-      await using router = await HostedRouter.start();
+      await using router = await EmbeddedRouter.start();
       let cascades: string | undefined;
       const apply = () =>
         router.apply(JSON.stringify({

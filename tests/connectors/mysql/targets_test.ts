@@ -7,7 +7,7 @@ import { openSearchCopies } from "../../contract/mirrors/opensearch.ts";
 import { postgresCopies } from "../../contract/mirrors/postgres.ts";
 import { sqliteCopies } from "../../contract/mirrors/sqlite.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
@@ -49,8 +49,7 @@ const targets: Record<
   },
   kafka: async (stack) => kafkaCopies(stack.use(await KafkaServer.start())),
   async elasticsearch(stack) {
-    const server = stack.use(new OpenSearch());
-    await server.ready();
+    const server = stack.use(await OpenSearch.start());
     return openSearchCopies(server);
   },
 };
@@ -109,7 +108,7 @@ testOrSkip(
   "each type of MySQL, by the copy and by the stream",
   async (t) => {
     await using source = await MySqlServer.start("mysql");
-    await using router = await HostedRouter.start();
+    await using router = await EmbeddedRouter.start();
     const columns = samples.map((_, n) => `c${n}`);
     for (const [name, start] of Object.entries(targets)) {
       await t.step(`arrives at ${name}`, async () => {

@@ -13,7 +13,7 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import {
   python,
@@ -72,7 +72,7 @@ testOrSkip(
   "otlp forwards requests, and waits for its server",
   async () => {
     await using server = new PythonServer("otlp_server.py");
-    await using router = await HostedRouter.start();
+    await using router = await EmbeddedRouter.start();
     const port = freePort();
     await router.apply(`id: telemetry
 enabled: true

@@ -4,8 +4,11 @@ import { postgresSink } from "../../../lib/connector/builtin/postgres/definition
 import { postgresSinkCopyRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
 import { oddRows, rowsTo } from "../../contract/acceptance/rows.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { trialOf } from "../sql/created_tables.ts";
+
+shortenPolls();
 
 const many = rowsTo(postgresSinkCopyRowsMin);
 

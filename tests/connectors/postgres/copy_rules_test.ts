@@ -3,9 +3,12 @@ import { assert, assertEquals } from "@std/assert";
 import { ChunkReader } from "../../../lib/connector/builtin/postgres/copy/chunk_reader.ts";
 import { stateOf } from "../../../lib/connector/builtin/postgres/copy/copy_state.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { CopyTrial } from "./copy.ts";
+
+shortenPolls();
 
 /** Runs `work` once, between the query of the next chunk and its marker. */
 function afterChunk(work: () => Promise<unknown>): void {

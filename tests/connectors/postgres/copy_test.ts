@@ -10,9 +10,12 @@ import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
 import { announcesCopy } from "../../../lib/data/table_change.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
 import { CopyTrial } from "./copy.ts";
+
+shortenPolls();
 
 testOrSkip(postgresMissing, "postgres copy", (t) => steps(t));
 testOrSkip(postgres18Missing, "postgres 18 copy", (t) => steps(t, 18));

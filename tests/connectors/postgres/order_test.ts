@@ -1,7 +1,7 @@
 /** The search for a bad record lets no older row overwrite a newer one. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
@@ -10,7 +10,7 @@ testOrSkip(
   "an upsert gets no record after a later one",
   async () => {
     await using server = await PostgresServer.start();
-    await using router = await HostedRouter.start();
+    await using router = await EmbeddedRouter.start();
     const { sql, url } = server;
     // The outage ends with the second record, which the router sends as a test.
     await sql.unsafe(`create table stock (id int primary key, n int);

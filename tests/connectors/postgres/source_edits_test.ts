@@ -14,10 +14,13 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
 import { openSource, untilNoReader } from "./slot.ts";
+
+shortenPolls();
 
 testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {
   await using server = await PostgresServer.start(18);

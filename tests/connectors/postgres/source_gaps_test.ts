@@ -17,10 +17,13 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
 import { openSource } from "./slot.ts";
+
+shortenPolls();
 
 const aftersOf = (records: CursorRecord[]) =>
   records.map(({ payload }) => JSON.parse(textOf(payload)).after);

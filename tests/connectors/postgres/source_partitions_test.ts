@@ -2,8 +2,11 @@
 import { assertEquals } from "@std/assert";
 import { stageOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { openSource } from "./slot.ts";
+
+shortenPolls();
 
 testOrSkip(postgresMissing, "postgres source on partitions", async (t) => {
   await using server = await PostgresServer.start();

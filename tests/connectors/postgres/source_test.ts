@@ -16,9 +16,12 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { openSource } from "./slot.ts";
+
+shortenPolls();
 
 const jsonOf = ({ payload }: CursorRecord) => JSON.parse(textOf(payload));
 const idsOf = (records: CursorRecord[]) =>

@@ -18,6 +18,7 @@ import type { Record } from "../../../proto/messages/common.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import type { StageGaps, StageStatus } from "../../../proto/messages/router.ts";
 import type { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Receiver } from "./receiver.ts";
 import type { Outage } from "./subject.ts";
@@ -114,7 +115,7 @@ export class Trial implements AsyncDisposable {
       // Most conditions ask a server, which needs the processor for the records.
       await pause(30, signal);
       return false;
-    }).catch((cause) => {
+    }, { progress: progressOf(this.router, this.id) }).catch((cause) => {
       throw new Error(`The wait failed for: ${holds}`, { cause });
     });
   }

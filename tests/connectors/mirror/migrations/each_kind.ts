@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /** Runs kinds of migration without crashes. Each has its own pipeline, so a stop hides no other failure. */
 import { messageOf } from "../../../../lib/base/errors.ts";
-import type { HostedRouter } from "../../../fixtures/routers/hosted_router.ts";
+import type { TestRouter } from "../../../fixtures/routers/test_router.ts";
 import type { PostgresServer } from "../../servers/postgres.ts";
 import { postgresSource, RunningMirror } from "../running_mirror.ts";
 import type { Target } from "../targets.ts";
@@ -14,7 +14,7 @@ const pipelinesAtOnce = 8;
 export async function runEachKind(
   source: PostgresServer,
   target: Target,
-  router: HostedRouter,
+  router: TestRouter,
   { pattern, isDumped, isBehind }: {
     readonly pattern: RegExp;
     readonly isDumped: boolean;
