@@ -1,93 +1,71 @@
-// deno-lint-ignore-file no-console -- it reports on the console
 /**
  * Runs `deno task test [WHAT] [ARGS]`. WHAT is one of these, and ARGS go to `deno test`:
  *
  * - nothing for the quick suite, `--long`, `--connectors` or `--extra` for another suite
- * - the name of a connector, whose servers are installed first
- * - folders below `tests/`, which run in the same parts as in their suite
+ * - the name of a connector
+ * - folders below `tests/`
  * - files, which `deno test` gets as they are
  *
- * Types are not checked here, because every part would check them again. `deno task static` checks
- * them once, including the examples.
+ * Except in the last form, the files run in their jobs, whose servers are installed first.
  */
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { neededServers } from "./runner/needed_servers.ts";
-import { partsOf } from "./runner/parts.ts";
+import { testSeed } from "./fixtures/test_seed.ts";
+import { readJobs } from "./runner/job_list.ts";
+import { jobsNamed } from "./runner/job_names.ts";
+import { inQueueOrder, runQueue } from "./runner/queue.ts";
 import { runDeno } from "./runner/run_deno.ts";
-import { type Run, runAll } from "./runner/run_parts.ts";
 import {
-  type Suite,
-  suiteOf,
-  testsIn,
+  allTestFiles,
+  denoTest,
+  jobOfFile,
+  jobsFor,
+  type Runnable,
   testsOfConnector,
-} from "./runner/suites.ts";
+  withCommands,
+} from "./runner/test_files.ts";
 
-const denoTest = ["test", "-A", "--quiet", "--no-check"];
+const suites = new Map([
+  ["--long", "clusters"],
+  ["--connectors", "connectors"],
+  ["--extra", "extra"],
+]);
 
-/** A slow file runs a whole cluster, and some of them check how long it takes to recover. */
-const partsAtOnce: Record<Suite, number> = {
-  quick: 6,
-  connectors: 3,
-  long: 2,
-  extra: 2,
-};
-
-/** The examples in comments and in the manual. */
-const examples: Run = {
-  name: "the examples",
-  args: [...denoTest, "--doc", "--ignore=tests"],
-};
-
-const filesOf = (suite: Suite): string[] =>
-  testsIn("tests").filter((file) => suiteOf(file) === suite);
+const jobs = readJobs();
 
 const isTestFolder = (path: string): boolean =>
   /^(\.\/)?tests\b/.test(path) &&
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-function runFiles(
-  files: readonly string[],
-  args: readonly string[],
-  ...others: readonly Run[]
-): Promise<number> {
-  const runs = partsOf(files).map(({ name, files }) => ({
-    name,
-    args: [...denoTest, "tests/runner/part.ts", ...args],
-    env: { TEST_FILES: files.join("\n") },
-  }));
-  const atOnce = Math.min(...files.map((file) => partsAtOnce[suiteOf(file)]));
-  return runAll([...others, ...runs], atOnce);
+/** Empty if `word` names no suite, folder or connector. */
+function filesOf(word: string): string[] {
+  const suite = suites.get(word);
+  if (suite) {
+    const chosen = jobsNamed(jobs, suite);
+    return allTestFiles().filter((file) =>
+      chosen.includes(jobOfFile(jobs, file)!)
+    );
+  }
+  if (isTestFolder(word)) {
+    return allTestFiles().filter((file) => file.startsWith(join(word, "/")));
+  }
+  return /^\w+$/.test(word) ? testsOfConnector(word) : [];
 }
 
-async function runConnector(
-  name: string,
-  args: readonly string[],
-): Promise<number> {
-  const files = testsOfConnector(name);
-  for (const script of neededServers(...files)) {
-    console.log(`Running ${script}`);
-    const { code } = await new Deno.Command(script).spawn().status;
-    if (code !== 0) return code;
-  }
-  return await runFiles(files, args);
+function runAll(chosen: readonly Runnable[]): Promise<number> {
+  return runQueue(inQueueOrder(chosen), { seedOf: () => testSeed });
 }
 
 function run(args: readonly string[]): Promise<number> {
-  const [what, ...rest] = args;
-  if (what === undefined) return runFiles(filesOf("quick"), [], examples);
-  if (what === "--long") return runFiles(filesOf("long"), rest);
-  if (what === "--connectors") return runFiles(filesOf("connectors"), rest);
-  if (what === "--extra") return runFiles(filesOf("extra"), rest);
-  if (testsOfConnector(what).length > 0) return runConnector(what, rest);
-
-  const flagsAt = args.findIndex((arg) => arg.startsWith("-"));
-  const paths = flagsAt < 0 ? args : args.slice(0, flagsAt);
-  const files = paths.every(isTestFolder)
-    ? paths.flatMap((path) => testsIn(join(path).replace(/\/$/, "")))
-    : [];
-  return files.length > 0
-    ? runFiles(files, args.slice(paths.length))
+  if (args.length === 0) {
+    return runAll(withCommands(jobs).filter(({ tier }) => tier === "quick"));
+  }
+  const flagsAt = args.findIndex((arg, at) => at > 0 && arg.startsWith("-"));
+  const groups = (flagsAt < 0 ? args : args.slice(0, flagsAt)).map(filesOf);
+  return groups.every(({ length }) => length > 0)
+    ? runAll(
+      jobsFor(jobs, [...new Set(groups.flat())], args.slice(groups.length)),
+    )
     : runDeno([...denoTest, "--doc", ...args]);
 }
 

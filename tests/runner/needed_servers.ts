@@ -1,12 +1,12 @@
 /**
  * Finds the servers that a test file needs. Tests reach a server through a module of
  * `tests/connectors/servers/`, and that module names its script: "run .ci/servers/redis". So the
- * imports of a file say what it needs, and no list can go stale.
+ * imports of a file say what it needs, and a test checks the list of jobs against them.
  */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** The scripts of `.ci/servers` that these files need, in alphabetical order. */
+/** The names of the scripts of `.ci/servers` that these files need, in alphabetical order. */
 export function neededServers(...files: readonly string[]): string[] {
   const reached = new Set(files);
   for (const file of reached) {
@@ -35,7 +35,7 @@ function moduleAt(file: string): Module {
         // A test can have the text of a program with imports of its own.
         .filter((path) => path.startsWith("tests/") && existsSync(path)),
       scripts: file.startsWith("tests/connectors/servers/")
-        ? found(/run (\.ci\/servers\/\w+)/g)
+        ? found(/run \.ci\/servers\/(\w+)/g)
         : [],
     };
   });

@@ -1,12 +1,13 @@
 /**
- * The module that `deno test` runs for a part. It loads the files that the variable `TEST_FILES` lists,
+ * The module that `deno test` runs for a job. It loads the files that the variable `TEST_FILES` lists,
  * one a line. Deno takes their tests for tests of this module, so each name gets its file in front. Each
- * test also gets a `timeout`, so that a hanging test fails with its name and does not stop the suite.
+ * test also gets a `timeout`, so that a hanging test fails with its name.
  */
 import { pathToFileURL } from "node:url";
+import { jobSecondsMax } from "./limits.ts";
 
-/** Much longer than the slowest test takes on a busy machine: an acceptance run with all its steps. */
-const testLimitMs = 10 * 60_000;
+/** Shorter than the limit of its job. */
+const testLimitMs = jobSecondsMax * 900;
 
 const register = Deno.test;
 

@@ -58,7 +58,7 @@ export const tasks: Readonly<Record<string, Task>> = {
     default: "cluster",
     programs: {
       cluster: run("tests/simulation/sim.ts"),
-      mutants: run("tests/simulation/sim_mutants.ts"),
+      mutants: run("tests/mutants/main.ts"),
     },
   },
   update: {

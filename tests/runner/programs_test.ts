@@ -36,7 +36,7 @@ const released: Readonly<Record<string, string>> = {
   "pods:kills": "tests/integration/sidecar_kills.ts",
   "raft:kills": "tests/integration/raft_kills.ts",
   "sim": "tests/simulation/sim.ts",
-  "sim:mutants": "tests/simulation/sim_mutants.ts",
+  "sim:mutants": "tests/mutants/main.ts",
 };
 
 /** Follows the tasks of deno.json to the arguments of `deno`. */

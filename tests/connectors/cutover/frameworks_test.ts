@@ -1,7 +1,7 @@
 /**
  * Goal: a real application lives through its migrations under a mirror, and then starts at the target.
  * Method: Django and Alembic each migrate a shop through 20 versions, and its own tests run after
- * `cutover`. It runs only with `-- long`, after `.ci/long_servers/frameworks`.
+ * `cutover`. It runs only with `-- long`, after `.ci/servers/frameworks`.
  */
 import { assert } from "@std/assert";
 import { existsSync } from "node:fs";
@@ -16,7 +16,7 @@ const python = `${serversFolder}/frameworks/bin/python`;
 const missing = postgresMissing ??
   (existsSync(python)
     ? undefined
-    : "Django and Alembic are not installed; run .ci/long_servers/frameworks");
+    : "Django and Alembic are not installed; run .ci/servers/frameworks");
 
 for (const name of Deno.args.includes("long") ? ["django", "alembic"] : []) {
   const program = fileURLToPath(

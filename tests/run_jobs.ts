@@ -1,0 +1,88 @@
+// deno-lint-ignore-file no-console -- it reports on the console
+/** The program of `.ci/run`. */
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { gateOf } from "./runner/gate.ts";
+import { git } from "./runner/git.ts";
+import { listPath, readJobs, withCost } from "./runner/job_list.ts";
+import { jobsNamed } from "./runner/job_names.ts";
+import { printStatus, runSlice } from "./runner/long_run.ts";
+import { inQueueOrder, runQueue } from "./runner/queue.ts";
+import type { Result } from "./runner/report.ts";
+import { type Runnable, withCommands } from "./runner/test_files.ts";
+
+const usage = `Usage:
+  .ci/run                     the gate
+  .ci/run NAME...             this job of ${listPath}, or else all with NAME in their name
+  .ci/run long [--minutes N]  the jobs that have not passed on this commit
+  .ci/run long --status       the last pass of each job
+  .ci/run benches             all benches, which need an idle machine
+Flags:
+  --seed N                    the seed of random tests (default: 1, and new seeds for long)
+  --record                    write the cost of each job that passes into the list`;
+
+function refuse(reason: string): never {
+  console.error(`${reason}\n${usage}`);
+  Deno.exit(64);
+}
+
+function readArgs() {
+  try {
+    return parseArgs({
+      allowPositionals: true,
+      options: {
+        help: { type: "boolean" },
+        minutes: { type: "string" },
+        record: { type: "boolean" },
+        seed: { type: "string" },
+        status: { type: "boolean" },
+      },
+    });
+  } catch (error) {
+    return refuse((error as Error).message);
+  }
+}
+
+function wholeNumber(flag: string, text?: string): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text)) return Number(text);
+  return refuse(`--${flag} must be a whole number, not "${text}"`);
+}
+
+function chosenJobs(names: readonly string[]): Runnable[] {
+  const jobs = withCommands(readJobs());
+  if (names.length === 0) return gateOf(jobs, git("rev-parse", "HEAD"));
+  const chosen = names.flatMap((name) => {
+    const named = jobsNamed(jobs, name);
+    return named.length > 0
+      ? named
+      : refuse(`No job has "${name}" in its name`);
+  });
+  return [...new Set(chosen)];
+}
+
+async function main(): Promise<number> {
+  const { values: flags, positionals: names } = readArgs();
+  if (flags.help) {
+    console.log(usage);
+    return 0;
+  }
+  const seed = wholeNumber("seed", flags.seed);
+  const minutes = wholeNumber("minutes", flags.minutes);
+  const list = resolve(listPath);
+  const onResult = (result: Result): void => {
+    if (!flags.record || !result.passed) return;
+    const text = withCost(Deno.readTextFileSync(list), result.name, result);
+    Deno.writeTextFileSync(list, text);
+  };
+  if (flags.status) return printStatus();
+  if (names.includes("long")) {
+    if (names.length > 1) refuse('"long" takes no names of jobs');
+    return await runSlice({ minutes: minutes ?? Infinity, seed, onResult });
+  }
+  if (minutes !== undefined) refuse('--minutes needs "long"');
+  const jobs = inQueueOrder(chosenJobs(names));
+  return await runQueue(jobs, { seedOf: () => seed ?? 1, onResult });
+}
+
+Deno.exit(await main());

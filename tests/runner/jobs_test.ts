@@ -1,0 +1,148 @@
+/** Checks `tests/jobs.txt` against the tree, the planted faults and the budgets. */
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { mutants } from "../mutants/mutants.ts";
+import { gateOf, queueSeconds, turnsOf } from "./gate.ts";
+import { type Job, parseJobs, readJobs } from "./job_list.ts";
+import { jobsNamed, releasedNames } from "./job_names.ts";
+import {
+  allSecondsMax,
+  gateSecondsMax,
+  jobSecondsMax,
+  quickSecondsMax,
+} from "./limits.ts";
+import { neededServers } from "./needed_servers.ts";
+import {
+  allTestFiles,
+  jobOfFile,
+  testsOfConnector,
+  withCommands,
+} from "./test_files.ts";
+
+const jobs = readJobs();
+const files = allTestFiles();
+const quick = jobs.filter(({ tier }) => tier === "quick");
+/** The gate of each turn. */
+const gates = turnsOf(jobs).map((_, at) => gateOf(jobs, at.toString(16)));
+
+const namesOf = (jobs: readonly Job[]) => jobs.map(({ name }) => name);
+const isInEachGate = (job: Job | undefined): boolean =>
+  job?.tier === "quick" || gates.every((gate) => gate.includes(job!));
+
+Deno.test("each test file has a job that runs it, with its servers", () => {
+  const runnable = withCommands(jobs);
+  for (const file of files) {
+    const job = jobOfFile(runnable, file);
+    assert(job?.command?.includes(file), `${file} needs a job`);
+    const missing = neededServers(file).filter((it) =>
+      !job!.servers.includes(it)
+    );
+    assertEquals(missing, [], `${file} needs a job with these servers`);
+  }
+});
+
+Deno.test("each job has its own name, and something to run", () => {
+  assertEquals([...new Set(namesOf(jobs))], namesOf(jobs));
+  for (const { name, command } of withCommands(jobs)) {
+    assert(command, `${name} has no test file`);
+    for (const [file] of command.matchAll(/tests\/[\w/]+_test\.ts/g)) {
+      assert(files.includes(file), `${name} runs the missing file ${file}`);
+    }
+  }
+});
+
+Deno.test("the jobs need exactly the scripts of .ci/servers", () => {
+  assertEquals(
+    new Set(jobs.flatMap(({ servers }) => servers)),
+    new Set(Deno.readDirSync(".ci/servers").map(({ name }) => name)),
+  );
+});
+
+Deno.test("the quick suite needs no server, and starts no router as a process", () => {
+  assertEquals(quick.flatMap(({ servers }) => servers), []);
+  const starts =
+    /(HostedRouter|RouterCluster)\.start|new (ServerProcess|OnceFolder)/;
+  assertEquals(
+    files.filter((file) =>
+      jobOfFile(jobs, file)?.tier === "quick" &&
+      starts.test(Deno.readTextFileSync(file))
+    ),
+    [],
+    "give each of these files a job",
+  );
+});
+
+Deno.test("each gate has the job of each planted fault", () => {
+  assertEquals(
+    mutants.map(({ job }) => job)
+      .filter((name) =>
+        !isInEachGate(jobOfFile(jobs, `tests/${name}_test.ts`))
+      ),
+    [],
+  );
+});
+
+Deno.test("each gate has the README, verify, a failover, a mirror from MySQL, and the newest update", () => {
+  for (
+    const name of [
+      "quick",
+      "integration/demo",
+      "integration/readme",
+      "connectors/mirror/verify",
+      "connectors/mirror/failover",
+      "connectors/mysql/mirror",
+      "update/ad00571",
+    ]
+  ) assert(isInEachGate(jobs.find((job) => job.name === name)), name);
+});
+
+Deno.test("each job that takes turns is in exactly one turn", () => {
+  const turning = (jobs: readonly Job[]) =>
+    namesOf(jobs.filter(({ tier }) => tier === "turn")).sort();
+  assertEquals(turning(gates.flat()), turning(jobs));
+});
+
+Deno.test("the measured costs fit the budgets", () => {
+  const assertFits = (what: string, seconds: number, max: number): void =>
+    assert(seconds <= max, `${what} takes ${Math.ceil(seconds)} s of ${max} s`);
+  // A slower machine must not reach the limit.
+  for (const { name, seconds } of jobs) {
+    assertFits(name, seconds, jobSecondsMax * 0.6);
+  }
+  assertFits("The quick suite", queueSeconds(quick), quickSecondsMax);
+  for (const gate of gates) {
+    assertFits("A gate", queueSeconds(gate), gateSecondsMax);
+  }
+  assertFits("The long run", queueSeconds(jobs), allSecondsMax);
+});
+
+Deno.test("each released name of a part or a suite has jobs", () => {
+  for (const name of ["static", "quick", "newest", ...releasedNames.keys()]) {
+    assert(jobsNamed(jobs, name).length > 0, name);
+  }
+});
+
+Deno.test("a wrong line of the list is refused with its number", () => {
+  assertThrows(
+    () => parseJobs("# jobs\nsoon 1 1 1 sums"),
+    Error,
+    "Line 2 of tests/jobs.txt",
+  );
+});
+
+Deno.test("the tests of each connector include its acceptance run", () => {
+  for (const { name } of builtins) {
+    assert(
+      testsOfConnector(name).includes(
+        `tests/contract/connectors/${name}_test.ts`,
+      ),
+      name,
+    );
+  }
+});
+
+Deno.test("a connector needs only its own servers", () => {
+  const serversOf = (name: string) => neededServers(...testsOfConnector(name));
+  assertEquals(serversOf("redis"), ["redis"]);
+  assertEquals(serversOf("file"), []);
+});

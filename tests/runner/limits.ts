@@ -1,0 +1,11 @@
+/** The lanes of the queue. Tests wait a lot, so two cores need more than two jobs to stay busy. */
+export const laneCount = 3;
+/** The time of one job. Then it is killed, and fails. */
+export const jobSecondsMax = 600;
+
+/** The budgets, as time of the whole queue by the costs in the list. `jobs_test.ts` checks them. */
+export const quickSecondsMax = 100;
+export const gateSecondsMax = 24 * 60;
+export const allSecondsMax = 150 * 60;
+/** The part of the gate for the jobs that take turns. With more such jobs, each runs less often. */
+export const turnSeconds = 4 * 60;

@@ -1,0 +1,96 @@
+// deno-lint-ignore-file no-console -- it reports on the console
+/**
+ * Runs jobs side by side in a few lanes. `deno test --parallel` is not used: it runs files as threads of one
+ * process, and signals would reach all of them.
+ */
+import { dirname } from "node:path";
+import { serversFolder } from "../connectors/servers/server_program.ts";
+import { laneCount } from "./limits.ts";
+import { type Result, resultLine, summaryOf } from "./report.ts";
+import { runJob } from "./run_job.ts";
+import type { Runnable } from "./test_files.ts";
+
+/** In a job or an install, `deno` is the Deno of this process. */
+const PATH = `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`;
+
+export interface QueueOptions {
+  /** The value of the variable `SEED` for a job. */
+  readonly seedOf: (job: Runnable) => number;
+  /** A job starts only if its measured time ends within this time. Installs do not count. */
+  readonly secondsMax?: number;
+  /** The folder that keeps the output of each job. @default none */
+  readonly logs?: string;
+  readonly onResult?: (result: Result) => void;
+}
+
+/** Installs the servers of the jobs, starts the jobs in order, and reports. Returns the exit code. */
+export async function runQueue(
+  jobs: readonly Runnable[],
+  { seedOf, secondsMax = Infinity, logs, onResult }: QueueOptions,
+): Promise<number> {
+  if (!await install(new Set(jobs.flatMap(({ servers }) => servers)))) return 1;
+  const startMs = performance.now();
+  const elapsed = (): number => (performance.now() - startMs) / 1_000;
+  // Shared servers keep their files here. Some of them run as another user.
+  const folder = await Deno.makeTempDir({ prefix: "conveyor-run-" });
+  await Deno.chmod(folder, 0o755);
+  const results: Result[] = [];
+  const run = async (job: Runnable): Promise<void> => {
+    const seed = seedOf(job);
+    const env = {
+      PATH,
+      CONVEYOR_TEST_SERVERS: serversFolder,
+      SEED: `${seed}`,
+      CONVEYOR_TEST_RUN: folder,
+      CONVEYOR_TEST_RUNNER: `${Deno.pid}`,
+    };
+    const log = `${logs ?? folder}/${job.name.replaceAll("/", "-")}.log`;
+    const result = {
+      name: job.name,
+      seed,
+      ...await runJob(job.command, env, log),
+    };
+    results.push(result);
+    onResult?.(result);
+    if (!result.passed) console.log(result.output);
+    console.log(resultLine(result));
+  };
+
+  const running = new Map<Runnable, Promise<unknown>>();
+  const taken = (): number =>
+    running.keys().reduce((sum, job) => sum + job.lanes, 0);
+  for (const job of jobs) {
+    while (running.size > 0 && taken() + job.lanes > laneCount) {
+      await Promise.race(running.values());
+    }
+    if (elapsed() + job.seconds > secondsMax) continue;
+    running.set(job, run(job).then(() => running.delete(job)));
+  }
+  await Promise.all(running.values());
+  await Deno.remove(folder, { recursive: true });
+  console.log(summaryOf(results, elapsed()));
+  return results.every(({ passed }) => passed) ? 0 : 1;
+}
+
+/** The order in which all lanes stay busy until the end: wide jobs first, then long ones. */
+export function inQueueOrder(jobs: readonly Runnable[]): Runnable[] {
+  return jobs.toSorted((a, b) => b.lanes - a.lanes || b.seconds - a.seconds);
+}
+
+async function install(servers: ReadonlySet<string>): Promise<boolean> {
+  if (servers.size === 0) return true;
+  const startMs = performance.now();
+  const names = [...servers].sort();
+  console.log(`Installing what is missing of: ${names.join(" ")}`);
+  for (const name of names) {
+    const { success } = await new Deno.Command(`.ci/servers/${name}`, {
+      env: { PATH },
+    }).spawn().status;
+    if (success) continue;
+    console.log(`An install failed. To repeat it: .ci/servers/${name}`);
+    return false;
+  }
+  const seconds = Math.round((performance.now() - startMs) / 1_000);
+  console.log(`The installs took ${seconds} s`);
+  return true;
+}

@@ -1,0 +1,146 @@
+/** Runs the program of `.ci/run` in a repository with a few small jobs. */
+import { existsSync } from "node:fs";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { until } from "../fixtures/time/until.ts";
+import { git } from "./git.ts";
+
+class Repository implements Disposable {
+  readonly path = Deno.makeTempDirSync();
+
+  /** Each job runs alone. It notes its name and its seed in the file `ran`, and then runs its command in `path`. */
+  constructor(jobs: Record<string, [seconds: number, command: string]>) {
+    const lines = Object.entries(jobs).map(([name, [seconds, command]]) =>
+      `gate 3 1 ${seconds} ${name}: cd ${this.path}; echo ${name} $SEED >>ran; ${command}`
+    );
+    Deno.mkdirSync(`${this.path}/tests`);
+    this.write("tests/jobs.txt", lines.join("\n"));
+    git("init", "--quiet", this.path);
+    git("-C", this.path, "add", ".");
+    this.commit();
+  }
+
+  commit(): void {
+    git(
+      ...[
+        "-C",
+        this.path,
+        "-c",
+        "user.name=Ada",
+        "-c",
+        "user.email=ada@example.com",
+      ],
+      ...["commit", "--quiet", "--no-gpg-sign", "--allow-empty", "-m", "work"],
+    );
+  }
+
+  read(name: string): string {
+    return Deno.readTextFileSync(`${this.path}/${name}`);
+  }
+
+  write(name: string, text = ""): void {
+    Deno.writeTextFileSync(`${this.path}/${name}`, text);
+  }
+
+  get ran(): string {
+    return this.read("ran").match(/^\w+/gm)!.join(" ");
+  }
+
+  start(line: string): Deno.ChildProcess {
+    return new Deno.Command(Deno.execPath(), {
+      args: [
+        "run",
+        "-A",
+        import.meta.resolve("../run_jobs.ts"),
+        ...line.match(/\S+/g) ?? [],
+      ],
+      cwd: this.path,
+      env: { XDG_STATE_HOME: this.path, TMPDIR: this.path },
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+  }
+
+  async run(line: string, expected = 0): Promise<string> {
+    const { code, stdout, stderr } = await this.start(line).output();
+    const text = await new Blob([stdout, stderr]).text();
+    assertEquals(code, expected, text);
+    return text;
+  }
+
+  [Symbol.dispose](): void {
+    Deno.removeSync(this.path, { recursive: true });
+  }
+}
+
+Deno.test("a killed long run leaves no job behind, and goes on without repeating a passed job", async () => {
+  using repo = new Repository({
+    first: [3, "true"],
+    second: [2, "[ -e pipe ] || { mkfifo pipe; sleep 9999 >pipe; }"],
+    third: [1, "true"],
+  });
+  const killed = repo.start("long");
+  await until(() => existsSync(`${repo.path}/pipe`));
+  const pipe = await Deno.open(`${repo.path}/pipe`);
+  assertStringIncludes(await repo.run("long", 69), "another long run");
+  killed.kill("SIGKILL");
+  await killed.output();
+  // The pipe ends when its writer has died.
+  await Array.fromAsync(pipe.readable);
+
+  assertMatch(
+    await repo.run("long --status"),
+    /Z \w{8} +first\nnever passed +second\n/,
+  );
+  assertStringIncludes(await repo.run("long"), "3 of 3 jobs have passed");
+  assertEquals(repo.ran, "first second second third");
+});
+
+Deno.test("a slice leaves out a job that does not fit, and the oldest pass comes first on a new commit", async () => {
+  using repo = new Repository({ big: [90, "true"], small: [1, "true"] });
+  assertStringIncludes(await repo.run("long --minutes 1"), "1 of 2 jobs");
+  await repo.run("long --minutes 2");
+  repo.commit();
+  await repo.run("long");
+  assertEquals(repo.ran, "small big small big");
+});
+
+Deno.test("a failed job keeps its seed until it passes, and the printed command repeats it", async () => {
+  using repo = new Repository({ sums: [1, "[ -e mended ]"] });
+  const [, line] = /To repeat it: \.ci\/run (.*)/.exec(
+    await repo.run("long", 1),
+  )!;
+  const failed = repo.read("ran");
+  await repo.run(line!, 1);
+  assertStringIncludes(await repo.run("long --status", 1), line!);
+  repo.write("mended");
+  await repo.run("long");
+  assertEquals(repo.read("ran"), failed.repeat(3));
+});
+
+Deno.test("the gate ends with each error and the totals, and records the cost of a pass", async () => {
+  using repo = new Repository({
+    sums: [500, "deno test sums.js"],
+    other: [500, "true"],
+  });
+  repo.write(
+    "sums.js",
+    'Deno.test("adds", () => {}); Deno.test("rounds", () => { throw new Error("Got 3"); });',
+  );
+  assertMatch(
+    await repo.run("--record", 1),
+    /Failed: sums\n.*rounds.*Got 3.*\n2 passed, 1 failed\n$/s,
+  );
+  assertMatch(repo.read("tests/jobs.txt"), / 500 sums:.* \d\d? other:/s);
+});
+
+Deno.test("a wrong argument is refused", async () => {
+  using repo = new Repository({});
+  for (
+    const [line, says] of [["nothing", '"nothing"'], [
+      "long --minutes ten",
+      '"ten"',
+    ], ["--minute", "--minute'"]] as const
+  ) {
+    assertStringIncludes(await repo.run(line, 64), says);
+  }
+});

@@ -1,0 +1,76 @@
+/** Finds the test files of a job, and the command that runs them. */
+import { globSync } from "node:fs";
+import type { Job } from "./job_list.ts";
+
+/** Types are not checked here, because every job would check them again. `deno task static` checks them once. */
+export const denoTest: readonly string[] = [
+  "test",
+  "-A",
+  "--quiet",
+  "--no-check",
+];
+
+export function allTestFiles(): string[] {
+  return globSync("tests/**/*_test.ts").sort();
+}
+
+/** The job with the name of this file, or else of its nearest folder. */
+export function jobOfFile(jobs: readonly Job[], file: string): Job | undefined {
+  const path = file.replace(/^tests\/|_test\.ts$/g, "");
+  return jobs.filter(({ name }) =>
+    name.endsWith("/") ? path.startsWith(name) : path === name
+  )
+    .sort((a, b) => b.name.length - a.name.length)[0];
+}
+
+/** The tests of one connector: its unit tests, its own folder, and its runs of the acceptance suite. */
+export function testsOfConnector(name: string): string[] {
+  return allTestFiles().filter((file) =>
+    file.startsWith(`tests/lib/connector/builtin/${name}/`) ||
+    file.startsWith(`tests/connectors/${name}/`) ||
+    file.startsWith("tests/contract/") && file.endsWith(`/${name}_test.ts`)
+  );
+}
+
+/** A job with its command. */
+export type Runnable = Job & { readonly command: string };
+
+/** All jobs of the list. A job without a command gets one for its files. */
+export function withCommands(jobs: readonly Job[]): Runnable[] {
+  const files = Map.groupBy(allTestFiles(), (file) => jobOfFile(jobs, file));
+  return jobs.map((job) => ({
+    ...job,
+    command: job.command ?? commandFor(files.get(job) ?? [], []),
+  }));
+}
+
+/** The jobs of these files, cut down to them. `args` go to `deno test`. */
+export function jobsFor(
+  jobs: readonly Job[],
+  files: readonly string[],
+  args: readonly string[],
+): Runnable[] {
+  const groups = Map.groupBy(files, (file) => jobOfFile(jobs, file));
+  return Array.from(groups, ([job, files]) => {
+    if (!job) throw new Error(`${files[0]} needs a job in tests/jobs.txt`);
+    return { ...job, command: commandFor(files, args) };
+  });
+}
+
+/** Most files need longer to load their modules than to run their tests, so they share one process. */
+function commandFor(files: readonly string[], args: readonly string[]): string {
+  const quoted = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
+  const words = [...denoTest, "tests/runner/part.ts", ...args.map(quoted)];
+  const parts = Map.groupBy(files, (file) => needsProcess(file) && file);
+  return Array.from(
+    parts.values(),
+    (files) => `TEST_FILES=${quoted(files.join("\n"))} deno ${words.join(" ")}`,
+  ).join(" && ");
+}
+
+function needsProcess(file: string): boolean {
+  // These files patch the runtime.
+  return file.startsWith("tests/lib/net/runtime/") ||
+    // The garbage of other files would change what it measures.
+    /\bDeno\.memoryUsage\(/.test(Deno.readTextFileSync(file));
+}
