@@ -8,7 +8,10 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { dirname } from "node:path";
 import { AdminClient, ConveyorError } from "@conveyor/grpc";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
-import { unpackReleased } from "../fixtures/releases/released_source.ts";
+import {
+  firstRelease,
+  packageOf,
+} from "../fixtures/releases/released_source.ts";
 import { line } from "../fixtures/routers/router_setup.ts";
 
 const present = new URL("../../", import.meta.url).pathname;
@@ -107,31 +110,25 @@ async function addressOf(service: ServerProcess): Promise<string> {
 
 /** Runs all mixes of the two versions. Returns their names. */
 export async function runMixes(): Promise<readonly string[]> {
-  const folder = await Deno.makeTempDir();
-  try {
-    await unpackReleased(folder);
-    const released = `${folder}/`;
-    await Deno.mkdir(dirname(`${released}${peer}`), { recursive: true });
-    await Deno.copyFile(`${present}${peer}`, `${released}${peer}`);
-    const names: string[] = [];
-    for (let mix = 1; mix < 7; mix++) {
-      const home = (bit: number): string => mix & bit ? released : present;
-      const parts = { router: home(1), sidecar: home(2), programs: home(4) };
-      const older = Object.entries(parts)
-        .filter(([, home]) => home === released).map(([part]) => part);
-      try {
-        await run(parts);
-      } catch (error) {
-        throw new Error(`with an older ${older.join(" and ")}`, {
-          cause: error,
-        });
-      }
-      names.push(older.join(" and "));
+  const released = await packageOf(firstRelease);
+  await Deno.mkdir(dirname(`${released}${peer}`), { recursive: true });
+  await Deno.copyFile(`${present}${peer}`, `${released}${peer}`);
+  const names: string[] = [];
+  for (let mix = 1; mix < 7; mix++) {
+    const home = (bit: number): string => mix & bit ? released : present;
+    const parts = { router: home(1), sidecar: home(2), programs: home(4) };
+    const older = Object.entries(parts)
+      .filter(([, home]) => home === released).map(([part]) => part);
+    try {
+      await run(parts);
+    } catch (error) {
+      throw new Error(`with an older ${older.join(" and ")}`, {
+        cause: error,
+      });
     }
-    return names;
-  } finally {
-    await Deno.remove(folder, { recursive: true });
+    names.push(older.join(" and "));
   }
+  return names;
 }
 
 if (import.meta.main) {

@@ -18,7 +18,10 @@ import {
 import { serveSink } from "@conveyor/grpc/connector";
 import { BackupClient } from "../../clients/backup_client.ts";
 import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
-import { unpackReleased } from "../fixtures/releases/released_source.ts";
+import {
+  firstRelease,
+  packageOf,
+} from "../fixtures/releases/released_source.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { line } from "../fixtures/routers/router_setup.ts";
 import { allOf } from "../fixtures/store/backups.ts";
@@ -72,17 +75,11 @@ class Load {
 
 /** Updates a cluster under load. Returns how many records passed meanwhile. */
 export async function updateCluster(recordsEach: number): Promise<number> {
-  const folder = await Deno.makeTempDir();
-  try {
-    await unpackReleased(folder);
-    await using cluster = await RouterCluster.start(3, {
-      package: `${folder}/`,
-      deno,
-    });
-    return await update(cluster, BigInt(recordsEach));
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+  await using cluster = await RouterCluster.start(3, {
+    package: await packageOf(firstRelease),
+    deno,
+  });
+  return await update(cluster, BigInt(recordsEach));
 }
 
 async function update(

@@ -4,14 +4,14 @@
  * was not adapted.
  */
 import { assert } from "@std/assert";
-import { inFolder } from "../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   firstRelease,
+  fourthRelease,
+  packageOf,
   releaseMissing,
   secondRelease,
   thirdRelease,
-  unpackReleased,
 } from "../fixtures/releases/released_source.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
@@ -34,6 +34,7 @@ for (
     [firstRelease, "first_program.ts"],
     [secondRelease, "second_program.ts"],
     [thirdRelease, "third_program.ts"],
+    [fourthRelease, "fourth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;
@@ -42,11 +43,10 @@ for (
   testOrSkip(
     await releaseMissing(release),
     `${program} runs with its release`,
-    () =>
-      inFolder(async (folder) => {
-        await unpackReleased(folder, release);
-        await Deno.copyFile(path, `${folder}/${program}`);
-        await assertRuns(folder, program);
-      }),
+    async () => {
+      const home = await packageOf(release);
+      await Deno.copyFile(path, home + program);
+      await assertRuns(home, program);
+    },
   );
 }

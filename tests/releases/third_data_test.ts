@@ -6,17 +6,18 @@ import { appendFileSync, globSync, readdirSync, writeFileSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient, DeadLetterClient } from "@conveyor/grpc";
 import { inFolder } from "../fixtures/process/in_folder.ts";
-import { phasesHalfWay } from "../fixtures/releases/third/half_copy.ts";
+import { phasesHalfWay } from "../fixtures/releases/half_copy.ts";
+import {
+  conveyor,
+  linesOf,
+  once,
+  parquetRows,
+  push,
+} from "../fixtures/releases/pipelines.ts";
 import { typedFields, typedRow } from "../fixtures/releases/third/typed_row.ts";
 import {
   askAll,
-  chain,
-  conveyor,
-  file,
-  linesOf,
   logLine,
-  once,
-  push,
   unpackWritten,
 } from "../fixtures/releases/third/written.ts";
 import { copyPhases, said, untilEqual } from "../fixtures/releases/watching.ts";
@@ -173,12 +174,4 @@ async function assertSame(router: HostedRouter): Promise<void> {
   const released = Deno.readTextFileSync(`${router.folder}/said.json`);
   assertEquals(await askAll(router), JSON.parse(released));
   assertEquals(await copyPhases(router, "shop"), phasesHalfWay);
-}
-
-/** The rows of these files, sorted. */
-async function parquetRows(cwd: string, path: string): Promise<string[]> {
-  const stages = { read: file({ path }), out: file({ path: "rows.jsonl" }) };
-  writeFileSync(`${cwd}/rows.yaml`, JSON.stringify(chain("rows", stages)));
-  await once({ cwd }, "rows");
-  return linesOf(`${cwd}/rows.jsonl`).sort();
 }

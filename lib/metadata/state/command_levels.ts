@@ -10,8 +10,8 @@
  * To add a kind or a field:
  * 1. Add it to proto/state.proto, under a number of its own. Put a new field directly into the
  *    command, not into a message within it.
- * 2. Add a row to `introduced`, with `commandLevel`. The first row after a release raises
- *    `commandLevel` by 1.
+ * 2. Add a row to `introduced`. Levels up to 4 are released, so the row and `commandLevel` need
+ *    level 5. tests/releases/fourth_levels_test.ts checks that, also for options.
  *
  * Nothing else is needed. Until every member knows the new kind, `ReplicatedState.change()` refuses
  * it with FAILED_PRECONDITION and names the members that must be updated. A new field is left out

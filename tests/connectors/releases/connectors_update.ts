@@ -7,12 +7,14 @@
  */
 import { assertEquals } from "@std/assert";
 import { globSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
 import {
+  fourthRelease,
+  packageOf,
   secondRelease,
   thirdRelease,
-  unpackReleased,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import {
@@ -23,13 +25,18 @@ import { until } from "../../fixtures/time/until.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
 import { thirdChecks } from "./third_update.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
-const checksOf: Record<string, (update: Update) => UpdateChecks> = {
+const checksOf: Record<
+  string,
+  (update: Update) => UpdateChecks | Promise<UpdateChecks>
+> = {
   [secondRelease]: secondChecks,
   [thirdRelease]: thirdChecks,
+  [fourthRelease]: fourthChecks,
 };
 
 /** The numbers that are sent at a time. */
@@ -53,23 +60,31 @@ const folder = stack.adopt(
   await Deno.makeTempDir(),
   (path) => Deno.remove(path, { recursive: true }),
 );
-await unpackReleased(folder, release);
 await using kafka = await KafkaServer.start();
 await using database = await PostgresServer.start();
 await using nats = await NatsServer.start();
 const { sql, url } = database;
 const hooks = freePorts(3).map((port) => `127.0.0.1:${port}`);
-const released = { package: `${folder}/`, deno: onLoopback };
-await using routers = await RouterCluster.start(3, released);
+const keyPorts = freePorts(3);
+const released = { package: await packageOf(release), deno: onLoopback };
+await using routers = await RouterCluster.start(
+  3,
+  (id) => ({ ...released, env: envOf(id) }),
+);
 const present = { deno: onLoopback };
-const checks = checksOf[release]!({ routers, database, folder, applyLine });
+const checks = await checksOf[release]!({
+  routers,
+  database,
+  folder,
+  keyPorts,
+  stack,
+  applyLine,
+});
 const { stepNumbers } = checks;
 let sent = 0;
 let isLoading = true;
 
 try {
-  // Each router needs its own port for webhooks.
-  await Promise.all(routers.nodes.map((node) => restart(node, released)));
   await applyPipelines();
   await checks.atStart?.();
   await Promise.all([load(), update()]);
@@ -87,14 +102,9 @@ try {
   throw error;
 }
 
-function restart(
-  node: RouterNode,
-  version: ServerProcessOptions,
-): Promise<void> {
-  return routers.restart([node], {
-    ...version,
-    env: { HOOKS: hooks[node.id - 1]!, ...checks.envOf?.(node) },
-  });
+/** Each router needs its own ports for webhooks. */
+function envOf(id: number): Record<string, string> {
+  return { HOOKS: hooks[id - 1]!, KEYS: `127.0.0.1:${keyPorts[id - 1]}` };
 }
 
 async function applyPipelines(): Promise<void> {
@@ -186,7 +196,7 @@ async function replace(
 ): Promise<void> {
   if (node.runs) assertEquals(await node.stop(), 0);
   await whileAway?.();
-  await restart(node, version);
+  await routers.restart([node], { ...version, env: envOf(node.id) });
   const name = version === present ? "this version" : release;
   console.log(`Router ${node.id} runs ${name} from ${sent} numbers on`);
   await passNumbers();
@@ -209,9 +219,11 @@ async function load(): Promise<void> {
       kafka.produce("numbers", lines),
       sql`insert into numbers ${sql(rows)}`,
       post(text),
+      checks.load?.(rows),
       Deno.writeTextFile(`${folder}/numbers.jsonl`, text, { append: true }),
     ]);
     sent += roundNumbers;
+    await setTimeout(checks.pauseMs ?? 0);
     await delivered(sent - stepNumbers);
   }
 }

@@ -11,8 +11,8 @@ import {
   thirdRelease,
   withVersions,
 } from "../../fixtures/releases/released_source.ts";
-import { shopMirror } from "../../fixtures/releases/third/half_copy.ts";
-import { chain } from "../../fixtures/releases/third/written.ts";
+import { shopMirror } from "../../fixtures/releases/half_copy.ts";
+import { chain } from "../../fixtures/releases/pipelines.ts";
 import {
   copyPhases,
   said,

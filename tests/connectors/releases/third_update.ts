@@ -5,10 +5,10 @@
  */
 import { globSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
-import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { said } from "../../fixtures/releases/watching.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { peers, peersMissing } from "../servers/parquet_peers.ts";
+import { applyUnique, assertUnique } from "./unique_keys.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
 /** The SQL type and the default of each new column, and its type in Parquet as DuckDB names it. */
@@ -31,7 +31,6 @@ const columns: Columns = {
 export function thirdChecks(update: Update): UpdateChecks {
   if (peersMissing) throw new Error(peersMissing);
   const { routers, database: { sql, url }, folder, applyLine } = update;
-  const ports = freePorts(routers.nodes.length);
   const addColumns = (prefix: string) =>
     sql.unsafe(
       `alter table numbers ${
@@ -45,11 +44,8 @@ export function thirdChecks(update: Update): UpdateChecks {
   return {
     stepNumbers: 1_000,
 
-    envOf: ({ id }) => ({ KEYS: `127.0.0.1:${ports[id - 1]}` }),
-
     async atStart() {
       await addColumns("first_");
-      await sql`create table unique_keys (port int, key int)`;
       const source = { url, tables: ["numbers"] };
       await applyLine("mirror", [
         { connector: { postgres: { ...source, existing_rows: true } } },
@@ -66,11 +62,7 @@ export function thirdChecks(update: Update): UpdateChecks {
         connector: { file: { folder: `${folder}/lake`, format: "parquet" } },
         batch: { max_records: 5_000, max_bytes: 8_000_000, linger: "500ms" },
       }]);
-      await applyLine("unique", [
-        { connector: { http: { listen: "${env:KEYS}", format: "jsonl" } } },
-        { dedupe: { key: "json.key", within: "1h" } },
-        { connector: { postgres: { url, table: "unique_keys" } } },
-      ]);
+      await applyUnique(update);
       // A change before its slot exists would not reach the lake.
       await until(async () =>
         (await sql`select from pg_stat_replication where state = 'streaming'`)
@@ -78,15 +70,7 @@ export function thirdChecks(update: Update): UpdateChecks {
       );
     },
 
-    /** Each router has its own keys. It gets all earlier keys again, and a new one. */
-    async atEachStep() {
-      steps++;
-      for (const port of ports) await postKeys(port, steps);
-      const found = await sql`
-        select count(*)::int as rows, count(distinct (port, key))::int as keys from unique_keys`;
-      const expected = steps * ports.length;
-      assertEquals([...found], [{ rows: expected, keys: expected }]);
-    },
+    atEachStep: () => assertUnique(update, ++steps),
 
     whileAway: async () => void await addColumns("later_"),
 
@@ -104,21 +88,6 @@ export function thirdChecks(update: Update): UpdateChecks {
       }
     },
   };
-}
-
-/** Sends the keys below `count`, when the port is open. */
-async function postKeys(port: number, count: number): Promise<void> {
-  const body = Array.from(
-    { length: count },
-    (_, key) => `${JSON.stringify({ port, key })}\n`,
-  ).join("");
-  await until(async () => {
-    const request = { method: "POST", body };
-    const response = await fetch(`http://127.0.0.1:${port}`, request)
-      .catch(() => {});
-    await response?.body?.cancel();
-    return response?.ok === true;
-  });
 }
 
 /** DuckDB must find each number, and only one type for each column in all files. */

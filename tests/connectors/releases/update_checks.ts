@@ -1,8 +1,5 @@
 /** What a release adds to the program in connectors_update.ts. */
-import type {
-  RouterCluster,
-  RouterNode,
-} from "../../fixtures/routers/router_cluster.ts";
+import type { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
 
 export interface Update {
@@ -10,6 +7,10 @@ export interface Update {
   /** The load inserts into its table `numbers`, from `n` = 0 on. */
   readonly database: PostgresServer;
   readonly folder: string;
+  /** The port in the variable `KEYS` of each router. */
+  readonly keyPorts: readonly number[];
+  /** Its servers are stopped at the end. */
+  readonly stack: AsyncDisposableStack;
   /** Applies a chain of stages through these routers, by default through any. */
   applyLine(
     id: string,
@@ -22,10 +23,12 @@ export interface Update {
 export interface UpdateChecks {
   /** The numbers that must pass after each restart. The load waits while a table is this far behind. */
   readonly stepNumbers: number;
-  /** More variables of a router. */
-  envOf?(node: RouterNode): Record<string, string>;
+  /** The pause after each round of the load. Without it, the load takes all free CPU time. */
+  readonly pauseMs?: number;
   /** All routers run the release, and the load has not begun. */
   atStart?(): Promise<void>;
+  /** Adds a round of the load to a further source. */
+  load?(rows: readonly { n: number; note: string }[]): Promise<unknown>;
   /** All routers run, under load: before the first restart, and after each. */
   atEachStep?(): Promise<void>;
   /** Only routers of this version run. With this check, they go back to the release once. */

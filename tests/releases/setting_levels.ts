@@ -1,0 +1,152 @@
+/**
+ * Compares the level of each setting with what the releases really accept. The code of each release
+ * comes from the Git history, and reads the same options.
+ */
+import { assertEquals } from "@std/assert";
+import type { Root } from "protobufjs";
+import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { readOptions } from "../../lib/connector/connector_options.ts";
+import type { NamedConnector } from "../../lib/connector/defined_options.ts";
+import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
+import { commandLevel } from "../../lib/metadata/state/command_levels.ts";
+import { Plan } from "../../lib/plan/plan.ts";
+import { Faults } from "../../lib/records/pipeline/faults.ts";
+import { StageType } from "../../proto/messages/router.ts";
+import { parseContract } from "../../proto/proto_files.ts";
+import { configCodec } from "../fixtures/flow/pipelines.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { samplesOf } from "../fixtures/releases/option_samples.ts";
+import {
+  packageOf,
+  releaseMissing,
+} from "../fixtures/releases/released_source.ts";
+
+const stageTypes = {
+  source: StageType.Source,
+  sink: StageType.Sink,
+  lookup: StageType.Lookup,
+};
+
+function levelOfStage(stage: object, pipeline: object = {}): number {
+  const config = configCodec.encode({ ...pipeline, stages: [stage] });
+  return new Plan(configCodec.decode(config)).level;
+}
+
+function levelOf({ name, role, options }: NamedConnector): number {
+  return levelOfStage({
+    stageType: stageTypes[role],
+    connector: { name, options },
+  });
+}
+
+type Read = (connector: NamedConnector, path: string, faults: Faults) => void;
+
+function accepts(read: Read, connector: NamedConnector): boolean {
+  const faults = new Faults();
+  read(connector, "connector", faults);
+  return faults.none;
+}
+
+/** Each option of each connector, and each value of a choice. */
+function samples(): readonly NamedConnector[] {
+  return builtins.flatMap((connector) =>
+    rolesOf(connector).flatMap((role) => {
+      const named = (name: string, options: object) => ({
+        name,
+        role,
+        options: JSON.stringify(options),
+      });
+      return samplesOf(
+        connector[role]!.options.type,
+        (options) => accepts(readOptions, named(connector.name, options)),
+      ).flatMap((options) =>
+        namesOf(connector).map((name) => named(name, options))
+      );
+    })
+  );
+}
+
+/** A release below level 4 accepts these values, but gives them another meaning. */
+const misread = [
+  /"tables":\["[^"]*\*/,
+  /"(table|path|folder|subject)":"[^"]*\{\{/,
+];
+
+/** The fields of a pipeline's messages, as `Stage.own_keys`. */
+function fieldsOf(root: Root): ReadonlySet<string> {
+  const types = new Set([root.lookupType("conveyor.router.PipelineConfig")]);
+  const fields = new Set<string>();
+  for (const type of types) {
+    for (const field of type.fieldsArray) {
+      fields.add(`${type.name}.${field.name}`);
+      const { resolvedType } = field.resolve();
+      if (resolvedType && "fieldsArray" in resolvedType) {
+        types.add(resolvedType);
+      }
+    }
+  }
+  return fields;
+}
+
+/** A valid stage for each field that a release lacks. */
+const dedupe = {
+  dedupe: { key: ["key"], within: { seconds: 1n }, maxKeys: 1 },
+};
+const hosts = { function: { hosts: ["a"], concurrency: 2, rate: 1 } };
+const laterFields: Readonly<Record<string, object>> = {
+  "Stage.routers": { routers: [1] },
+  "Stage.ownKeys": { ownKeys: true },
+  "Stage.dedupe": dedupe,
+  "DedupeConfig.key": dedupe,
+  "DedupeConfig.within": dedupe,
+  "DedupeConfig.maxKeys": dedupe,
+  "FunctionConfig.hosts": hosts,
+  "FunctionConfig.concurrency": hosts,
+  "FunctionConfig.rate": hosts,
+  "FunctionConfig.every": { function: { every: { seconds: 1n } } },
+  "FunctionConfig.secrets": { function: { secrets: { a: "${env:A}" } } },
+};
+/** The same for the fields outside of stages. */
+const laterOfPipeline: Readonly<Record<string, object>> = {
+  "DeadLetterPolicy.connector": { deadLetter: { connector: { name: "log" } } },
+};
+
+let sampled: readonly NamedConnector[] | undefined;
+
+/** `folder` has the release's `connector_options.ts`. */
+export async function testSettingLevels(
+  commit: string,
+  level: number,
+  folder: string,
+): Promise<void> {
+  testOrSkip(
+    await releaseMissing(commit),
+    `a setting has a level above ${level} exactly if the release ${commit} does not accept it`,
+    async () => {
+      const root = await packageOf(commit);
+      const released = await import(`${root}${folder}/connector_options.ts`);
+      const wrong = (sampled ??= samples()).flatMap((each) => {
+        const own = levelOf(each);
+        const isRight = accepts(released.readOptions, each)
+          ? own <= level ||
+            level < 4 && misread.some((value) => value.test(each.options))
+          : own > level && own <= commandLevel;
+        return isRight
+          ? []
+          : `${each.name} ${each.role} has level ${own}: ${each.options}`;
+      });
+      assertEquals(wrong, []);
+
+      const known = fieldsOf(
+        (await import(`${root}proto/proto_files.ts`)).parseContract(),
+      );
+      assertEquals(
+        [...fieldsOf(parseContract()).difference(known)].filter((field) =>
+          levelOfStage(laterFields[field] ?? {}, laterOfPipeline[field]) <=
+            level
+        ),
+        [],
+      );
+    },
+  );
+}
