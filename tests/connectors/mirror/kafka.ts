@@ -1,8 +1,9 @@
 /** Reads the topics of a mirror with the library's own decoder, and is the target `kafka` of the random test. */
-import { Connection, fetchV12, metadataV10 } from "@platformatic/kafka";
+import { fetchV12 } from "@platformatic/kafka";
 import { identifier } from "../../../lib/connector/sql/clauses.ts";
 import type { Texts } from "../../contract/acceptance/mirror_subject.ts";
-import { KafkaServer } from "../servers/kafka.ts";
+import { type KafkaOptions, KafkaServer } from "../servers/kafka.ts";
+import { atBroker, metadataAt } from "../servers/kafka_leaders.ts";
 import type { Table, Target } from "./targets.ts";
 
 export interface Message {
@@ -18,19 +19,14 @@ export async function messagesOf(
   topic: string,
   textOf: (bytes: Uint8Array) => string = String,
 ): Promise<Message[]> {
-  const connection = new Connection("test").on("error", () => {});
-  const [host, port] = address.split(":");
+  const { brokers, topics } = await metadataAt(address, topic);
+  const partitions = topics[0]!.partitions.sort((a, b) =>
+    a.partitionIndex - b.partitionIndex
+  );
   const messages: Message[] = [];
-  try {
-    await connection.connect(host!, Number(port));
-    const { topics } = await metadataV10.api.async(
-      connection,
-      [topic],
-      false,
-      false,
-    );
-    const { partitions: { length } } = topics[0]!;
-    for (let partition = 0; partition < length; partition++) {
+  for (const { partitionIndex: partition, leaderId } of partitions) {
+    const { host, port } = brokers.find(({ nodeId }) => nodeId === leaderId)!;
+    await atBroker(`${host}:${port}`, async (connection) => {
       for (let fetchOffset = 0n, end = 1n; fetchOffset < end;) {
         const from = {
           partition,
@@ -68,11 +64,9 @@ export async function messagesOf(
           }
         }
       }
-    }
-    return messages;
-  } finally {
-    await connection.close();
+    });
   }
+  return messages;
 }
 
 /** What compaction leaves, without tombstones. */
@@ -96,8 +90,8 @@ function textsOf(json: string, columns: readonly string[]): Texts {
   );
 }
 
-export async function kafkaTarget(): Promise<Target> {
-  const server = await KafkaServer.start();
+export async function kafkaTarget(options?: KafkaOptions): Promise<Target> {
+  const server = await KafkaServer.start(options);
   // The mirror creates the other topics. In these the broker compacts while the test runs.
   const settings = {
     "cleanup.policy": "compact",
@@ -111,7 +105,7 @@ export async function kafkaTarget(): Promise<Target> {
       await messagesOf(server, `${schema}.${name.replace(/\W/g, "_")}`),
     );
   return {
-    connector: { kafka: { brokers: [server.address], mirror: true } },
+    connector: { kafka: { brokers: server.addresses, mirror: true } },
     crash: () => server.restart(),
     // The only advice is a new copy.
     obey: () => Promise.resolve(false),

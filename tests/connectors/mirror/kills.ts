@@ -72,7 +72,7 @@ for (const name of flags.target ? [flags.target] : Object.keys(targets)) {
 
 async function runKinds(name: string, version: 18 | undefined): Promise<void> {
   await using source = await PostgresServer.start(version);
-  await using target = await targets[name]!(version);
+  await using target = await targets[name]!({ version });
   await using router = await HostedRouter.start();
   const failed = await runEachKind(source, target, router, {
     pattern: new RegExp(flags.kinds!),
@@ -91,7 +91,7 @@ async function runKinds(name: string, version: 18 | undefined): Promise<void> {
 async function run(name: string, version: 18 | undefined): Promise<void> {
   const random = seededRandom(Number(flags.seed) + (version ?? 0));
   await using source = await PostgresServer.start(version);
-  await using target = await targets[name]!(version);
+  await using target = await targets[name]!({ version });
   await using router = await HostedRouter.start();
   const workload = new Workload(source.sql, random, Number(flags.rows));
   const inRound = Number(flags.scenes);

@@ -2,7 +2,8 @@
 import type postgres from "postgres";
 import { identifier } from "../../../lib/connector/sql/clauses.ts";
 import type { Texts } from "../../contract/acceptance/mirror_subject.ts";
-import { PostgresServer } from "../servers/postgres.ts";
+import type { KafkaOptions } from "../servers/kafka.ts";
+import { type PostgresOptions, PostgresServer } from "../servers/postgres.ts";
 import { kafkaTarget } from "./kafka.ts";
 import { clickHouseTarget, openSearchTarget, sqliteTarget } from "./stores.ts";
 import { constrainedTables } from "./workload.ts";
@@ -32,10 +33,13 @@ export interface Target extends AsyncDisposable {
   restore?(script: string): Promise<void>;
 }
 
-/** `version` is that of the source. */
-export const targets: Record<string, (version?: 18) => Promise<Target>> = {
-  postgres: async (version) => {
-    const server = await PostgresServer.start(version);
+/** The targets `postgres` and `kafka` pass the options to their servers. */
+export const targets: Record<
+  string,
+  (options?: PostgresOptions & KafkaOptions) => Promise<Target>
+> = {
+  postgres: async (options) => {
+    const server = await PostgresServer.start(options);
     // The keys sort differently here.
     await server.sql.unsafe(constrainedTables.replace("und-x-icu", "C"));
     return {

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import type postgres from "postgres";
 import { pause } from "../../../lib/base/pause.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
-import { PostgresServer } from "../servers/postgres.ts";
+import { type PostgresOptions, PostgresServer } from "../servers/postgres.ts";
 
 /** Runs only with the argument `long`, which `.ci/run long` passes. */
 export async function longStep(
@@ -33,9 +33,9 @@ export class VerifiedMirror implements AsyncDisposable {
     this.router = router;
   }
 
-  static async start(version?: 18): Promise<VerifiedMirror> {
+  static async start(options?: PostgresOptions): Promise<VerifiedMirror> {
     await using unlessStarted = new AsyncDisposableStack();
-    const source = unlessStarted.use(await PostgresServer.start(version));
+    const source = unlessStarted.use(await PostgresServer.start(options));
     await source.sql.unsafe(`
       create table orders (
         id int primary key, total numeric(20, 2), email text, at timestamptz, share real, doc jsonb);
@@ -58,7 +58,7 @@ export class VerifiedMirror implements AsyncDisposable {
       readonly source?: object;
     } = {},
   ): Promise<void> {
-    const { url } = this.source;
+    const url = this.source.unpooledUrl;
     const postgres = {
       url,
       tables: ["public.*"],

@@ -12,12 +12,15 @@ import {
   onLoopback,
 } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
+import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
 testOrSkip(postgresMissing ?? pgbouncerMissing, "postgres pool", async (t) => {
-  await using server = await PostgresServer.start();
-  const { sql } = server, url = server.url.replace("//postgres", "//writer");
+  await using server = await PostgresServer.start({
+    pgbouncer: { poolSize: 1 },
+  });
+  const { sql } = server,
+    url = server.unpooledUrl.replace("//postgres", "//writer");
   await sql.unsafe(`create user writer superuser password 'elephant';
     create user few password 'elephant' connection limit 2;
     create table free (n int); create table locked (n int default 0); grant all on free to few`);
@@ -119,8 +122,7 @@ testOrSkip(postgresMissing ?? pgbouncerMissing, "postgres pool", async (t) => {
       create trigger soil after insert on dirty execute function soil();
       create table seen (n int, state text default concat_ws(' ', current_user, current_setting('timezone'),
         nullif(current_setting('app.tenant', true), '')))`);
-    await using pooler = await Pgbouncer.start(server);
-    for (const [base, user] of [[url, "writer"], [pooler.url, "postgres"]]) {
+    for (const [base, user] of [[url, "writer"], [server.url, "postgres"]]) {
       const given = { url: `${base}?TimeZone=Europe/Oslo`, max_connections: 1 };
       await using dirty = await open({ ...given, table: "dirty" });
       await using clean = await open({ ...given, table: "seen" });

@@ -8,7 +8,7 @@ import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
+import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { type Place, range, Runs } from "./runs.ts";
 import { runSituations } from "./situations.ts";
@@ -296,12 +296,15 @@ const situations: Record<string, Situation> = {
     assertEquals([await runs.ids(), await atPrimary.ids()], [[4_001], [4_001]]);
   },
 
-  async "a pooler's connection keeps its settings"(server, place) {
-    await place.run("insert into t values (1, now())");
-    await using pooler = await Pgbouncer.start(server);
-    await using runs = new Runs(place, { ...byId, url: pooler.url });
+  async "a pooler's connection keeps its settings"() {
+    await using server = await PostgresServer.start({
+      pgbouncer: { poolSize: 1 },
+    });
+    const place = placeOf(server);
+    await place.run("create table t as select 1 as id");
+    await using runs = new Runs(place, { ...byId, url: server.url });
     assertEquals([await runs.ids(), await runs.ids()], [[1], []]);
-    const sql = postgres(pooler.url, { prepare: false });
+    const sql = postgres(server.url, { prepare: false });
     const [row] = await sql`select current_setting('intervalstyle') as style,
       current_setting('transaction_read_only') as "readOnly"`.finally(() =>
       sql.end()

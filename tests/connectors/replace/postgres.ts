@@ -1,7 +1,11 @@
 /** PostgreSQL behind the interface of `databases.ts`, and the list of both databases. */
 import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import {
+  postgresMissing,
+  type PostgresOptions,
+  PostgresServer,
+} from "../servers/postgres.ts";
 import { type Database, open, rowText, startSqlite } from "./databases.ts";
 
 export const databases = [
@@ -9,10 +13,11 @@ export const databases = [
   { name: "SQLite", missing: undefined, start: startSqlite },
 ] as const;
 
-export async function startPostgres(): Promise<
+export async function startPostgres(given?: PostgresOptions): Promise<
   Database & { server: PostgresServer }
 > {
-  const server = await PostgresServer.start(), options = { url: server.url };
+  const server = await PostgresServer.start(given),
+    options = { url: server.url };
   const rows = async (query: string) =>
     (await server.sql.unsafe(query).values()).map(rowText);
   return {

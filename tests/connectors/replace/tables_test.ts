@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { Pgbouncer, pgbouncerMissing } from "../servers/pgbouncer.ts";
+import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { type Database, replace, write } from "./databases.ts";
 import { databases, startPostgres } from "./postgres.ts";
@@ -338,9 +338,8 @@ testOrSkip(
   postgresMissing ?? pgbouncerMissing,
   "replace keeps its lock behind a pooler",
   async () => {
-    await using db = await startPostgres();
-    await using pooler = await Pgbouncer.start(db.server, 2);
-    const options = { url: pooler.url, create: true };
+    await using db = await startPostgres({ pgbouncer: { poolSize: 2 } });
+    const options = { create: true };
     await replace(db, { t: [{ n: 1 }] }, options);
     const first = await db.open({ table: "t", ...options });
     await assertRejects(

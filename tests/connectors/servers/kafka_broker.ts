@@ -1,5 +1,5 @@
 /** One process of Kafka. `.ci/servers/kafka` installs it, and `.ci/servers/old_kafka` 2.8.2. */
-import { Admin } from "@platformatic/kafka";
+import { Link } from "../../fixtures/net/link.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import {
@@ -8,6 +8,7 @@ import {
   savedClasses,
   savingClasses,
 } from "./java_server.ts";
+import { metadataAt } from "./kafka_leaders.ts";
 import { output, serversFolder, tlsFolder } from "./server_program.ts";
 import { copyFolder, template } from "./template.ts";
 
@@ -25,19 +26,29 @@ const formatArgs = [
 export class KafkaBroker implements AsyncDisposable {
   readonly address: string = `127.0.0.1:${freePort()}`;
   /** Carries the connections to this broker of clients that start at a `secureAddress`. */
-  readonly secureProxy: TcpProxy = new TcpProxy(freePort());
+  readonly secureProxy: TcpProxy;
   /** Needs TLS with `tests/fixtures/net/tls/ca.pem`, and SASL as "ada" with the password "lovelace", or an unsigned JWT. */
-  readonly secureAddress: string = `localhost:${this.secureProxy.port}`;
+  readonly secureAddress: string;
   /** Carries the connections to this broker of clients that start at a `proxiedAddress`. */
-  readonly proxy: TcpProxy = new TcpProxy(freePort());
-  readonly proxiedAddress: string = `127.0.0.1:${this.proxy.port}`;
+  readonly proxy: TcpProxy;
+  readonly proxiedAddress: string;
   readonly #controller = `127.0.0.1:${freePort()}`;
   readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-kafka-" });
   #classes: readonly string[] = [];
   #process: JavaServer | undefined;
   #zooKeeper: JavaServer | undefined;
 
-  constructor(readonly id: number) {}
+  /** `link` is that of both proxies. */
+  constructor(readonly id: number, readonly link: Link = new Link()) {
+    this.secureProxy = new TcpProxy(freePort(), link);
+    this.secureAddress = `localhost:${this.secureProxy.port}`;
+    this.proxy = new TcpProxy(freePort(), link);
+    this.proxiedAddress = `127.0.0.1:${this.proxy.port}`;
+  }
+
+  get isRunning(): boolean {
+    return this.#process !== undefined;
+  }
 
   /** Writes the files of this member of `cluster`. `restart()` then starts it. */
   async create(cluster: readonly KafkaBroker[]): Promise<void> {
@@ -76,6 +87,7 @@ export class KafkaBroker implements AsyncDisposable {
 
   async kill(): Promise<void> {
     await this.#process?.kill();
+    this.#process = undefined;
   }
 
   /** Kills the broker if it runs, and starts it with the same data and ports. */
@@ -95,15 +107,8 @@ export class KafkaBroker implements AsyncDisposable {
 
   /** The ids of the brokers that this broker names to clients. */
   async knownBrokers(): Promise<number[]> {
-    const admin = new Admin({
-      clientId: "test",
-      bootstrapBrokers: [this.address],
-      retries: 0,
-    });
-    const { brokers } = await admin.metadata({ topics: [] }).finally(() =>
-      admin.close()
-    );
-    return [...brokers.keys()];
+    const { brokers } = await metadataAt(this.address);
+    return brokers.map(({ nodeId }) => nodeId);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -133,6 +138,8 @@ export class KafkaBroker implements AsyncDisposable {
     const security = "org.apache.kafka.common.security";
     const listeners =
       `${direct},SASL_SSL://127.0.0.1:${this.secureProxy.target},PROXIED://127.0.0.1:${this.proxy.target}`;
+    // Until the controllers have a leader, they accept only the votes of a super user.
+    const superUsers = replicas > 1 ? "super.users=User:ANONYMOUS" : "";
     const control = isOld
       ? `broker.id=${this.id}
       zookeeper.connect=${cluster[0]!.#controller}
@@ -159,6 +166,7 @@ export class KafkaBroker implements AsyncDisposable {
       listener.name.sasl_ssl.oauthbearer.connections.max.reauth.ms=3600000
       listener.name.sasl_ssl.plain.sasl.jaas.config=${security}.plain.PlainLoginModule required user_ada="lovelace";
       listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=${security}.scram.ScramLoginModule required;
+      ${superUsers}
       allow.everyone.if.no.acl.found=true
       socket.request.max.bytes=8000000
       default.replication.factor=${replicas}

@@ -4,9 +4,12 @@
  */
 import { existsSync } from "node:fs";
 import { withConnection } from "../../../lib/connector/builtin/mysql/connection.ts";
+import { Link } from "../../fixtures/net/link.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { signalled } from "../../fixtures/process/signalled.ts";
 import { until } from "../../fixtures/time/until.ts";
+import type { Conditions } from "./conditions.ts";
 import { output, serversFolder, tlsFolder } from "./server_program.ts";
 import { copyFolder, template } from "./template.ts";
 
@@ -66,39 +69,71 @@ grant all on *.* to admin with grant option;
 create database if not exists shop character set utf8mb4;
 `;
 
+/** The administrator that a provider gives out can neither set a global variable nor purge the binlog. */
+const createOwner = `create user owner identified by 'dolphin';
+grant all on shop.* to owner with grant option;
+grant select, reload, process, show databases, create user, replication slave, replication client
+  on *.* to owner with grant option;
+`;
+
+export interface MySqlOptions
+  extends Pick<Conditions, "roundTripMs" | "superuser"> {
+  readonly flavor: Flavor;
+}
+
 /**
  * Has the user "admin" and the database "shop", and writes a binlog with GTIDs. It offers TLS for
  * "localhost" with `tests/fixtures/net/tls/ca.pem`.
  */
 export class MySqlServer implements AsyncDisposable {
   readonly port: number = freePort();
-  readonly url: string = `mysql://admin:dolphin@127.0.0.1:${this.port}/shop`;
+  readonly flavor: Flavor;
+  /** For pipelines, under all conditions. */
+  readonly url: string;
+  readonly link: Link;
+  /** The methods of this class act as "admin", without the link. */
+  readonly #adminUrl = `mysql://admin:dolphin@127.0.0.1:${this.port}/shop`;
   readonly folder: string = Deno.makeTempDirSync({ prefix: "conveyor-mysql-" });
   readonly socket: string = `${this.folder}/socket`;
   #process: Deno.ChildProcess | undefined;
+  readonly #options: MySqlOptions;
+  readonly #proxy: TcpProxy | undefined;
 
-  private constructor(readonly flavor: Flavor) {}
+  private constructor(options: MySqlOptions) {
+    const { flavor, roundTripMs, superuser = true } = this.#options = options;
+    this.flavor = flavor;
+    this.link = new Link(roundTripMs);
+    if (roundTripMs !== undefined) {
+      this.#proxy = new TcpProxy(this.port, this.link);
+    }
+    const user = superuser ? "admin" : "owner", { port } = this.#proxy ?? this;
+    this.url = `mysql://${user}:dolphin@127.0.0.1:${port}/shop`;
+  }
 
   /** `flags` are those of the server, such as `--binlog-row-metadata=MINIMAL`. */
   static async start(
-    flavor: Flavor,
+    given: Flavor | MySqlOptions,
     ...flags: readonly string[]
   ): Promise<MySqlServer> {
     await using unlessStarted = new AsyncDisposableStack();
-    const server = unlessStarted.use(new MySqlServer(flavor));
-    const { folder } = server;
+    const options = typeof given === "string" ? { flavor: given } : given;
+    const server = unlessStarted.use(new MySqlServer(options));
+    const { flavor, folder } = server;
     await copyFolder(await templateOf(flavor), `${folder}/data`);
-    await Deno.writeTextFile(`${folder}/first.sql`, firstStatements);
+    await Deno.writeTextFile(
+      `${folder}/first.sql`,
+      firstStatements + (options.superuser === false ? createOwner : ""),
+    );
     await server.restart(`--init-file=${folder}/first.sql`, ...flags);
     unlessStarted.move();
     return server;
   }
 
-  /** Starts a server that replicates this one from its first transaction. */
+  /** Starts a server that replicates this one from its first transaction, under the same conditions. */
   async startReplica(...flags: readonly string[]): Promise<MySqlServer> {
     await using unlessStarted = new AsyncDisposableStack();
     const replica = unlessStarted.use(
-      await MySqlServer.start(this.flavor, ...flags),
+      await MySqlServer.start(this.#options, ...flags),
     );
     await replica.follow(this);
     unlessStarted.move();
@@ -156,7 +191,7 @@ export class MySqlServer implements AsyncDisposable {
   query<Row = Record<string, unknown>>(
     ...statements: readonly string[]
   ): Promise<Row[]> {
-    const url = `${this.url}?socket=${this.socket}&connect_timeout=60`;
+    const url = `${this.#adminUrl}?socket=${this.socket}&connect_timeout=60`;
     return withConnection({ url }, async (connection) => {
       let rows: Row[] = [];
       for (const each of statements) rows = await connection.query(each);
@@ -232,6 +267,7 @@ export class MySqlServer implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
+    await this.#proxy?.[Symbol.asyncDispose]();
     await Deno.remove(this.folder, { recursive: true });
   }
 }

@@ -23,17 +23,14 @@ export class OpenSearch implements AsyncDisposable {
   readonly #folder = Deno.makeTempDirSync({ prefix: "conveyor-opensearch-" });
   #process: JavaServer | undefined;
 
+  private constructor() {}
+
   static async start(): Promise<OpenSearch> {
     await using unlessStarted = new AsyncDisposableStack();
     const server = unlessStarted.use(new OpenSearch());
     await server.restart();
     unlessStarted.move();
     return server;
-  }
-
-  /** Starts the node, unless it runs. */
-  async ready(): Promise<void> {
-    if (!this.#process) await this.restart();
   }
 
   /** Kills the node if it runs, and starts it with the same data. */

@@ -2,9 +2,13 @@
 import { existsSync, globSync } from "node:fs";
 import { basename } from "node:path";
 import postgres from "postgres";
+import { Link } from "../../fixtures/net/link.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { signalled } from "../../fixtures/process/signalled.ts";
 import { until } from "../../fixtures/time/until.ts";
+import type { Conditions } from "./conditions.ts";
+import { Pooler } from "./pooler.ts";
 import { renewSystemIdentifier } from "./postgres_identifier.ts";
 import {
   ordinaryUser as user,
@@ -29,51 +33,101 @@ const initdbArgs = [
   ...["--encoding=UTF8", "--locale=C", "--no-sync"],
 ];
 
+/** Nobody has granted it a parameter, such as `session_replication_role`. */
+const createOwner =
+  `create role owner login createdb createrole replication password 'elephant';
+  alter database postgres owner to owner`;
+
+export interface PostgresOptions extends Omit<Conditions, "brokers"> {
+  /** @default Debian's version */
+  readonly version?: 18 | undefined;
+}
+
 /** Asks for a password, and offers TLS for "localhost" with `tests/fixtures/net/tls/ca.pem`. */
 export class PostgresServer implements AsyncDisposable {
   readonly port: number = freePort();
-  readonly url: string =
-    `postgres://postgres:elephant@127.0.0.1:${this.port}/postgres`;
-  /** A client for the test. It reconnects after a restart. */
-  readonly sql: postgres.Sql = postgres(this.url, {
-    onnotice: () => {},
-    backoff: () => 0.02,
-  });
+  /** For pipelines, under all conditions. */
+  readonly url: string;
+  /** The same without PgBouncer. A source of changes needs it. */
+  readonly unpooledUrl: string;
+  /** For the test: the same role, without PgBouncer and the link. */
+  readonly directUrl: string;
+  /** A client of `directUrl`. It reconnects after a restart. */
+  readonly sql: postgres.Sql;
+  /** The same as the superuser, for the acts of a provider. */
+  readonly superuser: postgres.Sql;
+  readonly link: Link;
   readonly folder: string = Deno.makeTempDirSync({
     prefix: "conveyor-postgres-",
   });
   #process: Deno.ChildProcess | undefined;
-  #programs = programs;
+  readonly #options: PostgresOptions;
+  readonly #programs: string;
+  readonly #pooler: Pooler | undefined;
+  readonly #owned = new AsyncDisposableStack();
 
-  /** Without `version` the server is Debian's. */
-  static async start(version?: 18): Promise<PostgresServer> {
+  private constructor(options: PostgresOptions) {
+    const { version, roundTripMs, superuser = true, pgbouncer } = options;
+    this.#options = options;
+    this.#programs = version ? Deno.realPathSync(`${home18}/bin`) : programs!;
+    this.#pooler = pgbouncer &&
+      this.#owned.use(new Pooler(freePort(), this.port, pgbouncer.poolSize));
+    this.link = new Link(roundTripMs);
+    const linked = (port: number) =>
+      roundTripMs === undefined
+        ? port
+        : this.#owned.use(new TcpProxy(port, this.link)).port;
+    const urlAt = (port: number, role = superuser ? "postgres" : "owner") =>
+      `postgres://${role}:elephant@127.0.0.1:${port}/postgres`;
+    this.directUrl = urlAt(this.port);
+    this.unpooledUrl = urlAt(linked(this.port));
+    this.url = this.#pooler
+      ? urlAt(linked(this.#pooler.port))
+      : this.unpooledUrl;
+    const connect = (url: string) =>
+      this.#owned.adopt(
+        postgres(url, { onnotice: () => {}, backoff: () => 0.02 }),
+        (sql) => sql.end({ timeout: 0 }),
+      );
+    this.sql = connect(this.directUrl);
+    this.superuser = superuser
+      ? this.sql
+      : connect(urlAt(this.port, "postgres"));
+  }
+
+  /** 18 is short for `{ version: 18 }`. */
+  static async start(
+    given: 18 | PostgresOptions = {},
+  ): Promise<PostgresServer> {
+    const options = given === 18 ? { version: given } : given;
     await using unlessStarted = new AsyncDisposableStack();
-    const server = unlessStarted.use(new PostgresServer());
-    if (version === 18) server.#programs = Deno.realPathSync(`${home18}/bin`);
+    const server = unlessStarted.use(new PostgresServer(options));
     await server.#create();
     await server.restart();
+    if (options.superuser === false) await server.superuser.unsafe(createOwner);
+    await server.#pooler?.restart();
     unlessStarted.move();
     return server;
   }
 
-  /** Starts a standby that reads the physical slot "standby". */
+  /** Starts a standby that reads the physical slot "standby", under the same conditions. */
   async startStandby(): Promise<PostgresServer> {
     await using unlessStarted = new AsyncDisposableStack();
-    const standby = unlessStarted.use(new PostgresServer());
-    standby.#programs = this.#programs;
+    const standby = unlessStarted.use(new PostgresServer(this.#options));
     await standby.#writeSecrets();
     await standby.#makeData("pg_basebackup", [
-      ...[`--dbname=${this.url}`, "--write-recovery-conf", "--no-sync"],
+      ...[`--dbname=${this.directUrl}`, "--write-recovery-conf", "--no-sync"],
       ...["--create-slot", "--slot=standby", "--checkpoint=fast"],
     ]);
     await standby.restart("hot_standby_feedback=on");
+    await standby.#pooler?.restart();
     unlessStarted.move();
     return standby;
   }
 
   /** A client for another database. The caller ends it. */
   clientOf(database: string): postgres.Sql {
-    return postgres(this.url.replace(/postgres$/, database));
+    return postgres(this.directUrl.replace(/postgres$/, database));
   }
 
   /** The answer of the real psql. Undefined if it fails. */
@@ -83,7 +137,7 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** The script of `pg_dump --schema-only`. */
-  dumpSchema(url = this.url): Promise<string> {
+  dumpSchema(url = this.directUrl): Promise<string> {
     return this.dump(url, "--schema-only", "--no-publications");
   }
 
@@ -92,7 +146,7 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** Runs a script of `pg_dump`. */
-  async restore(script: string, url = this.url): Promise<void> {
+  async restore(script: string, url = this.directUrl): Promise<void> {
     const path = `${this.folder}/dump.sql`;
     await Deno.writeTextFile(path, script);
     await this.#client("psql", "-Xq", "-vON_ERROR_STOP=1", "-f", path, url);
@@ -158,11 +212,11 @@ export class PostgresServer implements AsyncDisposable {
       stderr: "null",
       ...user,
     }).spawn();
-    await until(() => this.sql`select`.then(() => true, () => false));
+    await until(() => this.superuser`select`.then(() => true, () => false));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.sql.end({ timeout: 0 });
+    await this.#owned.disposeAsync();
     await this.kill();
     await Deno.remove(this.folder, { recursive: true });
   }

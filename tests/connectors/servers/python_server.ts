@@ -1,7 +1,7 @@
 /** A server of this folder that is written in Python. `.ci/servers/python` installs its packages. */
 import { existsSync } from "node:fs";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { ServerProgram, serversFolder } from "./server_program.ts";
+import { isListening, ServerProgram, serversFolder } from "./server_program.ts";
 
 export const python = `${serversFolder}/python/bin/python`;
 
@@ -29,9 +29,6 @@ export class PythonServer extends ServerProgram {
   }
 
   restart(): Promise<void> {
-    return this.launch(async () => {
-      (await Deno.connect({ hostname: "127.0.0.1", port: this.port })).close();
-      return true;
-    }, keepsBytecode);
+    return this.launch(() => isListening(this.port), keepsBytecode);
   }
 }

@@ -37,6 +37,13 @@ export async function output(
   return new TextDecoder().decode(stdout);
 }
 
+export async function isListening(port: number): Promise<boolean> {
+  using connection = await Deno.connect({ hostname: "127.0.0.1", port }).catch(
+    () => undefined,
+  );
+  return connection !== undefined;
+}
+
 export class ServerProgram implements AsyncDisposable {
   readonly folder: string = Deno.makeTempDirSync({
     prefix: "conveyor-server-",

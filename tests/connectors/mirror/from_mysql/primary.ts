@@ -1,9 +1,14 @@
 /** The source of the random test: a primary of MySQL or MariaDB, behind an address that follows each failover. */
 import { Connection } from "../../../../lib/connector/builtin/mysql/connection.ts";
 import { isServerError } from "../../../../lib/connector/builtin/mysql/faults.ts";
+import { Link } from "../../../fixtures/net/link.ts";
 import { TcpProxy } from "../../../fixtures/net/tcp_proxy.ts";
 import { until } from "../../../fixtures/time/until.ts";
-import { type Flavor, MySqlServer } from "../../servers/mysql.ts";
+import {
+  type Flavor,
+  type MySqlOptions,
+  MySqlServer,
+} from "../../servers/mysql.ts";
 import type { Source } from "../running_mirror.ts";
 import type { Target } from "../targets.ts";
 import { difference } from "./difference.ts";
@@ -36,14 +41,21 @@ export class Primary implements Source, AsyncDisposable {
   #idle: Connection[] = [];
   #running = 0;
 
-  private constructor(server: MySqlServer) {
+  private constructor(server: MySqlServer, readonly link: Link) {
     this.#server = server;
-    this.#address = new TcpProxy(server.port);
+    this.#address = new TcpProxy(server.port, link);
     this.#address.route = () => this.#server.port;
   }
 
-  static async start(flavor: Flavor): Promise<Primary> {
-    const primary = new Primary(await MySqlServer.start(flavor));
+  /** The pipeline never reads as a superuser. */
+  static async start(
+    flavor: Flavor,
+    { roundTripMs }: Pick<MySqlOptions, "roundTripMs"> = {},
+  ): Promise<Primary> {
+    const primary = new Primary(
+      await MySqlServer.start(flavor),
+      new Link(roundTripMs),
+    );
     await primary.insist(`create user reader identified by 'dolphin';
       grant select, replication slave, replication client on *.* to reader`);
     return primary;
