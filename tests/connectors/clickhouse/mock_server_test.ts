@@ -4,9 +4,14 @@ import { Code } from "../../../lib/base/errors.ts";
 import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
 import { checkDatabase } from "../../../lib/connector/builtin/clickhouse/mirror/database_check.ts";
 import { MirrorServer } from "../../../lib/connector/builtin/clickhouse/mirror/server.ts";
+import { ClickHouse } from "../../../lib/connector/builtin/clickhouse/server.ts";
 import { driver } from "../../../lib/connector/builtin/clickhouse/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import {
+  bytesOf,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
 
 Deno.test("clickhouse check refuses wrong credentials", async () => {
   await using server = Deno.serve(
@@ -95,4 +100,25 @@ Deno.test("clickhouse mirror check refuses a user who may not write", async () =
   readOnly = "0";
   await checkDatabase(server, "shop", ["old"]);
   assertMatch(await refusal("old", "new"), /lacks a right to `shop`.`new`/);
+});
+
+Deno.test("clickhouse waits until the server has stored an asynchronous insert", async () => {
+  const stored: string[] = [];
+  // This server crashes before it flushes the rows that no client waits for.
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    async (request) => {
+      const { searchParams: settings } = new URL(request.url);
+      const rows = await request.text();
+      if (settings.get("wait_for_async_insert") === "1") stored.push(rows);
+      return new Response();
+    },
+  );
+  using client = new ClickHouse(optionsOf(clickHouseSink, {
+    url: `http://127.0.0.1:${server.addr.port}`,
+    table: "a",
+    settings: { async_insert: 1 },
+  }));
+  await client.insert("token", { body: bytesOf('{"n":1}') });
+  assertEquals(stored, ['{"n":1}']);
 });

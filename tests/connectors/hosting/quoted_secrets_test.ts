@@ -83,3 +83,23 @@ Deno.test("quoted secrets stay out of logs, dead letters, the dashboard and the 
     [],
   );
 });
+
+Deno.test("a secret stays out of the fields of a warning of a connector", async () => {
+  await using server = new QuotingServer();
+  server.status = 207;
+  await using router = await HostedRouter.start({
+    env: { HOOK: server.origin },
+  });
+  await router.apply(JSON.stringify({
+    id: "p",
+    enabled: true,
+    stages: [
+      { id: "in", connector: { generate: { count: 1 } } },
+      { id: "out", connector: { http: { url: "${env:HOOK}" } } },
+    ],
+    edges: ["in -> out"],
+  }));
+  const warning = await router.process.line("the status 207");
+  assertStringIncludes(warning, "${env:HOOK}");
+  assertEquals(shows(warning, server.origin), false);
+});

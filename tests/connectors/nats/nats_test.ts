@@ -93,6 +93,7 @@ test("nats sink refuses only the bad records, and sends no commands in headers",
     /^ok/,
   ]
     .forEach((pattern, at) => assertMatch(results[at]!, pattern));
+  assertEquals((await server.state("orders")).messages, 2);
   await using reader = await openReader(sourceDriver, sourceOptions(server));
   const records = await readAfter(reader, undefined, 2);
   assertEquals(records.map((each) => each.recordType), [

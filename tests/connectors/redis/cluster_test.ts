@@ -271,26 +271,6 @@ test("redis refuses nodes beside a server that is in no cluster", async (server)
   );
 });
 
-test("redis sink settles no record that too few replicas have, also as a repeat", async (server) => {
-  await using sink = await openSink(
-    sinkDriver,
-    sinkOptions(server, { replicas: 1 }),
-  );
-  const writes = [sink.write(["a"]), sink.write(["a"])];
-  for (
-    const error of await Promise.all(
-      writes.map((each) => rejection(each, Code.Unavailable)),
-    )
-  ) {
-    assertMatch(error.message, /Only 0 of 1 replicas/);
-  }
-  assertEquals(await server.entries("orders"), [["payload", "a"]]);
-  assertEquals(
-    await server.use((redis) => redis.zcard("orders:conveyor:test/stage")),
-    1,
-  );
-});
-
 test("redis source reports lost entries if its server was replaced between two reads", async (server) => {
   const add = (row: string) =>
     server.use((redis) => redis.xadd("orders", "*", "payload", row));

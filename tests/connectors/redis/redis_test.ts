@@ -317,3 +317,23 @@ test("redis sink warns if max_length deletes entries that a group has not read",
     assertEquals(await warningsOf(5, 5), "");
   }
 });
+
+test("redis sink settles no record that too few replicas have, also as a repeat", async (server) => {
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { replicas: 1 }),
+  );
+  const writes = [sink.write(["a"]), sink.write(["a"])];
+  for (
+    const error of await Promise.all(
+      writes.map((each) => rejection(each, Code.Unavailable)),
+    )
+  ) {
+    assertMatch(error.message, /Only 0 of 1 replicas/);
+  }
+  assertEquals(await server.entries("orders"), [["payload", "a"]]);
+  assertEquals(
+    await server.use((redis) => redis.zcard("orders:conveyor:test/stage")),
+    1,
+  );
+});

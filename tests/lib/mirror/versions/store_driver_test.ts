@@ -45,3 +45,14 @@ Deno.test("storeDriver() takes the copy after a restore if the router was killed
   await write(file, [begun!, c.copied({ id: 2 }), c.end()], cluster);
   assertEquals(file.values("select id from public_a"), [[2n]]);
 });
+
+Deno.test("storeDriver() applies the rest of a repeat that has begun within a batch", async () => {
+  using file = new SqliteFile();
+  const c = new Changes("a");
+  await write(file, [...c.start(), c.end()]);
+  const announced = c.announce({ hasCopy: true }), put = c.put({ id: 1 });
+  const rest = [c.remove(1), c.put({ id: 2 })];
+  await write(file, [put, ...rest, announced, put]);
+  await write(file, rest);
+  assertEquals(file.values("select id from public_a"), [[2n]]);
+});

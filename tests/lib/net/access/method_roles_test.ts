@@ -31,3 +31,14 @@ Deno.test("the manual has the table of roles that the code has", () => {
   const cells = (text: string) => text.replaceAll(/([ -])\1+/g, "$1");
   assertEquals(cells(table), roleTable(), "run: deno task roles");
 });
+
+Deno.test("permittedAt() keeps records and dead letters from viewers, sources and services", () => {
+  const paths = [
+    "/conveyor.tail.RecordTail/Tail",
+    "/conveyor.router.DeadLetters/List",
+    "/conveyor.router.DeadLetters/Search",
+  ];
+  for (const path of paths) {
+    assertEquals([...permittedAt(path)].sort(), ["node", "operator"], path);
+  }
+});

@@ -5,8 +5,12 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { seededRandom } from "../../../../../lib/base/random.ts";
 import { msOf } from "../../../../../lib/base/wire_time.ts";
 import { kafkaSource } from "../../../../../lib/connector/builtin/kafka/definition.ts";
+import type { AbortedTransaction } from "../../../../../lib/connector/builtin/kafka/fetch_request.ts";
 import { FetchedRecords } from "../../../../../lib/connector/builtin/kafka/fetched_records.ts";
-import { batchAt } from "../../../../../lib/connector/builtin/kafka/message_format.ts";
+import {
+  attribute,
+  batchAt,
+} from "../../../../../lib/connector/builtin/kafka/message_format.ts";
 import { positionAfter } from "../../../../../lib/connector/builtin/kafka/position.ts";
 import type { CursorRecord } from "../../../../../lib/connector/kit/cursor_record.ts";
 import { viewOf } from "../../../../../lib/data/byte_writer.ts";
@@ -31,7 +35,11 @@ function stored(
   return buffer;
 }
 
-function eventsOf(batches: readonly Buffer[], offset = 0): CursorRecord[][] {
+function eventsOf(
+  batches: readonly Buffer[],
+  offset = 0,
+  aborted: readonly AbortedTransaction[] = [],
+): CursorRecord[][] {
   const given = { brokers: ["127.0.0.1:1"], topic: "t", tombstones: "skip" };
   const records = new FetchedRecords(
     optionsOf(kafkaSource, given),
@@ -42,7 +50,7 @@ function eventsOf(batches: readonly Buffer[], offset = 0): CursorRecord[][] {
   const bytes = Buffer.concat(batches), { length } = bytes;
   const next = positionAfter(viewOf(batches.at(-1)!), 0);
   records.load(
-    { kind: "messages", bytes, length, next, endOffset: 0, aborted: [] },
+    { kind: "messages", bytes, length, next, endOffset: 0, aborted },
     { epoch: -1, offset },
   );
   const events = [];
@@ -159,4 +167,23 @@ Deno.test("FetchedRecords names a compressed batch that is cut off", () => {
     cut.writeInt32BE(cut.length - batchAt.leaderEpoch, batchAt.length);
     assertThrows(() => eventsOf([cut]), Error, "the batch at offset 7");
   }
+});
+
+Deno.test("FetchedRecords leaves out an aborted transaction, and no other", () => {
+  const log = [[7n, "aborted"], [8n, "other"], [7n, "marker"], [
+    7n,
+    "next",
+  ]] as const;
+  const batches = log.map(([producer, text], offset) => {
+    const batch = stored(offset, [{ value: Buffer.from(text) }]);
+    const control = text === "marker" ? attribute.control : 0;
+    batch.writeInt16BE(attribute.transactional | control, batchAt.attributes);
+    batch.writeBigInt64BE(producer, batchAt.producerId);
+    return batch;
+  });
+  const events = eventsOf(batches, 0, [{ producerId: 7n, firstOffset: 0 }]);
+  assertEquals(events.flat().map(({ payload }) => textOf(payload)), [
+    "other",
+    "next",
+  ]);
 });
