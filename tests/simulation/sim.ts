@@ -5,7 +5,7 @@
  *
  * Prints the faults and their effects. If an invariant breaks, it exits with 1 and prints the seed, the
  * shortest script of faults that still breaks it, and the command that repeats it. `--brief` prints one
- * line of JSON for sim_mutants.ts instead, with the first seed that failed.
+ * line of JSON for `sim mutants` instead, with the first seed that failed.
  */
 import { systemClock } from "../../lib/base/clock.ts";
 import { ConveyorError } from "../../lib/base/errors.ts";

@@ -1,0 +1,136 @@
+/** Bugs of formats and connectors. Most lose a record or change a value without an error. */
+import type { Mutant } from "./mutant.ts";
+
+export const connectorMutants: readonly Mutant[] = [{
+  // Undoes a fix of 2c2fb67e.
+  name: "csv splits a quoted cell of TSV whose second line has a tab",
+  job: "lib/formats/csv_parser",
+  filter: "second line looks like a row",
+  edits: [{
+    file: "lib/formats/csv_parser.ts",
+    from: "startKind(text) === startKind(row.first.toString())",
+    to: "true",
+  }],
+}, {
+  // Undoes a fix of f4609278.
+  name: "parquet damages a file when its compression changes",
+  job: "connectors/formats/parquet_file",
+  filter: "another compression",
+  edits: [{
+    file: "lib/formats/parquet/file_joiner.ts",
+    from: "if (group.hasOtherCodecThan(last)) yield* endGroup();",
+    to: "",
+  }],
+}, {
+  name: "excel reads the dates of a 1904 workbook four years early",
+  job: "lib/formats/excel/cell_values",
+  edits: [{
+    file: "lib/formats/excel/book.ts",
+    from: "isTrue(given.date1904)",
+    to: "false",
+  }],
+}, {
+  name: "file acknowledges rows whose flush has failed",
+  job: "lib/connector/builtin/file/sink",
+  filter: "during a flush",
+  edits: [{
+    file: "lib/connector/builtin/file/append.ts",
+    from: "await file.syncData();",
+    to: "await file.syncData().catch(() => {});",
+  }],
+}, {
+  name: "s3 takes an error with status 200 for a finished upload",
+  job: "connectors/s3/mock_uploads",
+  edits: [{
+    file: "lib/connector/builtin/s3/upload.ts",
+    from: 'xml.includes("<CompleteMultipartUploadResult")',
+    to: "true",
+  }],
+}, {
+  // Undoes a fix of ddc04124.
+  name: "kafka reads only the first frame of a zstd batch",
+  job: "lib/connector/builtin/kafka/wire/compression",
+  filter: "all frames",
+  edits: [{
+    file: "lib/connector/builtin/kafka/wire/compression.ts",
+    from: "unpack: unzstdFrames",
+    to: "unpack: zstdDecompressSync",
+  }],
+}, {
+  name: "kafka delivers the messages of aborted transactions",
+  job: "lib/connector/builtin/kafka/fetched_records",
+  filter: "aborted",
+  edits: [{
+    file: "lib/connector/builtin/kafka/fetched_records.ts",
+    from: "return !this.#aborting.has(producer);",
+    to: "return true;",
+  }],
+}, {
+  name: "kafka acknowledges a message that only the leader has",
+  job: "lib/connector/builtin/kafka/produce_request",
+  edits: [{
+    file: "lib/connector/builtin/kafka/produce_request.ts",
+    from: ".int16(allReplicas)",
+    to: ".int16(1)",
+  }],
+}, {
+  name: "nats sends metadata as a command that empties the stream",
+  job: "connectors/nats/nats",
+  filter: "sends no commands",
+  edits: [{
+    file: "lib/connector/builtin/nats/sink.ts",
+    from: "/^nats-/i.test(name)",
+    to: "false",
+  }],
+}, {
+  name: "redis acknowledges entries that no replica has",
+  job: "connectors/redis/redis",
+  filter: "too few replicas",
+  edits: [{
+    file: "lib/connector/builtin/redis/sink.ts",
+    from: "if (replicas > 0) await replicated(redis, replicas);",
+    to: "",
+  }],
+}, {
+  name: "postgres acknowledges rows before their commit is on disk",
+  job: "connectors/postgres/server_settings",
+  edits: [{
+    file: "lib/connector/builtin/postgres/sink.ts",
+    from: "set_config('synchronous_commit', 'on', true)",
+    to: "'off'",
+  }],
+}, {
+  name: "mysql clamps a number that does not fit its column",
+  job: "connectors/mysql/tables",
+  edits: [{
+    file: "lib/connector/builtin/mysql/pool.ts",
+    from: "STRICT_ALL_TABLES,",
+    to: "",
+  }],
+}, {
+  // Undoes a fix of ca70302a.
+  name: "query stores a large cursor for each batch of a whole result",
+  job: "lib/connector/sql/query/reader",
+  edits: [{
+    file: "lib/connector/sql/query/reader.ts",
+    from: "pass ? queryResultSpansMax : querySpansMax",
+    to: "querySpansMax",
+  }],
+}, {
+  name: "clickhouse acknowledges an asynchronous insert before it is stored",
+  job: "connectors/clickhouse/mock_server",
+  edits: [{
+    file: "lib/connector/builtin/clickhouse/server.ts",
+    from: 'wait_for_async_insert: "1"',
+    to: 'wait_for_async_insert: "0"',
+  }],
+}, {
+  name: "elasticsearch lets a retry overwrite a newer document",
+  job: "connectors/elasticsearch/mock_server",
+  filter: "their later versions",
+  edits: [{
+    file: "lib/connector/builtin/elasticsearch/bulk_answer.ts",
+    from: 'if (action !== "create") retriedIds.add(idOf(i));',
+    to: "",
+  }],
+}];

@@ -1,0 +1,77 @@
+/** A copy of the source, in which one bug after another is planted. */
+import { cpSync, rmSync } from "node:fs";
+import { homedir } from "node:os";
+import { type Outcome, runJob } from "../runner/run_job.ts";
+import type { Edit } from "./mutant.ts";
+
+const root = new URL("../../", import.meta.url);
+/** What no test reads. */
+const leftOut = [
+  ".git",
+  "conveyor",
+  "coverage",
+  "data",
+  "dist",
+  "node_modules",
+];
+/** Deno caches a module by its path, so all runs use the same few folders. */
+const copies = `${homedir()}/.cache/conveyor-mutants`;
+
+export class Copy implements Disposable {
+  readonly #folder: string;
+  readonly #lock: Deno.FsFile;
+
+  private constructor(folder: string, lock: Deno.FsFile) {
+    this.#folder = folder;
+    this.#lock = lock;
+    // A killed run leaves its bug behind.
+    rmSync(folder, { recursive: true, force: true });
+  }
+
+  /** Copies the source into the first folder that no other run holds. */
+  static make(source: URL = root): Copy {
+    const copy = Copy.#firstFree();
+    for (const { name } of Deno.readDirSync(source)) {
+      if (leftOut.includes(name)) continue;
+      cpSync(new URL(name, source), `${copy.#folder}/${name}`, {
+        recursive: true,
+      });
+    }
+    return copy;
+  }
+
+  static #firstFree(): Copy {
+    Deno.mkdirSync(copies, { recursive: true });
+    for (let n = 1;; n++) {
+      const lock = Deno.createSync(`${copies}/${n}.lock`);
+      if (lock.tryLockSync(true)) return new Copy(`${copies}/${n}`, lock);
+      lock.close();
+    }
+  }
+
+  /** Runs `deno` with these edits in place, and then undoes them. */
+  async run(args: readonly string[], edits: readonly Edit[]): Promise<Outcome> {
+    using undo = new DisposableStack();
+    for (const { file, from, to } of edits) {
+      const path = `${this.#folder}/${file}`;
+      const source = Deno.readTextFileSync(path);
+      undo.defer(() => Deno.writeTextFileSync(path, source));
+      Deno.writeTextFileSync(path, source.split(from).join(to));
+    }
+    const command = [Deno.execPath(), ...args].map(quoted).join(" ");
+    return await runJob(
+      `cd ${quoted(this.#folder)} && ${command}`,
+      {},
+      `${this.#folder}/output.log`,
+    );
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.#folder, { recursive: true });
+    this.#lock.close();
+  }
+}
+
+function quoted(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}

@@ -1,0 +1,73 @@
+/** Bugs that show secrets or excluded data, or that let a stranger in. */
+import type { Mutant } from "./mutant.ts";
+
+export const leakMutants: readonly Mutant[] = [{
+  name: "access keeps the streams of a revoked token open",
+  job: "lib/net/access/call_gate",
+  edits: [{
+    file: "lib/net/access/guard.ts",
+    from: "gate.checkStreams();",
+    to: "",
+  }],
+}, {
+  name: "access lets a viewer read records",
+  job: "lib/net/access/method_roles",
+  filter: "keeps records",
+  edits: [{
+    file: "lib/net/access/method_roles.ts",
+    from: "{ Tail: nodes }",
+    to: "{ Tail: viewers }",
+  }],
+}, {
+  name: "sink shows a secret in the reason of a dead letter",
+  job: "connectors/hosting/quoted_secrets",
+  filter: "quoted secrets stay out",
+  edits: [{
+    file: "lib/connector/host/write_results.ts",
+    from: "hide(messageOf(error))",
+    to: "messageOf(error)",
+  }],
+}, {
+  name: "connector shows a secret in the fields of a log line",
+  job: "connectors/hosting/quoted_secrets",
+  filter: "warning of a connector",
+  edits: [{
+    file: "lib/router/hosted/remote_driver.ts",
+    from: "[key, hide(text)]",
+    to: "[key, text]",
+  }],
+}, {
+  // Undoes a fix of c1182c24.
+  name: "postgres does not verify the server of a URL with ssl=true",
+  job: "lib/connector/builtin/postgres/login/parameters",
+  edits: [{
+    file: "lib/connector/builtin/postgres/login/parameters.ts",
+    from: '["requiressl=1",',
+    to: '["ssl=true", "sslmode=require"], ["requiressl=1",',
+  }],
+}, {
+  name: "http accepts the replay of an old webhook",
+  job: "lib/connector/builtin/http/signatures",
+  edits: [{
+    file: "lib/connector/builtin/http/signatures.ts",
+    from: "Math.abs(age) * 1_000",
+    to: "-age * 1_000",
+  }],
+}, {
+  name: "mirror sends an excluded column after a rename",
+  job: "lib/mirror/copy/exclusions",
+  edits: [{
+    file: "lib/mirror/copy/exclusions.ts",
+    from: "column.number === number || column.name === name",
+    to: "column.name === name",
+  }],
+}, {
+  // Undoes a fix of 1d9fa99b.
+  name: "mysql sends the shadow table of an excluded table",
+  job: "lib/connector/builtin/mysql/changes/selection",
+  edits: [{
+    file: "lib/connector/builtin/mysql/changes/selection.ts",
+    from: "!excludes(schema, shadowName.exec(name)?.[1] ?? name) &&",
+    to: "",
+  }],
+}];

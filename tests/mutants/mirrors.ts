@@ -1,0 +1,78 @@
+/** Bugs that let a mirror differ from its source, or that hide such a difference. */
+import type { Mutant } from "./mutant.ts";
+
+export const mirrorMutants: readonly Mutant[] = [{
+  name: "mirror from postgres undoes a change with an older row of its copy",
+  job: "connectors/postgres/copy_rules",
+  edits: [{
+    file: "lib/connector/builtin/postgres/copy/visibility.ts",
+    from: "if (!this.#sees(xid)) this.#passed.push(xid);",
+    to: "",
+  }],
+}, {
+  name: "mirror from postgres lets a setting of the server round floats",
+  job: "connectors/postgres/server_settings",
+  edits: [{
+    file: "lib/connector/builtin/postgres/source_settings.ts",
+    from: 'extra_float_digits: "3",',
+    to: "",
+  }],
+}, {
+  name: "mirror from mysql reads a large unsigned number as negative",
+  job: "lib/connector/builtin/mysql/binlog/values",
+  edits: [{
+    file: "lib/connector/builtin/mysql/binlog/values.ts",
+    from: "isUnsigned ? value : value << unused >> unused",
+    to: "value << unused >> unused",
+  }],
+}, {
+  name: "mirror from mysql skips a purged binlog without a gap",
+  job: "lib/connector/builtin/mysql/changes/gaps",
+  edits: [{
+    file: "lib/connector/builtin/mysql/changes/gaps.ts",
+    from: "return { cursor: at(done.union(purged)), gap };",
+    to: "return { cursor: at(done.union(purged)) };",
+  }],
+}, {
+  // Undoes a fix of 9e0cdfc2.
+  name: "mirror loses changes when a buffer repeats records within a batch",
+  job: "lib/mirror/versions/store_driver",
+  edits: [{
+    file: "lib/mirror/versions/store_driver.ts",
+    from: "this.#reached = position;",
+    to: "if (position > this.#reached) this.#reached = position;",
+  }],
+}, {
+  name: "mirror keeps changes that a failover has lost",
+  job: "lib/mirror/copy/delivered",
+  edits: [{
+    file: "lib/mirror/copy/delivered.ts",
+    from: "!await primary.has(sent, last.server)",
+    to: "false",
+  }],
+}, {
+  name: "verify overlooks a row that only the target has",
+  job: "connectors/mirror/verify",
+  filter: "verify of PostgreSQL",
+  edits: [{
+    file: "lib/mirror/verify/comparison.ts",
+    from: "await this.keys(table, absent.map((i) => keys[i]!));",
+    to: "",
+  }],
+}, {
+  name: "cutover switches although the source was written meanwhile",
+  job: "lib/mirror/cutover/cutover",
+  edits: [{
+    file: "lib/mirror/cutover/cutover.ts",
+    from: "await this.#requireUnchanged(before);\n    yield",
+    to: "yield",
+  }],
+}, {
+  name: "cutover lets a sequence give its last number again",
+  job: "connectors/cutover/manual",
+  edits: [{
+    file: "lib/connector/builtin/postgres/cutover/move.ts",
+    from: 'setval(name, value, "isCalled")',
+    to: "setval(name, value, false)",
+  }],
+}];

@@ -1,0 +1,18 @@
+/**
+ * All planted bugs: reverted fixes, and removed guards against loss, wrong values and leaks. Each run of
+ * the gate must catch each of them.
+ */
+import { connectorMutants } from "./connectors.ts";
+import { leakMutants } from "./leaks.ts";
+import { mirrorMutants } from "./mirrors.ts";
+import type { Mutant } from "./mutant.ts";
+import { raftMutants } from "./raft.ts";
+import { recordMutants } from "./records.ts";
+
+export const mutants: readonly Mutant[] = [
+  ...raftMutants,
+  ...recordMutants,
+  ...leakMutants,
+  ...connectorMutants,
+  ...mirrorMutants,
+];

@@ -1,0 +1,99 @@
+/** Bugs that lose records, or their offsets, between the connectors. */
+import type { Mutant } from "./mutant.ts";
+
+export const recordMutants: readonly Mutant[] = [{
+  name: "flow acknowledges a record when the first of its sinks has it",
+  job: "lib/records/flow/acks/ack_tracker",
+  edits: [{
+    file: "lib/records/flow/acks/ack_tracker.ts",
+    from: "this.#branches[slot] !== 1 || ",
+    to: "",
+  }],
+}, {
+  name: "flow does not repeat a failed commit of offsets",
+  job: "lib/records/flow/offsets",
+  edits: [{
+    file: "lib/records/flow/acks/offset_committer.ts",
+    from: "if (committed || window.raised) continue;",
+    to: "continue;",
+  }],
+}, {
+  name: "flow settles dead letters that the store had no room for",
+  job: "lib/records/flow/letters",
+  edits: [{
+    file: "lib/records/flow/stages/dead_letter_queue.ts",
+    from: "this.#stored(batch.slice(0, stored))",
+    to: "this.#stored(batch)",
+  }],
+}, {
+  // Undoes a fix of aaa96ab6.
+  name: "dedupe remembers the key of a dropped record",
+  job: "lib/records/flow/dedupe",
+  filter: "dropped in an outage",
+  edits: [{
+    file: "lib/records/flow/stages/lane.ts",
+    from: "if (dropped.length > 0) this.#missed(batch.slotsOf(dropped));",
+    to: "",
+  }],
+}, {
+  name: "cursor passes the unsettled records of a batch",
+  job: "lib/connector/cursor/cursor_ledger",
+  edits: [{
+    file: "lib/connector/cursor/cursor_ledger.ts",
+    from: "Math.min(to, this.#oldest) - from - 1",
+    to: "to - from - 1",
+  }],
+}, {
+  // Undoes a fix of 2dbfb2d1.
+  name: "cursor goes back when a partition moves",
+  job: "lib/connector/kit/cursor_pulls",
+  filter: "does not set back",
+  edits: [{
+    file: "lib/connector/cursor/cursor_read.ts",
+    from: " || latest?.cursor !== before?.cursor",
+    to: "",
+  }],
+}, {
+  name: "source passes a gap that nobody has accepted",
+  job: "lib/connector/host/gap_gate",
+  edits: [{
+    file: "lib/connector/host/gap_gate.ts",
+    from: "    hadGap = await gaps.pass(partition, signal);\n  }",
+    to: "  }",
+  }],
+}, {
+  name: "buffer acknowledges a batch that NATS has stored in part",
+  job: "connectors/buffer/drivers",
+  filter: "buffer splits at max_payload",
+  edits: [{
+    file: "lib/connector/builtin/jetstream/sink.ts",
+    from: "writing.refusals.concat(rest.map((i) => failureAt(i)))",
+    to: "writing.refusals",
+  }],
+}, {
+  name: "sidecar settles a dead letter that no router has stored",
+  job: "lib/sidecar/cluster_letters",
+  edits: [{
+    file: "lib/sidecar/cluster_letters.ts",
+    from: "this.#idOf(letter),\n      })));",
+    to: "this.#idOf(letter),\n      }))).catch(() => {});",
+  }],
+}, {
+  // Undoes a fix of be803402.
+  name: "sidecar commits no offset after a reset",
+  job: "lib/sidecar/sidecar_offsets",
+  edits: [{
+    file: "lib/sidecar/sidecar_offsets.ts",
+    from: "else await this.#followReset(sourceId, partition);",
+    to: "",
+  }],
+}, {
+  name: "once replaces a table although one source had no input",
+  job: "connectors/replace/once",
+  filter: "only by all of its input",
+  edits: [{
+    file: "lib/router/local/replaced_tables.ts",
+    from: "!empty && written > 0 &&",
+    to: "written > 0 &&",
+  }],
+}];
