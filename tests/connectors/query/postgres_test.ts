@@ -232,6 +232,7 @@ const situations: Record<string, Situation> = {
     await using proxy = new TcpProxy(server.port);
     const url = `postgres://reader:owl@127.0.0.1:${proxy.port}/postgres`;
     await using runs = new Runs(place, { url, query: "select * from t" });
+    let rowsInKernel = 0;
     await rejection(
       runs.run(Infinity, async () => {
         await until(async () =>
@@ -239,12 +240,14 @@ const situations: Record<string, Situation> = {
             where wait_event = 'ClientWrite' and clock_timestamp() - query_start > '1s'`)
               .length > 0
         );
+        rowsInKernel ||= proxy.bytesInKernel / 10_000;
         proxy.cut();
       }),
       Code.Unavailable,
     );
     const count = runs.records.length;
-    assert(count > 0 && count < 1_000, `${count} rows were read ahead`);
+    const ahead = count - rowsInKernel;
+    assert(count > 0 && ahead < 1_000, `${ahead} rows were read ahead`);
     assertEquals(await runs.ids(), range(count + 1, 4_000));
     await place.run("alter role reader reset all");
   },
