@@ -1,7 +1,7 @@
 /** A copy of the source, in which one bug after another is planted. */
 import { cpSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
-import { type Outcome, runJob } from "../runner/run_job.ts";
+import { type Outcome, quoted, runJob } from "../runner/run_job.ts";
 import type { Edit } from "./mutant.ts";
 
 const root = new URL("../../", import.meta.url);
@@ -70,8 +70,4 @@ export class Copy implements Disposable {
     rmSync(this.#folder, { recursive: true });
     this.#lock.close();
   }
-}
-
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -31,9 +31,7 @@ export async function runQueue(
   if (!await install(new Set(jobs.flatMap(({ servers }) => servers)))) return 1;
   const startMs = performance.now();
   const elapsed = (): number => (performance.now() - startMs) / 1_000;
-  // Shared servers keep their files here. Some of them run as another user.
   const folder = await Deno.makeTempDir({ prefix: "conveyor-run-" });
-  await Deno.chmod(folder, 0o755);
   const results: Result[] = [];
   const run = async (job: Runnable): Promise<void> => {
     const seed = seedOf(job);
@@ -41,8 +39,6 @@ export async function runQueue(
       PATH,
       CONVEYOR_TEST_SERVERS: serversFolder,
       SEED: `${seed}`,
-      CONVEYOR_TEST_RUN: folder,
-      CONVEYOR_TEST_RUNNER: `${Deno.pid}`,
     };
     const log = `${logs ?? folder}/${job.name.replaceAll("/", "-")}.log`;
     const result = {

@@ -51,3 +51,8 @@ export async function runJob(
       .reduce((sum, [, m, s]) => sum + 60 * Number(m) + Number(s), 0),
   };
 }
+
+/** A text as one word of a command. */
+export function quoted(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}

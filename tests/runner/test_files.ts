@@ -1,6 +1,7 @@
 /** Finds the test files of a job, and the command that runs them. */
 import { globSync } from "node:fs";
 import type { Job } from "./job_list.ts";
+import { quoted } from "./run_job.ts";
 
 /** Types are not checked here, because every job would check them again. `deno task static` checks them once. */
 export const denoTest: readonly string[] = [
@@ -59,7 +60,6 @@ export function jobsFor(
 
 /** Most files need longer to load their modules than to run their tests, so they share one process. */
 function commandFor(files: readonly string[], args: readonly string[]): string {
-  const quoted = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
   const words = [...denoTest, "tests/runner/part.ts", ...args.map(quoted)];
   const parts = Map.groupBy(files, (file) => needsProcess(file) && file);
   return Array.from(
