@@ -62,7 +62,9 @@ const faults: Record<string, (acked: Promise<void>) => Promise<unknown>> = {
   },
   "all routers, while they write rows": async () => {
     const before = sent - share;
-    await until(async () => await database.count("orders") > before);
+    await until(async () => await database.count("orders") > before, {
+      pollMs: 10,
+    });
     await restartRouters(routers.nodes);
   },
 };
@@ -79,7 +81,9 @@ for (const [victim, fault] of Object.entries(faults)) {
   console.log(`Killed ${victim}: ${sent} rows after ${seconds.toFixed(1)} s`);
 }
 
-await until(async () => (await nats[0]!.state("orders")).messages === 0);
+await until(async () => (await nats[0]!.state("orders")).messages === 0, {
+  progress: async () => (await nats[0]!.state("orders")).messages,
+});
 const [found] = await database.sql`
   select count(*)::int as rows, count(distinct number)::int as numbers,
     count(*) filter (where number < previous)::int as overtaken
@@ -119,7 +123,9 @@ async function push(length: number, onOutcome: () => void): Promise<void> {
 
 async function delivered(acked: Promise<void>): Promise<void> {
   await acked;
-  await until(async () => await database.count("orders") >= sent);
+  await until(async () => await database.count("orders") >= sent, {
+    progress: () => database.count("orders"),
+  });
 }
 
 /** Kills the database, so that acked records are only in the stream. */

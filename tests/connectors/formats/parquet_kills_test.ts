@@ -40,8 +40,10 @@ for (const [path, file] of Object.entries(targets)) {
         await using run = folder.start("once p.yaml --data-dir state");
         let hasEnded = false;
         const ended = run.ended().finally(() => hasEnded = true);
-        await until(() =>
-          hasEnded || drafts(kind).some((name) => !earlier.includes(name))
+        await until(
+          () =>
+            hasEnded || drafts(kind).some((name) => !earlier.includes(name)),
+          { pollMs: 10 },
         );
         if (!hasEnded) run.signal("SIGKILL");
         await ended;

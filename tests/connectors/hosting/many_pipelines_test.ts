@@ -205,11 +205,13 @@ testOrSkip(
           )
         ),
       );
-    const arrival = (round: number) =>
-      until(async () => {
+    const arrival = (round: number) => {
+      const progress = async () => {
         const found = await Promise.all(sinks.map((sink) => sink.shops(round)));
-        return new Set(found.flat()).size === count;
-      });
+        return new Set(found.flat()).size;
+      };
+      return until(async () => await progress() === count, { progress });
+    };
     const ctl = async (...args: string[]): Promise<string> => {
       const { code, stdout, stderr } = await router.ctl(...args);
       assertEquals(code, 0, stderr + stdout);

@@ -14,6 +14,7 @@ import {
   HostedRouter,
   onLoopback,
 } from "../../fixtures/routers/hosted_router.ts";
+import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { python } from "../servers/parquet_peers.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
@@ -61,7 +62,7 @@ export async function loadAll(
         }
         return ["lite", "server", "lake"]
           .every((id) => Number(stages[id]?.recordsProcessed) >= rows);
-      });
+      }, { progress: progressOf(router, name) });
       await until(() => hasOneSchema(`${folder}/${name}`));
     }
     await Promise.all(

@@ -71,7 +71,9 @@ testOrSkip(postgres18Missing, "a mirror survives", async (t) => {
     sql.unsafe(`update items set n = ${n} where id % 5000 = ${n};
       delete from items where id % 50000 = ${n + 10}`);
   const equals = (source: PostgresServer) =>
-    until(async () => await sumOf(source) === await sumOf(target));
+    until(async () => await sumOf(source) === await sumOf(target), {
+      progress: () => sumOf(target),
+    });
   const status = async () => (await routers.ctl("status", "shop")).stdout;
   const copies = () =>
     routers.nodes.filter(({ runs }) => runs).flatMap(({ process }) =>

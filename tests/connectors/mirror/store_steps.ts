@@ -12,6 +12,7 @@ import {
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { PostgresServer } from "../servers/postgres.ts";
 import { createEveryType, insertEveryValue } from "./all_types.ts";
@@ -78,7 +79,7 @@ export async function pipelineSteps(
       trouble = (await router.stage("shop", "copy"))?.trouble ?? "";
       differs = await difference(sql, target);
       return !differs || trouble.includes("FAILED_PRECONDITION");
-    }).catch(() => {});
+    }, { progress: progressOf(router, "shop") }).catch(() => {});
     assertEquals(differs, undefined, trouble);
   };
   const odd = '"It\'s `a` \\ ""x"""';

@@ -94,8 +94,10 @@ async function run(trial: Trial, seed: number): Promise<void> {
 /** A reread can set rows back for a moment, so only an idle cluster is judged. */
 async function verify(trial: Trial): Promise<void> {
   let wrong: readonly string[] = [];
-  await until(async () =>
-    await trial.isIdle() && (wrong = await differences(trial)).length === 0
+  await until(
+    async () =>
+      await trial.isIdle() && (wrong = await differences(trial)).length === 0,
+    { progress: async () => (await differences(trial)).join() },
   ).catch((cause) => {
     throw new Error(wrong.join("\n") || "Records stay in flight", { cause });
   });

@@ -122,6 +122,9 @@ export class Trial implements AsyncDisposable {
         seen = new Set((await read(firstId)).map(({ id }) => id % partitions));
         if (seen.size < partitions) await this.orders.ticks(3);
         return seen.size === partitions;
+      }, {
+        progress: async () =>
+          (await read(0)).filter(({ id }) => id < firstId).length,
       }).catch((cause) => {
         const message = `${name} gets only the partitions [${[...seen]}]`;
         throw new Error(message, { cause });

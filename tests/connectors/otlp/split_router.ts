@@ -5,7 +5,7 @@ import type { Signal } from "../../../lib/connector/builtin/otlp/definition.ts";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { otlpRequest } from "../../fixtures/formats/otlp_samples.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 export const logs = (...logRecords: object[]) =>
@@ -13,7 +13,7 @@ export const logs = (...logRecords: object[]) =>
 
 /** A router that passes split records through a function. `post` resolves when they are settled. */
 export async function through(code: string, url: string) {
-  const router = await EmbeddedRouter.start();
+  const router = await HostedRouter.start();
   const port = freePort();
   const post = async (signal: Signal, request: object) => {
     const answer = await fetch(`http://127.0.0.1:${port}/v1/${signal}`, {

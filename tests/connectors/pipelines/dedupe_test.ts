@@ -48,7 +48,9 @@ class Files {
   }
 
   arrived(id: number): Promise<void> {
-    return until(() => this.written.some((row) => row.id === id));
+    return until(() => this.written.some((row) => row.id === id), {
+      progress: () => this.written.length,
+    });
   }
 }
 

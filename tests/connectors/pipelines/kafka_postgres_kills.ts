@@ -104,9 +104,11 @@ async function whileWriting(
     await blocker`begin`;
     await blocker`insert into orders values (${ids[ids.length >> 1]!})`;
     await kafka.produce("orders", ids.map(order));
-    await until(async () =>
-      (await sql`select from pg_locks where locktype = 'transactionid' and not granted`)
-        .length > 0
+    await until(
+      async () =>
+        (await sql`select from pg_locks where locktype = 'transactionid' and not granted`)
+          .length > 0,
+      { progress: () => database.count("orders") },
     );
     await fault();
   } finally {
@@ -115,7 +117,9 @@ async function whileWriting(
 }
 
 async function verify(): Promise<void> {
-  await until(async () => await database.count("audit") >= total);
+  await until(async () => await database.count("audit") >= total, {
+    progress: () => database.count("audit"),
+  });
   const [counts] = await sql`select
     (select count(*)::int from orders) as rows,
     (select count(*)::int from orders

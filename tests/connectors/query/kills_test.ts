@@ -11,6 +11,7 @@ import { type Random, seededRandom } from "../../../lib/base/random.ts";
 import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { SqliteFile } from "../sqlite/file.ts";
@@ -91,7 +92,9 @@ for (const seed of seeds) {
         for (const writer of writers) await writer.write();
         const [mark] = await server
           .sql`insert into orders default values returning id`;
-        await until(() => hasArrived(mark!.id));
+        await until(() => hasArrived(mark!.id), {
+          progress: progressOf(router, pipeline.id),
+        });
         const serverDies = round % 6 === 4;
         for (const writer of writers) {
           if (serverDies || random() < 0.5) await writer.commit();
@@ -102,7 +105,10 @@ for (const seed of seeds) {
         const share = random(),
           before = count(),
           all = await server.count("orders");
-        await until(() => count() >= before + share * (all - before)).catch(
+        await until(() => count() >= before + share * (all - before), {
+          pollMs: 10,
+          progress: count,
+        }).catch(
           (cause) => {
             throw new Error(
               `Round ${round}: ${count()} of ${all} rows have arrived`,
@@ -118,7 +124,7 @@ for (const seed of seeds) {
       const query = "select id || ' ' || changes from orders order by id";
       const expected = (await server.sql.unsafe(query).values()).join();
       const found = () => file.values(query).join();
-      await until(() => found() === expected).catch(() =>
+      await until(() => found() === expected, { progress: found }).catch(() =>
         assertEquals(found(), expected)
       );
     },

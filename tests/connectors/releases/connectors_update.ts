@@ -247,9 +247,11 @@ function post(body: string): Promise<void> {
 }
 
 async function delivered(numbers: number): Promise<void> {
-  await until(() => sent >= numbers);
+  await until(() => sent >= numbers, { progress: () => sent });
   for (const [table, rows] of Object.entries(rowsEach)) {
-    await until(async () => await database.count(table) >= rows * numbers);
+    await until(async () => await database.count(table) >= rows * numbers, {
+      progress: () => database.count(table),
+    });
   }
 }
 
@@ -277,7 +279,9 @@ async function verify(): Promise<void> {
       table,
     );
   }
-  await until(() => copiedLines().size >= sent);
+  await until(() => copiedLines().size >= sent, {
+    progress: () => copiedLines().size,
+  });
   const written = new Set(linesOf(`${folder}/numbers.jsonl`));
   assertEquals([...copiedLines().symmetricDifference(written)], []);
   const { stdout } = await routers.ctl("letters", "list", "-o", "json");

@@ -25,7 +25,9 @@ export async function fourthChecks(update: Update): Promise<UpdateChecks> {
     const sent = await countOf("numbers");
     for (const table of targets) {
       // A mirror creates its table after its start.
-      await until(async () => await countOf(table).catch(() => -1) >= sent);
+      await until(async () => await countOf(table).catch(() => -1) >= sent, {
+        progress: () => countOf(table),
+      });
     }
   }
 

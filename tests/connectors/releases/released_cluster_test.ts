@@ -79,6 +79,7 @@ testOrSkip(
       }
       assertEquals((await cluster.ctl("disable", "p")).code, 0);
       await update(one);
+      for (const nodeId of [2n, 3n]) await reachable(one, nodeId);
 
       const seen = await at(one, "letters");
       assertEquals([seen.code, seen.stderr], [0, ""]);

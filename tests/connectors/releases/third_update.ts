@@ -96,7 +96,8 @@ async function assertLake(folder: string, sent: number): Promise<void> {
     JSON.parse(await peers(folder, "query", sql));
   const numbers =
     "select count(distinct n) from read_parquet('lake/*.parquet', union_by_name = true)";
-  await until(async () => (await query(numbers))[0][0] === sent);
+  const progress = async (): Promise<number> => (await query(numbers))[0][0];
+  await until(async () => await progress() === sent, { progress });
   const described = globSync(`${folder}/lake/*.parquet`)
     .map((path) => `select column_name, column_type from (describe '${path}')`);
   const expected = ["first_", "later_"].flatMap((prefix) =>

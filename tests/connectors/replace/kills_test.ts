@@ -41,8 +41,10 @@ async function killRuns(db: Database): Promise<void> {
     const left = await db.drafts(), run = folder.start("once p.yaml");
     let hasEnded = false;
     void run.ended().then(() => hasEnded = true);
-    await until(async () =>
-      hasEnded || (await db.drafts()).some((name) => !left.includes(name))
+    await until(
+      async () =>
+        hasEnded || (await db.drafts()).some((name) => !left.includes(name)),
+      { pollMs: 10 },
     );
     return run;
   };
