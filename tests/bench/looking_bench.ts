@@ -14,7 +14,7 @@ import { CheckpointHandler } from "../../lib/router/handlers/checkpoint_handler.
 import { rawCodec } from "../../proto/service.ts";
 import { checkpointService } from "../../proto/services.ts";
 import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
-import { withRouter } from "../fixtures/process/ctl.ts";
+import { ctlProcess, withRouter } from "../fixtures/process/ctl.ts";
 import {
   browserMissing,
   launchBrowser,
@@ -84,7 +84,7 @@ async function browsers(): Promise<void> {
 }
 
 function status(): Promise<void> {
-  return withRouter({}, async (run, _folder, url) => {
+  return withRouter({}, async (_run, _folder, url) => {
     await using admin = await AdminClient.connect(url);
     for (let first = 0; first < 10_000; first += 100) {
       await Promise.all(
@@ -97,7 +97,7 @@ function status(): Promise<void> {
     }
     const ms = await leastOf(async () => {
       const startMs = performance.now();
-      const { stdout } = await run("status");
+      const { stdout } = await ctlProcess(["status", "--router", url]);
       assertEquals(stdout.trim().split("\n").length, 20_001);
       return performance.now() - startMs;
     });

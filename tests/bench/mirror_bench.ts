@@ -183,7 +183,9 @@ async function rateOf(
 ): Promise<number> {
   const above = async (last: number): Promise<number> => {
     let now = last;
-    await until(async () => (now = await numberOf(sql, query)) > last).catch(
+    await until(async () => (now = await numberOf(sql, query)) > last, {
+      pollMs: 10,
+    }).catch(
       (cause) => {
         const what =
           `Database ${sql.options.database} stands at ${last} of ${end}`;

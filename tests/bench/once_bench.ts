@@ -73,7 +73,11 @@ async function small(): Promise<boolean> {
     bare.push(
       await msOf(async () => assertEquals((await loadGrpc.output()).code, 0)),
     );
-    once.push(await msOf(() => folder.once()));
+    once.push(
+      await msOf(async () =>
+        assertEquals((await folder.run("once p.yaml")).code, 0)
+      ),
+    );
     clear(folder, 100);
     const startMs = performance.now();
     {

@@ -129,6 +129,12 @@ Deno.test("ctl offsets reset makes a source send its records again", async () =>
   await source.push(numbers(4));
   await source.push(numbers(4));
   assertEquals(written, [1, 2, 3, 4]);
+  // A reset needs a committed offset. The router commits it before it answers this question.
+  const checkpoints = await setup.checkpoints();
+  assertEquals(
+    await checkpoints.resumePositions("numbers"),
+    new Map([[0, 5n]]),
+  );
   assertSays(
     await ctl(["offsets", "reset", "numbers", "--to", "3", "--yes"], {
       env: { CONVEYOR_ROUTER: setup.url },
@@ -137,7 +143,6 @@ Deno.test("ctl offsets reset makes a source send its records again", async () =>
   );
   await source.push(numbers(4));
   assertEquals(written, [1, 2, 3, 4, 3, 4]);
-  const checkpoints = await setup.checkpoints();
   const positions = await checkpoints.resumePositions("numbers");
   assertEquals(positions, new Map([[0, 5n]]));
 });
@@ -290,6 +295,8 @@ Deno.test("ctl adds a node to the cluster, gives it a vote and the lead, and rem
       [["1", "follower"], ["2", "leader"]],
     );
     assertSays(await run("nodes", "remove", "1"), "node 1 removed\n");
+    // Node 1 answers with its old view until it has learned of its removal.
+    await until(async () => !/^1 /m.test((await run("nodes")).stdout));
     const table = await run("nodes");
     assertEquals(table.stdout.split("\n").length, 3, table.stdout);
   });

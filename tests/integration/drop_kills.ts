@@ -43,7 +43,7 @@ function drop(): void {
 // A whole run gives the span of the kills on this machine.
 drop();
 const startMs = performance.now();
-await folder.once("--data-dir d");
+assertEquals((await folder.run("once p.yaml --data-dir d")).code, 0);
 const wholeMs = performance.now() - startMs;
 
 let kills = 0, inRemoval = 0;

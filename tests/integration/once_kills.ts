@@ -45,7 +45,7 @@ function grow(): void {
 // A whole run gives the span of the kills on this machine.
 grow();
 const startMs = performance.now();
-await folder.once("--data-dir measured", 1);
+assertEquals((await folder.run("once p.yaml --data-dir measured")).code, 1);
 const wholeMs = performance.now() - startMs;
 for (const name of folder.names().filter((name) => /^out\.db/.test(name))) {
   Deno.removeSync(`${folder.path}/${name}`);

@@ -47,6 +47,7 @@ async function lackingSecret(machines: Machines): Promise<void> {
   }
   await until(() => linesIn(out).length === names.length);
   assertEquals(await machines.pulls(3), 0);
+  await until(async () => await machines.excluded("a") === "store@3");
   const { stdout } = await ctl([
     "status",
     "a",

@@ -106,8 +106,8 @@ Deno.test({
     await until(() => source.acked.size > partitions * 1_100);
     await led.kill();
     const killedMs = performance.now();
-    await until(() => !allPulled());
-    await until(allPulled);
+    await until(() => !allPulled(), { pollMs: 10 });
+    await until(allPulled, { pollMs: 10 });
     const tookMs = performance.now() - killedMs;
     assert(tookMs < nodeLeaseMs + electionMs, `it took ${tookMs} ms`);
     await until(allAcked);

@@ -80,7 +80,8 @@ async function run(
     await programs[victim].kill();
     await programs[victim].start();
   }
-  await until(() => linesOf(`${folder}/acked.txt`).size === records);
+  const progress = () => linesOf(`${folder}/acked.txt`).size;
+  await until(() => progress() === records, { progress });
 }
 
 function check(folder: string): void {

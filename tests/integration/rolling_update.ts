@@ -59,7 +59,9 @@ class Load {
   /** Resolves when all pushed records are acked. */
   async pause(): Promise<void> {
     this.#paused = Promise.withResolvers();
-    await until(() => BigInt(this.acked.size) === this.given);
+    await until(() => BigInt(this.acked.size) === this.given, {
+      progress: () => this.acked.size,
+    });
   }
 
   resume(): void {
@@ -112,7 +114,9 @@ async function update(
     assertEquals(await node.stop(), 0);
     node.start({ deno });
     await node.ready();
-    await until(() => load.given - from >= recordsEach);
+    await until(() => load.given - from >= recordsEach, {
+      progress: () => load.acked.size,
+    });
     await load.pause();
     await changeAll(urls, step);
     await compareStates(urls);

@@ -34,9 +34,12 @@ export async function copy(
     await checkAndDrop(target, rows);
     await using router = await HostedRouter.start();
     const applied = mirror(router, orders, target);
-    await until(async () => await arrived(target) > 0);
+    await until(async () => await arrived(target) > 0, { pollMs: 10 });
     const first = await arrived(target), start = usageOf(router);
-    await until(async () => await arrived(target) === rows, sampleMs);
+    await until(async () => await arrived(target) === rows, {
+      pollMs: sampleMs,
+      progress: () => arrived(target),
+    });
     const end = usageOf(router), count = rows - first;
     await applied;
     await router.process[Symbol.asyncDispose]();
