@@ -43,6 +43,7 @@ export function thirdChecks(update: Update): UpdateChecks {
 
   return {
     stepNumbers: 1_000,
+    pauseMs: 500,
 
     async atStart() {
       await addColumns("first_");
