@@ -129,12 +129,6 @@ Deno.test("ctl offsets reset makes a source send its records again", async () =>
   await source.push(numbers(4));
   await source.push(numbers(4));
   assertEquals(written, [1, 2, 3, 4]);
-  // A reset needs a committed offset. The router commits it before it answers this question.
-  const checkpoints = await setup.checkpoints();
-  assertEquals(
-    await checkpoints.resumePositions("numbers"),
-    new Map([[0, 5n]]),
-  );
   assertSays(
     await ctl(["offsets", "reset", "numbers", "--to", "3", "--yes"], {
       env: { CONVEYOR_ROUTER: setup.url },
@@ -143,6 +137,7 @@ Deno.test("ctl offsets reset makes a source send its records again", async () =>
   );
   await source.push(numbers(4));
   assertEquals(written, [1, 2, 3, 4, 3, 4]);
+  const checkpoints = await setup.checkpoints();
   const positions = await checkpoints.resumePositions("numbers");
   assertEquals(positions, new Map([[0, 5n]]));
 });

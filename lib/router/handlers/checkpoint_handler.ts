@@ -4,11 +4,8 @@
  * Reads are linearizable, so a source that asks any node where to resume misses no confirmed
  * commit.
  */
-import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   CheckpointServiceMethods,
-  OffsetHold,
-  PartitionOffsets,
   SkipRefusedRecordsRequest,
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
@@ -32,7 +29,6 @@ import {
 } from "../../metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { checkpointBytesMax } from "../../metadata/limits.ts";
-import type { PartitionOffset } from "../../metadata/state/offset_tables.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
 import { resetRefusal } from "../../plan/replay_checks.ts";
@@ -43,6 +39,7 @@ import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
 import { gapKeysPrefix } from "../hosted/gap_checkpoints.ts";
 import { audit } from "./audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
+import { bySource, holdsIn } from "./offset_maps.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import {
   answerForPartition,
@@ -122,10 +119,8 @@ export class CheckpointHandler implements CheckpointHandlers {
   ) => {
     requiredString("source_id", sourceId);
     const name = progressName(sourceId, pipelineId);
-    // Acked records count as settled, even if their offset is not committed yet.
-    await abortable(this.#flow.commitOffsets(name), signal);
     const question: OffsetQuestion = {
-      state: await this.#replicated.upToDate(signal),
+      state: await this.#stateWithAcks(name, signal),
       name,
       includeCursors,
       resumesAt: (each, next) => this.#flow.resumesAt(name, each, next),
@@ -141,7 +136,7 @@ export class CheckpointHandler implements CheckpointHandlers {
   ) => {
     requiredString("source_id", sourceId);
     const partitions = partition === undefined ? [] : [partition];
-    const state = await this.#replicated.upToDate(context.signal);
+    const state = await this.#stateWithAcks(sourceId, context.signal);
     requireWayBack(state, sourceId);
     const cursor = cursorIn(
       state.checkpoints.get(cursorKey(sourceId, partition ?? 0)),
@@ -178,7 +173,7 @@ export class CheckpointHandler implements CheckpointHandlers {
   ) => {
     const { sourceId, partition } = request;
     requiredString("source_id", sourceId);
-    const state = await this.#replicated.upToDate(context.signal);
+    const state = await this.#stateWithAcks(sourceId, context.signal);
     const { holds } = holdsIn(state, sourceId, partition);
     await this.#replicated.change(
       `skip refused records of source "${sourceId}"`,
@@ -349,6 +344,15 @@ export class CheckpointHandler implements CheckpointHandlers {
       watermarks: sourceIds.flatMap((id) => state.watermarks.list(id)),
     };
   };
+
+  /** Acked records count as settled, so this node first commits their offsets. */
+  async #stateWithAcks(
+    source: string,
+    signal: AbortSignal,
+  ): Promise<ReplicatedState["state"]> {
+    await abortable(this.#flow.commitOffsets(source), signal);
+    return await this.#replicated.upToDate(signal);
+  }
 }
 
 function requireWayBack(
@@ -363,36 +367,4 @@ function requireWayBack(
       `Cannot reset source "${sourceId}", which cannot go back: ${reason}`,
     );
   }
-}
-
-/** The holds and epochs of a source by partition, for one partition or all. */
-function holdsIn(
-  { partitionHolds }: Pick<State, "partitionHolds">,
-  sourceId: string,
-  partition: number | undefined,
-): { holds: Record<number, OffsetHold>; epochs: Record<number, bigint> } {
-  const holds: Record<number, OffsetHold> = {};
-  const epochs: Record<number, bigint> = {};
-  for (
-    const { partition: each, hold, epoch } of partitionHolds.list(sourceId)
-  ) {
-    if (partition !== undefined && each !== partition) continue;
-    if (hold) holds[each] = hold;
-    if (epoch > 0) epochs[each] = BigInt(epoch);
-  }
-  return { holds, epochs };
-}
-
-/** Committed offsets by source. Sources without any are left out. */
-function bySource(
-  sources: Iterable<readonly [string, readonly PartitionOffset[]]>,
-): Record<string, MessageInit<PartitionOffsets>> {
-  const found: Record<string, MessageInit<PartitionOffsets>> = {};
-  for (const [sourceId, rows] of sources) {
-    if (rows.length === 0) continue;
-    const offsets: Record<number, bigint> = {};
-    for (const { partition, offset } of rows) offsets[partition] = offset;
-    found[sourceId] = { offsets };
-  }
-  return found;
 }
