@@ -1,7 +1,7 @@
 /**
- * Goal: programs that were written for a release still pass the type check and run. Method: one program for
- * each release, with this version of the library. It also runs with its own release, which shows that it
- * was not adapted.
+ * Goal: programs that were written for a release still run. Method: one program for each release, with this
+ * version of the library. `deno task static` checks their types. With the argument `long`, each is checked and
+ * run with its own release, which shows that it was not adapted.
  */
 import { assert } from "@std/assert";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -20,10 +20,10 @@ const permissions = [
   ...["read", "write", "env", "run", "sys"].map((name) => `--allow-${name}`),
 ];
 
-/** Checks the types of a program and runs it, with the package in `home`. */
-async function assertRuns(home: string, program: string): Promise<void> {
+/** Runs a program with the package in `home`. */
+async function assertRuns(home: string, ...args: string[]): Promise<void> {
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--check", ...permissions, program],
+    args: ["run", "--quiet", ...permissions, ...args],
     cwd: home,
   }).output();
   assert(success, new TextDecoder().decode(stderr));
@@ -40,13 +40,14 @@ for (
   const path = `${root}tests/releases/${program}`;
   Deno.test(`${program} runs with this version`, () => assertRuns(root, path));
 
+  if (!Deno.args.includes("long")) continue;
   testOrSkip(
     await releaseMissing(release),
     `${program} runs with its release`,
     async () => {
       const home = await packageOf(release);
       await Deno.copyFile(path, home + program);
-      await assertRuns(home, program);
+      await assertRuns(home, "--check", program);
     },
   );
 }
