@@ -54,6 +54,8 @@ class Term implements Lease {
   untilMs = -Infinity;
   address = "";
   ttlMs = 0;
+  /** True once the state of this node has had the registration. */
+  wasListed = false;
   #hasEnded = false;
   readonly #parts: NodeLeaseParts;
 
@@ -101,6 +103,18 @@ export class NodeLease {
   /** Registers, and renews the lease from then on. */
   start(): void {
     this.#running ??= this.#run();
+  }
+
+  /**
+   * Ends the lease if the state has lost it, as it does in a restore. The next renewal would find that too,
+   * but the records read until then would be withdrawn and sent again.
+   */
+  endIfUnlisted(): void {
+    const { nodes } = this.#parts.replicated.state, term = this.#term;
+    if (term === undefined || !this.held) return;
+    const isListed = nodes.list().some((it) => it.registrationId === term.id);
+    if (isListed) term.wasListed = true;
+    else if (term.wasListed) this.#end();
   }
 
   /** Ends the lease early, so that others can take over at once. Idempotent. */

@@ -173,6 +173,7 @@ export class PullSupervisor {
 
   #look(): void {
     const { replicated: { state }, nodeId } = this.#parts;
+    this.#lease?.endIfUnlisted();
     this.#tenures.look();
     const lease = this.#lease?.current;
     const sources = state.pulledSources();

@@ -145,3 +145,19 @@ Deno.test("NodeLease registers its node again if the registration was replaced, 
   assertEquals(changes, [true, false, true]);
   await lease.close();
 });
+
+Deno.test("NodeLease ends before its next renewal if the state has lost it, and registers again", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { lease } = leaseOf(cluster, 1);
+  const { id } = await until(() => lease.current);
+  lease.endIfUnlisted();
+  assert(lease.held);
+  await cluster.node(1).replicated.change("remove the lease", {
+    deregisterNode: { nodeId: 1, registrationId: id },
+  });
+  lease.endIfUnlisted();
+  assertFalse(lease.held);
+  await cluster.passUntil(() => lease.held);
+  assertEquals(liveOn(cluster, 1), [1]);
+  await lease.close();
+});
