@@ -3,7 +3,8 @@ import type { Job } from "./job_list.ts";
 
 type Choice = (job: Job) => boolean;
 
-const isSlowFile: Choice = ({ tier, command }) => tier !== "quick" && !command;
+const isSlowFile: Choice = ({ tier, name, command }) =>
+  tier !== "quick" && (command?.includes(`tests/${name}_test.ts`) ?? true);
 const matching = (pattern: RegExp): Choice => ({ name }) => pattern.test(name);
 
 /** The suites and the parts of `.ci/run` that a released manual names. */

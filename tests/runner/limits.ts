@@ -3,9 +3,12 @@ export const laneCount = 3;
 /** The time of one job. Then it is killed, and fails. */
 export const jobSecondsMax = 600;
 
-/** The budgets, as time of the whole queue by the costs in the list. `jobs_test.ts` checks them. */
-export const quickSecondsMax = 100;
-export const gateSecondsMax = 24 * 60;
-export const allSecondsMax = 150 * 60;
+/**
+ * The budgets, as time of the whole queue by the costs in the list. A machine that takes 1.5 times as long
+ * still stays within two minutes, half an hour and three hours. `jobs_test.ts` checks them.
+ */
+export const quickSecondsMax = 80;
+export const gateSecondsMax = 19 * 60;
+export const allSecondsMax = 115 * 60;
 /** The part of the gate for the jobs that take turns. With more such jobs, each runs less often. */
-export const turnSeconds = 4 * 60;
+export const turnSeconds = 3 * 60;

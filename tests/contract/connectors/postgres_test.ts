@@ -194,12 +194,15 @@ accept({
     },
   },
 });
-accept({
-  ...subject,
-  variant: "18",
-  missing: postgres18Missing,
-  start: () => start(18),
-});
+// This variant needs the arguments `18 source sink lookup`.
+if (Deno.args.includes("18")) {
+  accept({
+    ...subject,
+    variant: "18",
+    missing: postgres18Missing,
+    start: () => start(18),
+  });
+}
 // This variant needs the arguments `long source`.
 if (Deno.args.includes("long")) {
   accept({
