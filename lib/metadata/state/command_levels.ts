@@ -10,8 +10,8 @@
  * To add a kind or a field:
  * 1. Add it to proto/state.proto, under a number of its own. Put a new field directly into the
  *    command, not into a message within it.
- * 2. Add a row to `introduced`. Levels up to 4 are released, so the row and `commandLevel` need
- *    level 5. tests/releases/fourth_levels_test.ts checks that, also for options.
+ * 2. Add a row to `introduced`. Levels up to 4 are released, so the row needs level 5.
+ *    tests/releases/fourth_levels_test.ts checks that, also for options.
  *
  * Nothing else is needed. Until every member knows the new kind, `ReplicatedState.change()` refuses
  * it with FAILED_PRECONDITION and names the members that must be updated. A new field is left out
@@ -42,7 +42,7 @@ export type CommandPart =
   }[CommandKind];
 
 /** The highest level that this version supports. */
-export const commandLevel = 4;
+export const commandLevel = 5;
 
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {
