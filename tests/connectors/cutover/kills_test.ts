@@ -20,7 +20,8 @@ const steps = [
 
 /** Ends a run when it reports this step. */
 async function interrupt(
-  { router, id }: Moving,
+  router: HostedRouter,
+  { id }: Moving,
   step: RegExp,
   kills: boolean,
 ): Promise<void> {
@@ -54,7 +55,7 @@ for (const kills of Deno.args.includes("long") ? [false, true] : []) {
           await source`insert into animals (name) select 'x' from pg_sleep(0.05)`;
         }
       })();
-      await interrupt(moving, steps[0]!, kills);
+      await interrupt(router, moving, steps[0]!, kills);
       if (!kills) {
         assertStringIncludes(
           (await moving.cutover(69)).stderr,
@@ -66,7 +67,7 @@ for (const kills of Deno.args.includes("long") ? [false, true] : []) {
       }
       for (const step of steps.slice(1)) {
         await write();
-        await interrupt(moving, step, kills);
+        await interrupt(router, moving, step, kills);
       }
       await moving.cutover(0);
       assertEquals(await moving.hasSlot(), false);
