@@ -361,6 +361,8 @@ export interface ReadStart {
   readonly until?: "now" | undefined;
   /** Aborts when the reader must end. */
   readonly signal: AbortSignal;
+  /** The time of the last ack, by the monotonic clock. */
+  readonly settledAtMs?: () => number;
   /**
    * Stores a gap at once, also under backpressure. A driver calls it before a repair after which it
    * could not find the gap again. It still yields the gap.

@@ -74,11 +74,12 @@ export class PacedSocket {
     (this.#secure ?? this.#plain)?.write(bytes);
   }
 
-  close(): void {
+  /** The receiver gets `reason`. */
+  close(reason?: Error): void {
     this.#secure?.destroy();
     this.#secure = undefined;
     this.#dialing?.abort();
-    this.#receiver?.end();
+    this.#receiver?.end(reason);
   }
 
   async #read(tcp: Deno.Conn, plain: Duplex): Promise<void> {

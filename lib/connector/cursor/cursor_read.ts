@@ -4,6 +4,7 @@
  * sends a record.
  */
 import { abortable } from "../../base/abortable.ts";
+import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
@@ -38,6 +39,8 @@ let savers = 0;
 export class CursorRead {
   readonly #parts: CursorReadParts;
   readonly ledger: CursorLedger;
+  /** The time of the last ack, by the monotonic clock. */
+  settledAtMs = 0;
   /** Aborts when the read takes no more records. Acks can still arrive. */
   readonly #ending = new AbortController();
   /** Aborts when no more records come, so that a save need not wait for its turn. */
@@ -125,6 +128,7 @@ export class CursorRead {
   /** As in CursorLedger. The new cursor is saved soon. */
   settle(base: bigint, borders: readonly number[]): void {
     this.ledger.settle(base, borders);
+    this.settledAtMs = systemClock.monotonicMs();
     this.#wake();
     this.#saveSoon();
   }

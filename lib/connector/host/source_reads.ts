@@ -108,7 +108,12 @@ export class SourceReads {
     const atEnd: ReadStart["atEnd"] = (step) => {
       if (!read.isEnding) this.#lastSteps.set(request.read, step);
     };
-    const more = { until: request.until, wasReset: read.wasReset, atEnd };
+    const more = {
+      until: request.until,
+      wasReset: read.wasReset,
+      settledAtMs: () => read.settledAtMs,
+      atEnd,
+    };
     const gated = {
       read: (at: ReadStart) => gatedEvents(source, { ...at, ...more }, gaps),
     };

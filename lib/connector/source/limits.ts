@@ -10,3 +10,7 @@ export const paceOffMs = 3_000;
 /** If a thread has this many busy sources, they send together. With three times as many, they wait up to this time. */
 export const crowdSourcesMin = 5;
 export const crowdPaceMsMax = 200;
+/** Pause between two looks of a source that its pipeline holds back. If its query blocks another session, it ends the query. */
+export const heldLookMs = 2_000;
+/** Time for which a pipeline takes and settles nothing. Then its source leaves a slot, a binlog, or a query with `cursor`. */
+export const blockedMs = 15_000;

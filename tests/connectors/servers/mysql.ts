@@ -228,6 +228,11 @@ export class MySqlServer implements AsyncDisposable {
     });
   }
 
+  async shutDown(): Promise<void> {
+    this.#process!.kill("SIGTERM");
+    await this.#process!.status;
+  }
+
   async kill(): Promise<void> {
     if (this.#process) signalled(this.#process, "SIGKILL");
     await this.#process?.status;

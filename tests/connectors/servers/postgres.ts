@@ -164,6 +164,15 @@ export class PostgresServer implements AsyncDisposable {
     return row!.count;
   }
 
+  /** A smart shutdown waits for all sessions, so this ends those of `sql` and `superuser` first. */
+  async shutDown(mode: "fast" | "smart"): Promise<void> {
+    await this.superuser`select pg_terminate_backend(pid) from pg_stat_activity
+      where application_name = current_setting('application_name') order by pid = pg_backend_pid()`
+      .catch(() => {});
+    this.#process!.kill(mode === "fast" ? "SIGINT" : "SIGTERM");
+    await this.#process!.status;
+  }
+
   /** Ends all processes of the server without a checkpoint. The next start is a crash recovery. */
   async kill(): Promise<void> {
     if (this.#process) signalled(this.#process, "SIGQUIT");

@@ -112,9 +112,9 @@ export class Connection {
   }
 
   /** Does not wait for a running statement. */
-  close(): void {
-    this.#closed.abort(new Error("the connection was closed"));
-    this.socket.close();
+  close(reason = "the connection was closed"): void {
+    this.#closed.abort(new Error(reason));
+    this.socket.close(this.#closed.signal.reason);
   }
 
   async #logIn(plan: LoginPlan): Promise<void> {

@@ -58,7 +58,7 @@ export const mysqlLockTimeoutMs = 2_000;
 export const mysqlSharedIdleMs = 5_000;
 /** Keys in one statement of a lookup. More go into the next one. */
 export const mysqlLookupKeys = 100;
-/** Time for which a pipeline may hold a query back. Then the server ends it, and the source resumes. */
+/** Time for which a source reads nothing of a query. Then the server ends it, and the source resumes. */
 export const mysqlQueryHeldMs = 300_000;
 /** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
 export const mysqlDraftIdleMs = 60_000;

@@ -5,7 +5,7 @@ import { answerOf } from "../../connection/session_writer.ts";
 import type { ServerOptions } from "./definition.ts";
 import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "./limits.ts";
 import { clientOf, disconnect } from "./login/client.ts";
-import { nodeTransport, type Transport } from "./login/greeting.ts";
+import { type Login, nodeTransport, type Transport } from "./login/greeting.ts";
 import { addressOf, loginPlanOf } from "./login/login_plan.ts";
 
 export { disconnect };
@@ -53,10 +53,11 @@ export function lockTimeoutOf(
 export function connect(
   { url, tls }: ServerOptions,
   settings: Settings = {},
-  { transport = nodeTransport, defaults, closesIdle }: {
+  { transport = nodeTransport, defaults, closesIdle, isStuck }: {
     readonly transport?: Transport;
     readonly defaults?: Settings;
     readonly closesIdle?: boolean;
+    readonly isStuck?: Login["isStuck"];
   } = {},
 ): Sql {
   const plan = loginPlanOf(url, tls);
@@ -64,7 +65,8 @@ export function connect(
   const given = Object.entries({ ...defaults, ...plan.settings })
     .filter(([name]) => !Object.hasOwn(settings, name));
   const all = { ...Object.fromEntries(given), ...settings };
-  return clientOf({ plan: { ...plan, settings: all }, tls, transport }, {
+  const login = { plan: { ...plan, settings: all }, tls, transport, isStuck };
+  return clientOf(login, {
     ...closesIdle && { idle_timeout: plan.idleMs / 1_000 },
     // A text parameter can be UTF-8 already.
     types: {

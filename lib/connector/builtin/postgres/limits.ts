@@ -43,6 +43,9 @@ export const postgresSlotWaitMs = 3_000;
 export const postgresSlotLookMs = 200;
 /** Silence of the server on a replication connection. Then the source reconnects. */
 export const postgresSilenceMs = 30_000;
+/** Pause between two looks for a shutdown of a server, and the time after one is found. Then all connections to it close. */
+export const postgresShutdownLookMs = 5_000;
+export const postgresLeaveMs = 3_000;
 /** Time for one statement that prepares a source. Then the server cancels it, and it is tried again. */
 export const postgresStatementTimeoutMs = 15_000;
 /** Time for which `apply` looks for rows that break checks. Then it warns of each check that it has not cleared. */
@@ -89,10 +92,8 @@ export const postgresReadPauseMs = 10;
 /** With this many changes in `postgresBusyWindowMs`, the pause is a short sleep of the whole thread. */
 export const postgresFloodChanges = 800;
 export const postgresThreadSleepMs = 2;
-/** Pause between two looks at a query. If it is held back and blocks another session, it is ended. */
+/** Pause between two looks at a query. A standby's replay may be late by this time more than it allows. Then a held query ends. */
 export const postgresQueryLookMs = 2_000;
-/** Time for which a pipeline may hold a query back. Then its transaction ends, so that vacuum can work. */
-export const postgresQueryHeldMsMax = 300_000;
 /** Silence of a query. Then the source reconnects, unless the server confirms that the query runs. */
 export const postgresQuerySilenceMs = 30_000;
 /** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */

@@ -23,21 +23,20 @@ import type {
   StageContext,
 } from "../../contract.ts";
 import type { LagMeter } from "../../lag.ts";
-import { identifier } from "../../sql/clauses.ts";
+import { whileHeld } from "../../source/held.ts";
 import { checkQuery } from "../../sql/query/check.ts";
 import { QueryReader } from "../../sql/query/reader.ts";
 import { ChangeRecords } from "./change_records.ts";
 import { changeType } from "./change_type.ts";
 import { forkGap, stateAtStart } from "./copy/copy_start.ts";
 import type { CopyState } from "./copy/copy_state.ts";
-import { MirrorRead } from "./copy/mirror_read.ts";
+import { MirrorRead, type Stream } from "./copy/mirror_read.ts";
 import { requestCopy } from "./copy/recopy.ts";
 import {
   cursorGap,
   leftSlotWarning,
   lostSlotGap,
   originOf,
-  type ServerIdentity,
 } from "./cursor_gap.ts";
 import {
   connect,
@@ -59,15 +58,19 @@ import {
 import { joinDatabase, type PooledClient } from "./pool.ts";
 import {
   commitLsnOf,
-  commitLsnText,
   firstPosition,
-  lsnOf,
   type Position,
   positionAt,
   positionOf,
 } from "./position.ts";
 import { PublicationKeeper } from "./publication_keeper.ts";
 import { postgresDialect } from "./query/session.ts";
+import {
+  identify,
+  publicationSkipped,
+  skippedGap,
+  startCommand,
+} from "./replication.ts";
 import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
 import { checkSource, mirroredTables } from "./source_check.ts";
 import {
@@ -155,6 +158,7 @@ class SlotReader implements Reader {
     const sql = connect(this.#options, settings, {
       transport: socket,
       defaults: replicationDefaults,
+      isStuck: () => this.#latest?.wal.isStuck ?? false,
     });
     const close = (): Promise<void> => {
       socket.close();
@@ -186,7 +190,7 @@ class SlotReader implements Reader {
     socket: PacedSocket,
     read: ReadStart,
   ): AsyncGenerator<ReadEvent> {
-    const { signal, keepGap, until } = read;
+    const { signal, keepGap } = read;
     /** The gaps that were found beside the stream, and are not yielded yet. */
     const gaps: ReadGap[] = [];
     this.#keeper.report = async (found) => {
@@ -197,7 +201,7 @@ class SlotReader implements Reader {
     await this.#keeper.resume(this.#stage.memory);
     const delivered = new Delivered(this.#stage.memory);
     const prepared = yield* this.#prepare(sql, read, delivered);
-    const { origin, start, slotStart, endLsn, checksText, copy } = prepared;
+    const { origin, start, slotStart, checksText, copy } = prepared;
     const slot = this.#slot;
     const { primaryKeys } = this.#keeper;
     const mirror = copy && new MirrorRead(
@@ -238,43 +242,48 @@ class SlotReader implements Reader {
       AbortSignal.any([signal, ended.signal]),
     )
       .catch((error) => wal.fail(error));
+    const stream = {
+      wal,
+      changes,
+      slotStart,
+      gaps,
+      start: read,
+      unpublished: () => this.#keeper.leftOut,
+    };
+    const events = mirror?.events(stream) ?? this.#events(stream, prepared);
     try {
-      if (mirror) {
-        return yield* mirror.events({
-          wal,
-          changes,
-          slotStart,
-          gaps,
-          start: read,
-          unpublished: () => this.#keeper.leftOut,
-        });
-      }
-      for (let progressDueMs = 0, count = 0; !signal.aborted;) {
-        await wal.ready(count);
-        const hasRead = wal.read(changes.add);
-        while (gaps.length > 0) yield gaps.shift()!;
-        if (!hasRead) continue;
-        if (changes.newTables.length > 0) {
-          const type = changeType(changes.newTables.splice(0));
-          await this.#stage.types?.announce(type);
-        }
-        const records = changes.take();
-        count = records?.batch.count ?? 0;
-        if (records && checksText) this.#checkText(records);
-        if (records) yield records;
-        if (until && changes.hasPassed(endLsn)) {
-          yield changes.progress(slotStart);
-          yield { kind: "end" };
-          return await wal.finish();
-        }
-        if (systemClock.monotonicMs() >= progressDueMs) {
-          progressDueMs = systemClock.monotonicMs() + pollMs(postgresStatusMs);
-          yield changes.progress(slotStart);
-        }
-      }
+      yield* whileHeld(events, read, wal.giveWay);
     } finally {
       ended.abort();
       await watching;
+    }
+  }
+
+  async *#events(
+    { wal, changes, gaps, start: { signal, until } }: Stream,
+    { slotStart, endLsn, checksText }: Prepared,
+  ): AsyncGenerator<ReadEvent> {
+    for (let progressDueMs = 0, count = 0; !signal.aborted;) {
+      await wal.ready(count);
+      const hasRead = wal.read(changes.add);
+      while (gaps.length > 0) yield gaps.shift()!;
+      if (!hasRead) continue;
+      if (changes.newTables.length > 0) {
+        const type = changeType(changes.newTables.splice(0));
+        await this.#stage.types?.announce(type);
+      }
+      const records = changes.take();
+      count = records?.batch.count ?? 0;
+      if (records && checksText) this.#checkText(records);
+      if (records) yield records;
+      if (until && changes.hasPassed(endLsn)) {
+        yield changes.progress(slotStart);
+        return yield* wal.finish();
+      }
+      if (systemClock.monotonicMs() >= progressDueMs) {
+        progressDueMs = systemClock.monotonicMs() + pollMs(postgresStatusMs);
+        yield changes.progress(slotStart);
+      }
     }
   }
 
@@ -354,44 +363,4 @@ class SlotReader implements Reader {
       { upToCursor: cursorAfter(batch.count - 1) },
     );
   }
-}
-
-/** PostgreSQL 18 skips the changes of a missing publication, and says so only in a notice of this routine. */
-const publicationSkipped = "LoadPublications";
-
-function skippedGap(publication: string, start: Position): ReadGap {
-  const lsn = commitLsnText(start);
-  return {
-    kind: "gap",
-    id: `skipped after ${lsn}`,
-    what:
-      `Publication was missing: PostgreSQL has skipped the changes from the time when "${publication}" did not exist`,
-  };
-}
-
-async function identify(sql: Sql): Promise<ServerIdentity> {
-  const { systemid, timeline, dbname, xlogpos } =
-    (await sql.unsafe("IDENTIFY_SYSTEM"))[0]!;
-  return {
-    systemId: systemid,
-    timeline,
-    database: dbname,
-    endLsn: lsnOf(xlogpos),
-  };
-}
-
-/** The server starts at `start` or at the position of the slot, whichever is later. */
-function startCommand(
-  slot: string,
-  publication: string,
-  start: Position,
-  needsMessages: boolean,
-): string {
-  // Replication commands take no parameters.
-  const names = identifier(publication).replaceAll("'", "''");
-  const lsn = commitLsnText(start);
-  return `START_REPLICATION SLOT ${identifier(slot)} LOGICAL ${lsn} ` +
-    `(proto_version '1', publication_names '${names}'${
-      needsMessages ? ", messages 'true'" : ""
-    })`;
 }

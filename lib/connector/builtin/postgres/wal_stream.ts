@@ -10,11 +10,14 @@ import { pollMs } from "../../../base/poll.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import { socketReadBytes } from "../../connection/limits.ts";
 import type { PacedSocket } from "../../connection/paced_socket.ts";
+import type { ReadEvent } from "../../contract.ts";
+import { type Hold, leftBlocked } from "../../source/held.ts";
 import {
   postgresBusyChanges,
   postgresBusyWindowMs,
   postgresFloodChanges,
   postgresGatherMs,
+  postgresLeaveMs,
   postgresReadAheadBytes,
   postgresReadPauseMs,
   postgresSilenceMs,
@@ -50,6 +53,9 @@ export class WalStream {
   /** The start of the first unread frame in `#received`. */
   #at = 0;
   #confirmedLsn: bigint;
+  #confirmedAtMs = systemClock.monotonicMs();
+  /** The highest LSN of the messages that were read. */
+  #readLsn = 0n;
   #failure: Error | undefined;
   #silentMs = 0;
   /** A count that fades with time, and the time of its last update. */
@@ -96,14 +102,14 @@ export class WalStream {
   /** Visits the received messages. Returns false if the server has only sent other frames. */
   read(visit: WalVisitor): boolean {
     const { view, bytes } = this.#received;
-    let hasVisited = false;
+    let lastAt = 0;
     for (let hasRoom = true; hasRoom && this.#hasFrame;) {
       const start = this.#at + headBytes;
       const type = bytes[this.#at];
       this.#at += 1 + view.getUint32(this.#at + 1);
       if (type === frame.data) {
         hasRoom = visit(view, start);
-        hasVisited = true;
+        lastAt = start;
       } else if (type === frame.done || type === frame.complete) this.#end();
       else if (type === frame.error) {
         // The server's reason replaces the error of a closed connection.
@@ -112,23 +118,46 @@ export class WalStream {
         this.#onNotice(errorOf(bytes.subarray(start, this.#at)));
       }
     }
+    // Changes and keepalives have their LSN in the same place.
+    const lsn = lastAt > 0 ? view.getBigUint64(lastAt + 1) : 0n;
+    if (lsn > this.#readLsn) this.#readLsn = lsn;
     if (!this.#hasFrame) this.#makeRoom();
-    return hasVisited;
+    return lastAt > 0;
   }
 
   /** Lets the server forget the transactions that committed before this LSN. */
   confirm(lsn: bigint): void {
-    if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn;
+    if (lsn <= this.#confirmedLsn) return;
+    this.#confirmedLsn = lsn;
+    this.#confirmedAtMs = systemClock.monotonicMs();
   }
 
-  /** Sends the confirmed position, and waits until the server has read it. Further changes are dropped. */
-  async finish(): Promise<void> {
+  /** True if the server has sent more than is confirmed, and the confirmed position stands still. */
+  get isStuck(): boolean {
+    return (this.#isFull || this.#readLsn > this.#confirmedLsn) &&
+      systemClock.monotonicMs() - this.#confirmedAtMs > postgresLeaveMs;
+  }
+
+  /**
+   * Yields the end of a read, and drops all further changes meanwhile. Then it sends the confirmed position,
+   * and waits until the server has read it.
+   */
+  async *finish(): AsyncGenerator<ReadEvent> {
+    const dropping = (async () => {
+      while (!this.#failure) {
+        await this.ready(0).then(() => this.read(() => true), () => {});
+      }
+    })();
+    yield { kind: "end" };
     this.#tick();
     this.#send(frame.done, new Uint8Array(0));
-    while (!this.#failure) {
-      await this.ready(0).then(() => this.read(() => true), () => {});
-    }
+    await dropping;
   }
+
+  /** A server that waits to send a change holds a snapshot, which stops vacuum and CREATE INDEX CONCURRENTLY. */
+  readonly giveWay = ({ isBlocked }: Hold): void => {
+    if (isBlocked && this.#isFull) this.fail(new Error(leftBlocked));
+  };
 
   /** Ends the stream. `ready` throws the error when the received frames are read. */
   fail(error: Error): void {

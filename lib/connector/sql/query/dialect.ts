@@ -42,8 +42,18 @@ export interface QuerySession {
   timeFloor(ms: number, floor: string | undefined): Promise<string | undefined>;
   /** Absent if the server cannot tell. */
   readonly writers?: Writers;
+  /** Absent if a session holds nothing that others need. */
+  readonly holdings?: Holdings;
   /** Also ends a running call. Idempotent. */
   close(): void | Promise<void>;
+}
+
+/** The locks and the snapshot of a session. Its methods can be called beside those of the session. */
+export interface Holdings {
+  /** True if another session waits for them. Rejects if the server cannot be asked. */
+  areAwaited(): Promise<boolean>;
+  /** Ends the session. Its calls get the rows that have arrived, and then an error with this reason. */
+  release(reason: string): void;
 }
 
 export interface Described {

@@ -19,5 +19,7 @@ export const queryCursorValueBytesMax = 1_024;
 /** Time for which a pass waits for open writers, and the pause between two looks. Then the overlap grows. */
 export const queryWritersWaitMs = 1_000;
 export const queryWritersLookMs = 20;
+/** Time for which a blocked pipeline may hold a query without `cursor`. Then the source ends it, so that vacuum can work. */
+export const queryBlockedMsMax = 300_000;
 /** Time for the server to check a query at `apply`. Then it counts as unavailable. */
 export const queryCheckTimeoutMs = 20_000;

@@ -14,11 +14,17 @@ import type {
 } from "../../contract.ts";
 import type { Distance, LagMeter } from "../../lag.ts";
 import { ended } from "../../source/ended.ts";
+import { type Hold, leftBlocked, whileHeld } from "../../source/held.ts";
 import { sourceKey } from "../../source/source_key.ts";
 import { orderOf, sourceOf } from "./check.ts";
 import type { Dialect, QuerySession } from "./dialect.ts";
 import { fromFloor, overlapOf, raised } from "./floor.ts";
-import { queryEveryMs, queryResultSpansMax, querySpansMax } from "./limits.ts";
+import {
+  queryBlockedMsMax,
+  queryEveryMs,
+  queryResultSpansMax,
+  querySpansMax,
+} from "./limits.ts";
 import type { QueryOptions } from "./options.ts";
 import { Pass } from "./pass.ts";
 import {
@@ -92,9 +98,10 @@ export class QueryReader implements Reader {
 
   async *#pass(
     stored: Position | undefined,
-    { signal, until }: ReadStart,
+    start: ReadStart,
     everyMs: number,
   ): Events {
+    const { signal, until } = start;
     using _ = await this.#dialect.turn?.(signal);
     await using session = this.#open(signal);
     const from = await this.#positionIn(session, stored);
@@ -105,13 +112,36 @@ export class QueryReader implements Reader {
     }
     const isEarly = systemClock.nowMs() - (from.endedMs ?? -Infinity) < everyMs;
     if (isEarly && !until) return from;
-    const end = this.#options.cursor
-      ? yield* this.#newRows(session, from)
-      : yield* this.#allRows(session, from, until !== undefined);
+    const rows = this.#options.cursor
+      ? this.#newRows(session, from)
+      : this.#allRows(session, from, until !== undefined);
+    const end = yield* whileHeld(
+      rows,
+      start,
+      (hold) => this.#giveWay(session, hold),
+    );
+    // The next event can wait too.
+    await session.close();
     const cursor = cursorOf(end);
     if (cursor !== cursorOf(from)) yield { kind: "progress", cursor };
     if (this.#mixed) throw this.#mixed;
     return end;
+  }
+
+  /** A query without `cursor` stays longer, because it repeats rows if its result changes meanwhile. */
+  async #giveWay(
+    { holdings }: QuerySession,
+    { isBlocked, stillMs }: Hold,
+  ): Promise<void> {
+    if (this.#options.cursor ? isBlocked : stillMs >= queryBlockedMsMax) {
+      return holdings?.release(leftBlocked);
+    }
+    // The sessions that wait can have taken the server's last connection.
+    if (await holdings?.areAwaited().catch(() => isBlocked)) {
+      holdings?.release(
+        "the source has ended its query, because a lock or another session waited for it",
+      );
+    }
   }
 
   /** Sends the whole result. After an interruption, it leaves out the rows that were sent. */

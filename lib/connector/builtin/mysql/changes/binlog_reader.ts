@@ -89,8 +89,8 @@ export class BinlogReader implements Disposable {
   }
 
   /** Ends each wait. */
-  close(): void {
-    for (const db of this.#connections) db.close();
+  close(reason?: string): void {
+    for (const db of this.#connections) db.close(reason);
   }
 
   [Symbol.dispose](): void {

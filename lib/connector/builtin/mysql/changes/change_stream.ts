@@ -4,6 +4,7 @@
  */
 import { tableLabel } from "../../../../mirror/stops.ts";
 import type { ReadEvent, ReadGap, StageContext } from "../../../contract.ts";
+import { type Hold, leftBlocked } from "../../../source/held.ts";
 import { DamagedBinlog, UnknownInBinlog } from "../binlog/bytes.ts";
 import { type BinlogEvent, hasReached } from "../binlog/events.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
@@ -94,6 +95,11 @@ export class ChangeStream implements Disposable {
   describeAgain(): void {
     this.#tables = new WeakMap();
   }
+
+  /** The server cannot purge a file of the binlog while it sends that file. */
+  readonly giveWay = ({ isBlocked }: Hold): void => {
+    if (isBlocked) this.#binlog?.close(leftBlocked);
+  };
 
   [Symbol.dispose](): void {
     this.#signal.removeEventListener("abort", this.#close);

@@ -9,6 +9,7 @@ import type {
   StageContext,
 } from "../../../contract.ts";
 import type { LagMeter } from "../../../lag.ts";
+import { whileHeld } from "../../../source/held.ts";
 import { ChangeStream, startName } from "./change_stream.ts";
 import { checkSource } from "./check.ts";
 import { binlogDistance } from "./server_log.ts";
@@ -59,23 +60,31 @@ class ChangeReader implements Reader {
     this.#stage = stage;
   }
 
-  async *read({ cursor, signal, until }: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+    const { signal } = start;
     using stream = new ChangeStream(this.#options, this.#stage, signal);
     try {
-      const end = yield* stream.open(cursor);
-      for (let progressDueMs = 0; !signal.aborted;) {
-        yield* stream.step();
-        if (until && stream.hasPassed(end)) {
-          yield stream.progress();
-          return yield { kind: "end" };
-        }
-        if (systemClock.monotonicMs() >= progressDueMs) {
-          progressDueMs = systemClock.monotonicMs() + mysqlProgressMs;
-          yield stream.progress();
-        }
-      }
+      yield* whileHeld(eventsOf(stream, start), start, stream.giveWay);
     } catch (error) {
       if (!signal.aborted) throw serverFault(this.#options, error);
+    }
+  }
+}
+
+async function* eventsOf(
+  stream: ChangeStream,
+  { cursor, signal, until }: ReadStart,
+): AsyncGenerator<ReadEvent> {
+  const end = yield* stream.open(cursor);
+  for (let progressDueMs = 0; !signal.aborted;) {
+    yield* stream.step();
+    if (until && stream.hasPassed(end)) {
+      yield stream.progress();
+      return yield { kind: "end" };
+    }
+    if (systemClock.monotonicMs() >= progressDueMs) {
+      progressDueMs = systemClock.monotonicMs() + mysqlProgressMs;
+      yield stream.progress();
     }
   }
 }

@@ -8,6 +8,7 @@ import type {
   StageContext,
 } from "../../../contract.ts";
 import type { LagMeter } from "../../../lag.ts";
+import { whileHeld } from "../../../source/held.ts";
 import { ChangeStream } from "../changes/change_stream.ts";
 import { cursorIn } from "../changes/cursor.ts";
 import { binlogDistance } from "../changes/server_log.ts";
@@ -78,8 +79,9 @@ export class MirrorReader implements Reader {
         waitsFor: () => copier.waitsFor,
       });
       reporter.cursor = cursor ?? "";
+      const events = mirror.events(stream, { ...start, cursor });
       yield* reporter.during(
-        mirror.events(stream, { ...start, cursor }),
+        whileHeld(events, start, stream.giveWay),
         stage.memory,
         signal,
       );

@@ -8,11 +8,12 @@ import { subquery } from "../../../sql/lookup_query.ts";
 import type {
   Described,
   Dialect,
+  Holdings,
   QuerySession,
   RowWriter,
 } from "../../../sql/query/dialect.ts";
 import { zeroDateWarning } from "../changed_values.ts";
-import { Connection, quoted } from "../connection.ts";
+import { Connection, quoted, withConnection } from "../connection.ts";
 import type { QuerySourceOptions as Options } from "../definition.ts";
 import { misfit, serverFault, serverOf } from "../faults.ts";
 import { mysqlQueryHeldMs } from "../limits.ts";
@@ -39,6 +40,8 @@ export function dialectOf(options: Options, log: Log): Dialect {
   };
 }
 
+const lockWaitTimeout = 1205;
+
 class Session implements QuerySession {
   readonly #connection: Connection;
   readonly #query: string;
@@ -61,6 +64,21 @@ class Session implements QuerySession {
         ? new Promise((wake) => this.#wakeSocket = wake)
         : undefined;
   }
+
+  /** A session that waits for the lock of a table also makes new readers wait. To see that needs no further right. */
+  readonly holdings: Holdings = {
+    areAwaited: () =>
+      withConnection(
+        this.options,
+        (other) =>
+          columnsOf(other, this.#query).then(
+            () => false,
+            (error) => error.errno === lockWaitTimeout || Promise.reject(error),
+          ),
+        { sql_mode: queryMode, lock_wait_timeout: 1 },
+      ),
+    release: (reason) => this.close(reason),
+  };
 
   async describe(): Promise<Described> {
     const connection = this.#connection, { url, cursor } = this.options;
@@ -208,8 +226,8 @@ class Session implements QuerySession {
     );
   }
 
-  close(): void {
-    this.#connection.close();
+  close(reason?: string): void {
+    this.#connection.close(reason);
     this.#wakeSocket();
   }
 

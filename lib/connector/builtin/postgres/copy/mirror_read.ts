@@ -148,8 +148,7 @@ export class MirrorRead {
       if (stream.start.until && copier.isDone && gaps.length === 0) {
         changes.progress(slotStart);
         yield this.#progress(stream);
-        yield { kind: "end" };
-        return await wal.finish();
+        return yield* wal.finish();
       }
       if (wait?.holds) await pause(wait.ms, this.#signal);
       else {

@@ -7,6 +7,7 @@ import { systemScheduler } from "../../../../base/scheduler.ts";
 import { greet, type Greeting, type Login, nodeTransport } from "./greeting.ts";
 import { addressOf, type LoginPlan, type Server } from "./login_plan.ts";
 import { saslprep } from "./saslprep.ts";
+import { cannotConnectNow, leaveAtShutdown } from "./shutdown.ts";
 
 type Extras = Pick<
   postgres.Options<Record<string, postgres.PostgresType>>,
@@ -68,7 +69,6 @@ function kindsOf({ known }: LoginPlan): readonly string[] {
   return kind === "prefer-standby" ? ["standby", "any"] : [kind];
 }
 
-const cannotConnectNow = "57P03";
 /** SQLSTATEs for a wrong user, password or database. PgBouncer has the last one. */
 const wrongLogin = /^(28|3D|08P01)/;
 
@@ -104,7 +104,9 @@ async function dial(login: Login, ended: AbortSignal): Promise<Greeting> {
       const signal = AbortSignal.any([ended, late.signal]);
       try {
         if (kind !== "any") await requireKind(login, server, kind, signal);
-        return await greet(login, server, signal);
+        const greeting = await greet(login, server, signal);
+        leaveAtShutdown(greeting.socket, login, server);
+        return greeting;
       } catch (thrown) {
         const error = signal.aborted ? signal.reason : thrown;
         const isFinal = error instanceof postgres.PostgresError

@@ -26,10 +26,12 @@ export interface Login {
   readonly plan: LoginPlan;
   readonly tls: ServerOptions["tls"];
   readonly transport: Transport;
+  /** True while the connection would hold up a fast shutdown of the server. */
+  readonly isStuck?: (() => boolean) | undefined;
 }
 
 export interface Greeting {
-  readonly socket: postgres.SocketLike;
+  readonly socket: Duplex & postgres.SocketLike;
   readonly wantsScram: boolean;
 }
 
@@ -171,7 +173,7 @@ class Attempt {
 }
 
 /** The library begins with its own startup message. The stream drops that, and gives it the answer to ours. */
-function replaying(stream: Duplex, answer: Buffer): postgres.SocketLike {
+function replaying(stream: Duplex, answer: Buffer): Greeting["socket"] {
   const { write } = stream;
   return Object.assign(stream, {
     negotiated: true,

@@ -14,6 +14,7 @@ import { subquery } from "../../../sql/lookup_query.ts";
 import type {
   Described,
   Dialect,
+  Holdings,
   QuerySession,
   RowWriter,
   Writers,
@@ -26,7 +27,7 @@ import { poolSizeOf } from "../pool.ts";
 import { writeCell } from "../row_json.ts";
 import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
-import { watch } from "./watch.ts";
+import { isAwaited, watchSilence } from "./watch.ts";
 
 type Options = ServerOptions & QueryOptions;
 
@@ -102,8 +103,13 @@ class Session implements QuerySession {
     this.#onNull = onNull;
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
     this.#stream = new ResultStream(options);
-    void watch(options, this.#stream, () => this.#pid);
+    void watchSilence(options, this.#stream, () => this.#pid);
   }
+
+  readonly holdings: Holdings = {
+    areAwaited: () => isAwaited(this.#options, this.#pid),
+    release: (reason) => this.#stream.end(reason),
+  };
 
   /** Each role sees the locks of the others. A standby has no such locks, but knows the primary's open ids. */
   readonly writers: Writers = {
