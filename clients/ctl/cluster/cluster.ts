@@ -3,9 +3,11 @@ import { routerUrl } from "../../../lib/base/address_forms.ts";
 import {
   asConveyorError,
   Code,
+  hasCode,
   invalidArgument,
 } from "../../../lib/base/errors.ts";
 import { schema } from "../../../proto/schema.ts";
+import type { ClusterClient } from "../../cluster_client.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
 import { type Column, fieldAt, rowsOf } from "../output.ts";
@@ -75,12 +77,20 @@ export async function removeNode(call: Call): Promise<void> {
   const nodeId = nodeIdOf(words[0]!);
   const loseDeadLetters = flags.isSet("lose-dead-letters");
   await using cluster = await session.cluster();
+  await requireRightToRemove(cluster);
   await moveLetters(call, nodeId, loseDeadLetters);
   // A removal needs no right to read pipelines.
   const stranded = await strandedStages(call, nodeId).catch(() => []);
   await cluster.removeNode(nodeId, { loseDeadLetters });
   for (const warning of stranded) call.note(warning);
   say(`node ${nodeId} removed`);
+}
+
+/** More roles may move dead letters than remove a node. No node has the id 0, and routers check the role first. */
+async function requireRightToRemove(cluster: ClusterClient): Promise<void> {
+  await cluster.removeNode(0n).catch((error) => {
+    if (!hasCode(error, Code.InvalidArgument)) throw error;
+  });
 }
 
 /** A warning for each stage that no router runs without this node. */

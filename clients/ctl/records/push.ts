@@ -48,6 +48,7 @@ export async function push(call: Call): Promise<void> {
   }
   await using source = await session.source(words[0]!);
   const letters = await PushedLetters.start(session);
+  if (flags.isSet("fail-on-dead-letters")) letters.requireRight();
   const failed = new AbortController();
   const stop = (error: unknown): void => failed.abort(asConveyorError(error));
   let settled = 0;

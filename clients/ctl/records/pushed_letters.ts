@@ -2,6 +2,12 @@
  * Finds the dead letters that a push has made. An ack does not say how its record was settled, so
  * this compares the new dead letters of each router with the numbers of the pushed records.
  */
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+} from "../../../lib/base/errors.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
 import type { RecordOutcome } from "../../push_ledger.ts";
@@ -27,6 +33,15 @@ export class PushedLetters {
       pushed.#newest.set(router, (await letters.stats()).newest);
     })).catch((error) => pushed.#failure = error);
     return pushed;
+  }
+
+  /** Throws PermissionDenied if the caller's role may not read dead letters. */
+  requireRight(): void {
+    if (!hasCode(this.#failure, Code.PermissionDenied)) return;
+    throw new ConveyorError(
+      Code.PermissionDenied,
+      `Cannot push with --fail-on-dead-letters: ${messageOf(this.#failure)}`,
+    );
   }
 
   /** The numbers of a push only rise, but its acks can come in any order. */

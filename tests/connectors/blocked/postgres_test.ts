@@ -84,13 +84,14 @@ if (isLong) {
       await healthy.add("healthy", source);
       await server.sql`insert into t values (1, '')`;
       await Promise.all([blocked.reached(), healthy.reached()]);
-      proxy.target = freePort();
+      const nowhere = freePort();
+      proxy.route = () => nowhere;
       await until(async () => await server.count("pg_stat_replication") === 1);
       await server.sql`insert into t values (2, '')`;
       await healthy.delivers({ healthy: 2 });
       await passes(server.shutDown("fast"));
       await server.restart();
-      proxy.target = server.port;
+      proxy.route = () => server.port;
       await blocked.delivers({ blocked: 2 });
     },
   );
