@@ -752,6 +752,8 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
+    /** With `false`, any certificate that `tls.ca` has signed is accepted, as Heroku needs. @default true */
+    verify_hostname?: boolean | undefined;
     /** A login with a password. Default: no login. */
     sasl?: {
       /** The mechanism of the login. */
@@ -910,6 +912,8 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
+    /** With `false`, any certificate that `tls.ca` has signed is accepted, as Heroku needs. @default true */
+    verify_hostname?: boolean | undefined;
     /** A login with a password. Default: no login. */
     sasl?: {
       /** The mechanism of the login. */
@@ -986,6 +990,8 @@ export type PipelineConnector = {
     deletes?: "message" | "tombstone" | undefined;
     /** The compression of the messages. The source reads all of these. @default "none" */
     compression?: "none" | "gzip" | "snappy" | "lz4" | "zstd" | undefined;
+    /** `false` is for clusters without idempotent producers, such as Confluent's Freight. A retry can then repeat messages. @default true */
+    idempotent?: boolean | undefined;
     /** The name of a header for the idempotency key, in hex. */
     idempotency_header?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */

@@ -74,6 +74,33 @@ export const connectorMutants: readonly Mutant[] = [{
     to: ".int16(1)",
   }],
 }, {
+  name: "kafka delivers a batch with a wrong checksum",
+  job: "lib/connector/builtin/kafka/batch_check",
+  filter: "behind a gap",
+  edits: [{
+    file: "lib/connector/builtin/kafka/batch_check.ts",
+    from: "heads.map((at) => hasChecksum(view, at))",
+    to: "heads.map(() => true)",
+  }],
+}, {
+  name: "kafka takes a changed message for one that a broker has stored",
+  job: "lib/connector/builtin/kafka/sink",
+  filter: "no other message",
+  edits: [{
+    file: "lib/connector/builtin/kafka/doubts.ts",
+    from: "crc32cIn(out.view, starts[i]!, ends[i]!)",
+    to: "0",
+  }],
+}, {
+  name: "kafka mirror drops the later records of one position",
+  job: "lib/connector/builtin/kafka/mirror/sink",
+  filter: "a function has made",
+  edits: [{
+    file: "lib/connector/builtin/kafka/mirror/table_write.ts",
+    from: "return position > this.#position ||",
+    to: "return position >= this.#position ||",
+  }],
+}, {
   name: "nats sends metadata as a command that empties the stream",
   job: "connectors/nats/nats",
   filter: "sends no commands",

@@ -16,7 +16,7 @@ import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 
 testOrSkip(
   kafkaMissing,
-  "kafka sink leaves unknown errors and slow batches to the stage",
+  "kafka sink leaves unknown errors and timeouts to the stage",
   async () => {
     await using server = await KafkaServer.start();
     const { proxy } = server, topic = "faults";
@@ -35,8 +35,8 @@ testOrSkip(
     assertEquals(await sink.write(["a"]), ["ok"]);
 
     proxy.freeze();
-    await rejection(sink.write(["b", "c"], 200), Code.DeadlineExceeded);
-    for (const half of ["b", "c"]) await sink.write([half]);
+    await rejection(sink.write(["b", "c"], 200), Code.Unavailable);
+    await sink.write(["b", "c"]);
     await using reader = await openReader(
       source,
       optionsOf(kafkaSource, { brokers: [server.address], topic }),

@@ -8,12 +8,19 @@ import {
 import { kafkaSink } from "../../../lib/connector/builtin/kafka/definition.ts";
 import { FencedProducer } from "../../../lib/connector/builtin/kafka/mirror/fenced_producer.ts";
 import {
+  KafkaTarget,
+  type Reports,
+} from "../../../lib/connector/builtin/kafka/mirror/target.ts";
+import {
   openTopic,
   withTemplate,
 } from "../../../lib/connector/builtin/kafka/mirror/topics.ts";
 import { TopicClient } from "../../../lib/connector/builtin/kafka/topic_client.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
+import { ChangeCursor } from "../../../lib/mirror/cursor.ts";
+import { MirrorSession } from "../../../lib/mirror/session.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
 import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -148,15 +155,12 @@ const situations: Situations = {
   "refuses a late request of an earlier producer": async (server) => {
     const trial = new Trial(server, "fenced"), { changes, stage } = trial;
     await trial.write(changes.start());
-    const options = withTemplate(trial.options),
-      client = new TopicClient(options);
+    const { options } = trial, session = new MirrorSession(options, stage);
+    const mirror = new KafkaTarget(session, options, {} as Reports);
     using closing = new DisposableStack();
-    closing.defer(() => client.close());
-    const mirror = { options, stage, client };
-    const earlier = await FencedProducer.start(
-      mirror,
-      new AbortController().signal,
-    );
+    closing.defer(() => mirror.close());
+    const earlier = await FencedProducer.start(mirror);
+    earlier.changes = new ChangeCursor(batchOf([]), 60_000);
     const { place } =
       (await openTopic(mirror, changes.table))!.partitions[0]!.log;
     earlier.add(place, 0, new ByteWriter().text('{"id":1}'), undefined, "");

@@ -27,6 +27,7 @@ import { openSocket, type Write } from "./wire/socket.ts";
 
 interface Pending {
   readonly request: FieldWriter;
+  readonly waitMs: number;
   read(input: FieldReader): object;
   resolve(answer: object): void;
   reject(error: unknown): void;
@@ -37,6 +38,7 @@ const clientId = "conveyor";
 const headAt = { size: 0, key: 4, version: 6, number: 8, clientId: 12 };
 const headBytes = headAt.clientId + 2 + clientId.length;
 const apiVersions: Api = { key: 18, version: 3, isCompact: true };
+const firstApiVersions: Api = { key: 18, version: 0, isCompact: false };
 const ranges = structs({ key: int16, min: int16, max: int16 });
 
 export class BrokerConnection {
@@ -79,6 +81,10 @@ export class BrokerConnection {
       nowMs > this.#silentSinceMs + this.#silentMsMax;
   }
 
+  get isBusy(): boolean {
+    return this.#pending.length > 0;
+  }
+
   get isMuted(): boolean {
     return this.#mutedUntilMs > 0 &&
       this.#mutedUntilMs > systemClock.monotonicMs();
@@ -97,6 +103,7 @@ export class BrokerConnection {
     const opening = openSocket({
       address,
       tls: options.tls,
+      verifiesName: options.verify_hostname,
       receiver: new Answers((input) => this.#answered(input)),
       closing,
       ended: (error) => this.#end("closed", error),
@@ -107,7 +114,11 @@ export class BrokerConnection {
     this.#ranges = await this.send(
       this.begin(apiVersions).text(clientId).text("1").tags(),
       readRanges,
-    );
+    ).catch((error) => {
+      // A broker before Kafka 2.4 keeps the connection open.
+      if (error.apiId !== "UNSUPPORTED_VERSION") throw error;
+      return this.send(this.begin(firstApiVersions), readRanges);
+    });
     if (!login) return;
     const sessionMs = await logIn(this, login).catch(failed);
     this.#renewAtMs = systemClock.monotonicMs() + kafkaSessionShare * sessionMs;
@@ -134,21 +145,24 @@ export class BrokerConnection {
     return request.tags();
   }
 
-  /** `read` must copy the bytes that it keeps. */
+  /** `read` must copy the bytes that it keeps. `waitMs` is the time for which the request lets the broker wait. */
   send<Answer extends object>(
     request: FieldWriter,
     read: (input: FieldReader) => Answer,
+    waitMs = 0,
   ): Promise<Answer> {
     const { out } = request, write = this.#write;
     if (!write) return Promise.reject(new Silence("closed", out.length));
     if (this.isMuted) {
-      return this.unmuted().then(() => this.send(request, read));
+      return this.unmuted().then(() => this.send(request, read, waitMs));
     }
     out.view.setInt32(headAt.size, out.length - 4);
     out.view.setInt32(headAt.number, this.#number);
     this.#number = nextNumber(this.#number);
     return new Promise((resolve: (answer: Answer) => void, reject) => {
-      if (this.#pending.push({ request, read, resolve, reject }) === 1) {
+      if (
+        this.#pending.push({ request, waitMs, read, resolve, reject }) === 1
+      ) {
         this.#silentSinceMs = systemClock.monotonicMs();
       }
       if (!this.#cancelWatch) this.#watch();
@@ -165,8 +179,8 @@ export class BrokerConnection {
   }
 
   /** Open requests fail. Idempotent. */
-  close(): void {
-    this.#end("closed");
+  close(how: Silence["how"] = "closed"): void {
+    this.#end(how);
   }
 
   #end(how: Silence["how"], error?: unknown): void {
@@ -207,11 +221,14 @@ export class BrokerConnection {
 
   readonly #watch = (): void => {
     this.#cancelWatch = undefined;
-    if (this.#pending.length === 0) return;
-    const leftMs = this.#silentSinceMs + kafkaRequestTimeoutMs -
+    const [next] = this.#pending;
+    if (!next) return;
+    const leftMs = this.#silentSinceMs + next.waitMs + kafkaRequestTimeoutMs -
       systemClock.monotonicMs();
-    if (leftMs <= 0) this.#end("late");
-    else this.#cancelWatch = onBeat().after(Math.ceil(leftMs), this.#watch);
+    if (leftMs <= 0) return this.#end("late");
+    // A later request can allow a shorter wait.
+    const afterMs = Math.min(Math.ceil(leftMs), kafkaRequestTimeoutMs);
+    this.#cancelWatch = onBeat().after(afterMs, this.#watch);
   };
 
   #chooseFirst(versions: Versions): Api {

@@ -6,6 +6,9 @@ import { ProtocolError, Silence, WrongSetup } from "./wire/errors.ts";
 /** Ids of errors that last until an operator changes credentials, certificates or the topic. */
 const permanent = /AUTH|SASL|CERT|SIGNATURE|UNSUPPORTED|INVALID_TOPIC/;
 
+/** A request that a broker without a login would not have reached. */
+const largeRequestBytes = 64 * 1024;
+
 /** Converts an error for which no record is to blame. */
 export function brokerFault(
   { topic, sasl, tokens }: TopicOptions,
@@ -14,8 +17,13 @@ export function brokerFault(
   if (error instanceof ConveyorError) return error;
   const isPermanent = causesOf(error).some(isLasting);
   const words = wordsOf(error);
-  // A broker that needs a login closes the connection without a reason.
-  const hint = !sasl && !tokens && words === "Connection closed"
+  const cutBytes = error instanceof Silence && error.how === "closed"
+    ? error.requestBytes
+    : 0;
+  // A broker closes the connection without a reason if a request is too large, or if it needs a login.
+  const hint = cutBytes > largeRequestBytes
+    ? `. If this lasts, the request of ${cutBytes} bytes may be above the broker's "socket.request.max.bytes"`
+    : !sasl && !tokens && words === "Connection closed"
     ? '. If this lasts, the broker may need "sasl"'
     : /(TOPIC|GROUP)_AUTHORIZATION_FAILED/.test(words)
     ? ". Give the login the right with kafka-acls.sh"
@@ -35,6 +43,11 @@ function isLasting(cause: Error): boolean {
   }
   const { apiId, code = "" }: Cause = cause;
   return cause instanceof WrongSetup || permanent.test(apiId ?? code);
+}
+
+/** The broker's error code behind an error. */
+export function protocolErrorOf(error: unknown): ProtocolError | undefined {
+  return causesOf(error).find((cause) => cause instanceof ProtocolError);
 }
 
 /** How a request without an answer ended. Undefined for other errors. */

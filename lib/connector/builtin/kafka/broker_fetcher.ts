@@ -17,11 +17,14 @@ import {
   type Fetched,
   type FetchFrom,
   fetchPartitions,
+  withheld,
 } from "./fetch_request.ts";
 import {
+  kafkaBacklogPollMs,
   kafkaBusyMsPerPartition,
   kafkaCollectedBytes,
   kafkaCollectingPartitionsMax,
+  kafkaEmptyFetchesMax,
   kafkaIdleMs,
   kafkaLongPollMs,
   kafkaPaceMs,
@@ -43,7 +46,7 @@ export interface FetcherParts {
 }
 
 export interface Subscription {
-  /** The oldest answer that is not finished. No answer follows `missing` or `failed`. */
+  /** The oldest answer that is not finished. No answer follows `missing`, `damaged` or `failed`. */
   peek(): Fetched | undefined;
   /** Frees the memory of that answer. */
   finish(): void;
@@ -59,7 +62,10 @@ interface Feed extends FetchFrom {
   readonly answers: Fetched[];
   readonly wake: () => void;
   last: Fetched["kind"] | undefined;
+  /** Also true before the first answer. */
   isBehind: boolean;
+  /** Answers in a row that have withheld its messages. */
+  emptyFetches: number;
   isInLongPoll: boolean;
   hasPaused: boolean;
   answeredMs: number;
@@ -111,6 +117,7 @@ export class BrokerFetcher {
       wake,
       last: undefined,
       isBehind: true,
+      emptyFetches: 0,
       isInLongPoll: false,
       hasPaused: false,
       answeredMs: -Infinity,
@@ -193,8 +200,13 @@ export class BrokerFetcher {
     const asked = feeds.map(({ topic, partition, leaderEpoch, position }) => (
       { topic, partition, leaderEpoch, position }
     ));
-    const restMs = Math.ceil((this.#restEndMs ?? 0) - readyMs);
-    const answerFor = await this.#fetch(poll, asked, readyMs, restMs);
+    // The broker answers as soon as it has read a backlog. It cancels a read from tiered storage after the wait.
+    const hasBacklog = feeds.some((feed) =>
+      feed.isBehind && feed.answeredMs > -Infinity
+    );
+    const waitMs = hasBacklog ? kafkaBacklogPollMs : poll.waitMs;
+    const restMs = hasBacklog ? 0 : Math.ceil((this.#restEndMs ?? 0) - readyMs);
+    const answerFor = await this.#fetch(poll, asked, readyMs, restMs, waitMs);
     const nowMs = systemClock.monotonicMs();
     let messages = 0;
     feeds.forEach((feed, i) => {
@@ -226,6 +238,7 @@ export class BrokerFetcher {
     asked: readonly FetchFrom[],
     nowMs: number,
     restMs: number,
+    waitMs: number,
   ): Promise<(from: FetchFrom) => Fetched | undefined> {
     const { address, fetchBytes } = this.#parts, { client } = poll;
     const collects = restMs > 0 && asked.length <= kafkaCollectingPartitionsMax;
@@ -239,7 +252,7 @@ export class BrokerFetcher {
       const connection = client.readyConnection(address) ??
         await client.connectionTo(address);
       return await fetchPartitions(connection, {
-        waitMs: collects ? restMs : poll.waitMs,
+        waitMs: collects ? restMs : waitMs,
         bytesMin: collects ? kafkaCollectedBytes : 1,
         bytesMax: fetchBytes(),
         partitions: asked,
@@ -250,7 +263,11 @@ export class BrokerFetcher {
   }
 
   #accept(feed: Feed, answer: Fetched, hasRested: boolean): void {
-    if (answer.kind === "messages") {
+    const isWithheld = answer.kind === "nothing" && answer.isWithheld;
+    feed.emptyFetches = isWithheld ? feed.emptyFetches + 1 : 0;
+    if (feed.emptyFetches >= kafkaEmptyFetchesMax) {
+      answer = { kind: "failed", error: withheld(feed) };
+    } else if (answer.kind === "messages") {
       this.#parts.budget.add(answer.bytes.length);
       feed.position = answer.next;
       feed.isBehind = answer.next.offset < answer.endOffset;
@@ -271,5 +288,5 @@ export class BrokerFetcher {
 }
 
 function hasEnded({ last }: Feed): boolean {
-  return last === "missing" || last === "failed";
+  return last === "missing" || last === "damaged" || last === "failed";
 }

@@ -13,16 +13,9 @@ import {
   kafkaCommitAgeMs,
   kafkaCommitMs,
   kafkaLastCommitMs,
-  kafkaRequestTimeoutMs,
-  kafkaRetryMs,
 } from "./limits.ts";
 import { originOf, type Position, positionOf } from "./position.ts";
-import {
-  describeGroups,
-  findCoordinator,
-  offsetCommit,
-  offsetFetch,
-} from "./requests.ts";
+import { describeGroups, offsetCommit, offsetFetch } from "./requests.ts";
 import {
   byPartition,
   byTopic,
@@ -30,7 +23,7 @@ import {
   type TopicPartition,
 } from "./shared_request.ts";
 import { lacksRight } from "./topic_checks.ts";
-import { addressOf, TopicClient } from "./topic_client.ts";
+import { TopicClient } from "./topic_client.ts";
 import { cursorFor, cursorsIn } from "./topic_cursors.ts";
 import type { TopicLookups } from "./topic_lookups.ts";
 import { ProtocolError } from "./wire/errors.ts";
@@ -49,7 +42,6 @@ type GroupAnswer = Coded & {
   readonly topics: readonly { readonly partitions: readonly Coded[] }[];
 };
 
-const groupKey = 0;
 const authorStart = "conveyor ";
 
 export class ConsumerGroup {
@@ -212,27 +204,21 @@ export class ConsumerGroup {
   }
 
   /** Waits a while for a coordinator, which Kafka sets up at its first use. Throws the first error code. */
-  async #ask<Answer extends GroupAnswer>(
+  #ask<Answer extends GroupAnswer>(
     request: (connection: BrokerConnection) => Promise<Answer>,
   ): Promise<Answer> {
-    const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs / 2;
-    for (;; await pause(kafkaRetryMs)) {
-      const found = await this.#client.askAny((connection) =>
-        findCoordinator(connection, groupKey, this.#name)
-      );
-      const answer = found.errorCode !== 0
-        ? undefined
-        : await request(await this.#client.connectionTo(addressOf(found)));
-      const failed = answer
-        ? [answer, ...answer.topics.flatMap(({ partitions }) => partitions)]
-          .find(({ errorCode }) => errorCode !== 0)
-        : found;
-      if (!failed) return answer!;
-      const error = new ProtocolError(failed.errorCode);
-      const isEarly = error.apiId.includes("COORDINATOR") &&
-        systemClock.monotonicMs() < lastTryMs;
-      if (!isEarly) throw this.#fault(error);
-    }
+    const client = this.#client;
+    return client.patiently(async () => {
+      const address = await client.coordinator("group", this.#name);
+      const answer = await request(await client.connectionTo(address));
+      const failed = [
+        answer,
+        ...answer.topics.flatMap(({ partitions }) => partitions),
+      ]
+        .find(({ errorCode }) => errorCode !== 0);
+      if (failed) throw this.#fault(new ProtocolError(failed.errorCode));
+      return answer;
+    });
   }
 
   #fault(error: ProtocolError): Error {

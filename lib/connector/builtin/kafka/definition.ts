@@ -67,6 +67,11 @@ const cluster = {
     "The `host:port` of brokers. One of them must answer.",
   ),
   tls: optional(tls, "Turns TLS on. `{}` is enough.", { unset: "no TLS" }),
+  verify_hostname: optional(
+    flag,
+    "With `false`, any certificate that `tls.ca` has signed is accepted, as Heroku needs.",
+    { default: true, since: 5 },
+  ),
   sasl: optional(
     group({
       mechanism: required(
@@ -104,6 +109,9 @@ function loginConflict(options: ValuesOf<typeof cluster>): Breach | undefined {
   }
   if (options.msk_iam && !options.tls) {
     return 'has "msk_iam", which needs "tls": add tls: {}';
+  }
+  if (!options.verify_hostname && !options.tls?.ca) {
+    return 'has verify_hostname: false, which needs "ca" in "tls"';
   }
   if (options.oauth_extensions && !options.oauth) {
     return 'has "oauth_extensions", which needs "oauth"';
@@ -211,6 +219,11 @@ const givenSinkOptions = group({
     "The compression of the messages. The source reads all of these.",
     { default: "none" },
   ),
+  idempotent: optional(
+    flag,
+    "`false` is for clusters without idempotent producers, such as Confluent's Freight. A retry can then repeat messages.",
+    { default: true, since: 5 },
+  ),
   idempotency_header: optional(
     text(),
     "The name of a header for the idempotency key, in hex.",
@@ -236,6 +249,7 @@ const givenSinkOptions = group({
     keyless: options.keyless !== "together",
     timestamp: options.timestamp !== "event_time",
     deletes: options.deletes,
+    idempotent: !options.idempotent,
   }) ?? loginConflict(options) ?? schemaConflict(options);
   if (conflict || mirror) return conflict ?? avroMirrorConflict(options);
   if (topic === "") return 'must have "topic", or mirror: true';

@@ -7,9 +7,14 @@
  */
 import { takeBytes } from "../../../base/byte_pool.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
+import { checkBatches, type Damage } from "./batch_check.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
-import { kafkaPartitionFetchBytes } from "./limits.ts";
-import { batchAt, batchEnd, batchVersion, int64At } from "./message_format.ts";
+import {
+  kafkaBacklogPollMs,
+  kafkaEmptyFetchesMax,
+  kafkaPartitionFetchBytes,
+} from "./limits.ts";
+import { batchVersion, int64At, unreadableWayOut } from "./message_format.ts";
 import {
   isBrokerId,
   type Position,
@@ -17,8 +22,8 @@ import {
   type TopicName,
 } from "./position.ts";
 import { metadata, notAReplica, readCommitted } from "./requests.ts";
-import { hasId, topicsIn } from "./topic_client.ts";
-import { ProtocolError } from "./wire/errors.ts";
+import { hasId, type TopicClient, topicsIn } from "./topic_client.ts";
+import { codeOf, ProtocolError } from "./wire/errors.ts";
 import {
   type FieldReader,
   type FieldWriter,
@@ -45,15 +50,23 @@ export interface FetchFrom {
 /** The answer for one partition. */
 export type Fetched =
   | FetchedMessages
-  /** If `endOffset` is after the position, the answer had no room for the messages. */
-  | { readonly kind: "nothing"; readonly endOffset: number }
+  /**
+   * `endOffset` can be after the position, if other partitions have filled the answer. With `isWithheld`
+   * they have not, and the broker could not read the messages in time.
+   */
+  | {
+    readonly kind: "nothing";
+    readonly endOffset: number;
+    readonly isWithheld: boolean;
+  }
+  | Damage
   /** The log does not have the position. `shared` is the end of the last epoch that it has. */
   | { readonly kind: "missing"; readonly shared?: Position }
   | { readonly kind: "failed"; readonly error: unknown };
 
 export interface FetchedMessages {
   readonly kind: "messages";
-  /** From `takeBytes`. The first `length` bytes are whole batches. */
+  /** From `takeBytes`. The first `length` bytes are whole and intact batches. */
   readonly bytes: Uint8Array;
   readonly length: number;
   /** The position after these batches. */
@@ -95,7 +108,11 @@ export async function fetchPartitions(
     if (!topic.has(from.partition)) topic.set(from.partition, from);
   }
   const out = writeRequest(connection.begin(api), request, sent);
-  const { answers } = await connection.send(out, readAnswers);
+  const { answers } = await connection.send(
+    out,
+    (input) => readAnswers(input, sent),
+    request.waitMs,
+  );
   const answerFor = (from: FetchFrom): Fetched | undefined =>
     sent.get(from.topic[by])?.get(from.partition) === from
       ? answers.get(from.topic[by])?.get(from.partition)
@@ -103,6 +120,34 @@ export async function fetchPartitions(
   return by === "id"
     ? answerFor
     : await ofSameTopics(connection, partitions, answerFor);
+}
+
+/** Fetches one partition, and waits only for messages that it has already. */
+export async function fetchStored(
+  client: TopicClient,
+  address: string,
+  from: FetchFrom,
+  bytesMax: number,
+): Promise<Exclude<Fetched, { kind: "failed" }>> {
+  for (let empty = 0; empty < kafkaEmptyFetchesMax;) {
+    const answerFor = await fetchPartitions(
+      await client.connectionTo(address),
+      { waitMs: empty && kafkaBacklogPollMs, bytesMax, partitions: [from] },
+    );
+    // A broker that throttles answers without partitions, and delays the next request.
+    const answer = answerFor(from);
+    if (answer?.kind === "failed") throw answer.error;
+    if (answer?.kind === "nothing" && answer.isWithheld) empty++;
+    else if (answer) return answer;
+  }
+  throw withheld(from);
+}
+
+export function withheld({ partition, position }: FetchFrom): Error {
+  return new Error(
+    `partition ${partition} has messages from offset ${position.offset} on, but its leader sends none. ` +
+      `With tiered storage, check the store and "remote.fetch.max.wait.ms". If the log is damaged: ${unreadableWayOut}`,
+  );
 }
 
 /** A new topic with the old name would answer at the old position. So the broker must confirm the ids. */
@@ -114,7 +159,7 @@ async function ofSameTopics(
   const doubted = new Set(partitions.filter((from) => {
     const kind = answerFor(from)?.kind;
     return isBrokerId(from.topic.id) &&
-      (kind === "messages" || kind === "missing");
+      (kind === "messages" || kind === "missing" || kind === "damaged");
   }));
   if (doubted.size === 0) return answerFor;
   const names = new Set(doubted.values().map(({ topic }) => topic.name));
@@ -160,7 +205,10 @@ function writeRequest(
   return out.tags();
 }
 
-function readAnswers(input: FieldReader): FetchAnswer {
+function readAnswers(
+  input: FieldReader,
+  sent: ByTopic<FetchFrom>,
+): FetchAnswer {
   const { version } = input.api, throttleTimeMs = input.int32();
   if (version >= 11) {
     const errorCode = input.int16();
@@ -168,12 +216,18 @@ function readAnswers(input: FieldReader): FetchAnswer {
     input.skip(4); // The session.
   }
   const answers: ByTopic<Fetched> = new Map();
+  // The first partition that has messages gets a whole batch, whatever its size.
+  let hasRoom = true;
   for (let topics = input.size(); topics > 0; topics--) {
     const name = version >= 13 ? input.uuid() : input.text();
     const partitions = answers.get(name) ?? new Map<number, Fetched>();
     answers.set(name, partitions);
     for (let left = input.size(); left > 0; left--) {
-      partitions.set(input.int32(), readPartition(input));
+      const partition = input.int32();
+      const from = sent.get(name)?.get(partition)?.position.offset ?? Infinity;
+      const answer = readPartition(input, from, hasRoom);
+      hasRoom &&= answer.kind !== "messages" && answer.kind !== "damaged";
+      partitions.set(partition, answer);
     }
     input.tags();
   }
@@ -181,7 +235,11 @@ function readAnswers(input: FieldReader): FetchAnswer {
   return { answers, throttleTimeMs: version >= 11 ? throttleTimeMs : 0 };
 }
 
-function readPartition(input: FieldReader): Fetched {
+function readPartition(
+  input: FieldReader,
+  fromOffset: number,
+  hasRoom: boolean,
+): Fetched {
   const { view } = input, errorCode = input.int16();
   const highWatermark = input.int64(), lastStable = input.int64();
   // A broker without transactions can leave the second one unset.
@@ -197,44 +255,32 @@ function readPartition(input: FieldReader): Fetched {
   const divergingAt = input.tags();
   if (errorCode === offsetOutOfRange) return { kind: "missing" };
   if (errorCode !== 0) {
-    return { kind: "failed", error: new ProtocolError(errorCode) };
+    const words = errorCode === codeOf("CORRUPT_MESSAGE")
+      ? `The broker finds its log damaged at offset ${fromOffset}. ${unreadableWayOut}`
+      : "";
+    return { kind: "failed", error: new ProtocolError(errorCode, words) };
   }
   if (divergingAt !== undefined) {
     const epoch = view.getInt32(divergingAt);
     const offset = int64At(view, divergingAt + 4);
     if (offset >= 0) return { kind: "missing", shared: { epoch, offset } };
   }
-  return bytes
-    ? wholeBatches(bytes, endOffset, aborted)
-    : { kind: "nothing", endOffset };
-}
-
-/** The broker cuts the last batch at the limit of the request. */
-function wholeBatches(
-  bytes: Uint8Array,
-  endOffset: number,
-  aborted: readonly AbortedTransaction[],
-): Fetched {
-  const view = viewOf(bytes);
-  let last = 0, length = 0;
-  while (length + batchAt.version < bytes.length) {
-    const end = batchEnd(view, length);
-    if (end > bytes.length) break;
-    const version = bytes[length + batchAt.version];
-    if (version !== batchVersion || end < length + batchAt.messages) {
-      if (length > 0) break;
-      const error = new Error(
-        `a batch must have message format ${batchVersion}, found ${end} bytes of format ${version}`,
-      );
-      return { kind: "failed", error };
-    }
-    last = length;
-    length = end;
+  const found = bytes && checkBatches(viewOf(bytes), fromOffset, endOffset);
+  if (!found || found.kind === "cut") {
+    const isWithheld = hasRoom && fromOffset < endOffset;
+    return { kind: "nothing", endOffset, isWithheld };
   }
-  if (length === 0) return { kind: "nothing", endOffset };
-  const next = positionAfter(view, last);
+  if (found.kind === "damaged") return found;
+  if (found.kind === "old") {
+    const error = new Error(
+      `the batch at offset ${fromOffset} must have message format ${batchVersion}, found format ${found.version}. ${unreadableWayOut}`,
+    );
+    return { kind: "failed", error };
+  }
+  const { start, last, end } = found, length = end - start;
+  const next = positionAfter(viewOf(bytes), last);
   // With a copy, a partition that waits does not keep the whole answer in memory.
-  const copy = takeBytes(bytes.length);
-  copy.set(bytes);
+  const copy = takeBytes(bytes.length - start);
+  copy.set(bytes.subarray(start));
   return { kind: "messages", bytes: copy, length, next, endOffset, aborted };
 }

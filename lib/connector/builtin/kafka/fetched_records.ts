@@ -30,6 +30,7 @@ import {
   escapePrefix,
   int64At,
   ownPrefix,
+  unreadableWayOut,
 } from "./message_format.ts";
 import {
   cursorOf,
@@ -366,7 +367,9 @@ export class FetchedRecords {
 
   #fault(what: string): Error {
     const offset = int64At(this.#batches, this.#head + batchAt.firstOffset);
-    return new Error(`the batch at offset ${offset} ${what}`);
+    return new Error(
+      `the batch at offset ${offset} ${what}. ${unreadableWayOut}`,
+    );
   }
 }
 

@@ -4,7 +4,7 @@
  * until the bad message fails alone.
  *
  * A producer that has failed must not be used again. The broker may have its last chunk, and would
- * drop other messages with the same numbers.
+ * drop other messages with the same numbers. `Doubts` keeps those numbers for the retry.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
@@ -13,10 +13,12 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { SessionCall } from "../../connection/session_writer.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
-import { encodingFault } from "../../sink/write_encoded.ts";
-import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
+import { type Backlog, backlogsOf } from "./backlogs.ts";
+import { brokerFault, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
+import { type Doubts, fingerprint } from "./doubts.ts";
 import type { ExpiryWarnings } from "./expiry_warnings.ts";
+import { produceWhileLeading } from "./leader_watch.ts";
 import {
   kafkaCutsMax,
   kafkaFreshMs,
@@ -24,39 +26,13 @@ import {
   kafkaSpareBytesMax,
 } from "./limits.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
-import { type ChunkAnswer, type Identity, produce } from "./produce_request.ts";
+import { type Chunk, type Identity, noIdentity } from "./produce_request.ts";
+import { chunkOf, inRequests, meaningOf } from "./produce_rules.ts";
 import { initProducerId } from "./requests.ts";
-import type { SinkTopics, Target } from "./sink_topics.ts";
-import type { Topic, TopicClient } from "./topic_client.ts";
-import { ProtocolError, Silence } from "./wire/errors.ts";
+import type { SinkTopics } from "./sink_topics.ts";
+import type { TopicClient } from "./topic_client.ts";
+import { ProtocolError, Silence, succeeded } from "./wire/errors.ts";
 
-/** The messages of a batch that one partition has not confirmed. */
-interface Backlog {
-  topic: Topic;
-  readonly partition: number;
-  /** Names the topic and the partition. */
-  readonly key: string;
-  /** Each chunk has the indexes of its records. */
-  readonly chunks: number[][];
-  /** Why the last attempt at the first chunk failed. */
-  failure?: unknown;
-  /** True if the broker may have stored that chunk anyway. */
-  isInDoubt?: boolean;
-  /** True if a request with the first chunk may still be on its way. */
-  isUnanswered?: boolean;
-  /** Times in a row that the broker closed the connection at the chunk. */
-  cuts?: number;
-  /** Ends the write, once the answers for the other partitions are noted. */
-  fatal?: ConveyorError;
-}
-
-/** Errors that a message causes. The broker has stored nothing of its chunk. */
-export const refusals: readonly string[] = [
-  "MESSAGE_TOO_LARGE",
-  "RECORD_LIST_TOO_LARGE",
-  "INVALID_RECORD",
-  "INVALID_TIMESTAMP",
-];
 /** Errors about the producer. The next producer does not have them. */
 const producerFaults = /PRODUCER|SEQUENCE/;
 
@@ -66,6 +42,7 @@ export class IdempotentProducer {
   #client!: TopicClient;
   readonly #topics: SinkTopics;
   readonly #expiry: ExpiryWarnings;
+  readonly #doubts: Doubts;
   /** The next sequence number of each partition. */
   readonly #sequences = new Map<string, number>();
   /** The memory for the messages of a batch. */
@@ -76,10 +53,12 @@ export class IdempotentProducer {
     options: SinkOptions,
     topics: SinkTopics,
     expiry: ExpiryWarnings,
+    doubts: Doubts,
   ) {
     this.#options = options;
     this.#topics = topics;
     this.#expiry = expiry;
+    this.#doubts = doubts;
   }
 
   /** It ends early if the client is closed. */
@@ -95,16 +74,15 @@ export class IdempotentProducer {
     this.#client = client;
     if (!this.#identity) this.#topics.forget();
     const targets = await this.#topics.targetsOf(batch, client, call);
-    this.#identity ??= await this.#newIdentity();
+    this.#identity ??= await newIdentity(client, this.#options);
     const nowMs = systemClock.nowMs(), out = this.#buffer;
     out.length = 0;
     const messages = new OutgoingMessages(batch, this.#options, nowMs, out);
-    let backlogs: Backlog[] = [];
-    for (const target of targets) {
-      addBacklogs(backlogs, target, batch, messages, call);
-    }
+    let backlogs = targets.flatMap((target) =>
+      backlogsOf(target, batch, messages, this.#doubts, call)
+    );
     for (const { topic, chunks } of backlogs) {
-      const timeMs = messages.timesMs[chunks[0]![0]!]!;
+      const timeMs = messages.timesMs[chunks[0]!.records[0]!]!;
       if (nowMs - timeMs < kafkaFreshMs) continue;
       await this.#expiry.check(client, topic.name, timeMs);
     }
@@ -119,6 +97,7 @@ export class IdempotentProducer {
       if (backlogs.some(({ isUnanswered }) => isUnanswered)) {
         call.lostAnswer?.();
       }
+      for (const backlog of backlogs) this.#keepDoubt(backlog, batch, messages);
       throw error;
     }
     if (out.length > kafkaSpareBytesMax) out.free();
@@ -130,8 +109,51 @@ export class IdempotentProducer {
     call: SessionCall,
   ): Promise<unknown> {
     if (backlogs.length === 1) return this.#send(backlogs, messages, call);
-    const byLeader = Map.groupBy(backlogs, leaderAddress).values();
-    return Promise.all(byLeader.map((led) => this.#send(led, messages, call)));
+    const requests = inRequests(
+      backlogs,
+      leaderAddress,
+      ({ chunks }) => chunks[0]!.size,
+    );
+    return Promise.all(
+      requests.map((each) => this.#send(each, messages, call)),
+    );
+  }
+
+  #keepDoubt(
+    backlog: Backlog,
+    batch: BatchView,
+    messages: OutgoingMessages,
+  ): void {
+    const { topic, chunks: [chunk], isInDoubt, fatal } = backlog;
+    if (!chunk || !this.#options.idempotent) return;
+    if (chunk.doubt) {
+      if (fatal) this.#doubts.delete(chunk.doubt);
+      else if (backlog.isUnanswered) chunk.doubt.retries++;
+    } else if (isInDoubt && !fatal) {
+      const { records, partition, identity, firstSequence } = this.#firstChunk(
+        backlog,
+      );
+      const prints = records.map((i) => fingerprint(batch, messages, i));
+      this.#doubts.add({
+        topicId: topic.id,
+        partition,
+        identity,
+        firstSequence,
+        prints,
+        retries: 0,
+      });
+    }
+  }
+
+  #firstChunk({ topic, partition, key, chunks }: Backlog): Chunk {
+    const { records, doubt } = chunks[0]!;
+    return {
+      topic: topic.name,
+      partition,
+      records,
+      identity: doubt?.identity ?? this.#identity!,
+      firstSequence: doubt?.firstSequence ?? this.#sequences.get(key) ?? 0,
+    };
   }
 
   /** Throws if the write must end. Otherwise it prepares the next round. */
@@ -145,11 +167,7 @@ export class IdempotentProducer {
     const failed = backlogs.find(({ failure }) => failure);
     if (!failed) return;
     if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
-      const fault = this.#fault(failed, failed.failure);
-      const isSlow = failed.isInDoubt && silenceOf(failed.failure) === "late";
-      throw isSlow
-        ? new ConveyorError(Code.DeadlineExceeded, fault.message)
-        : fault;
+      throw this.#fault(failed, failed.failure);
     }
     await call.checkLease?.();
     await this.#beforeRetry(backlogs);
@@ -178,31 +196,18 @@ export class IdempotentProducer {
     return brokerFault({ ...this.#options, topic: topic.name }, error);
   }
 
-  /** A broker that has just started must first get a block of ids. */
-  async #newIdentity(): Promise<Identity> {
-    for (;;) {
-      const identity = await askForIdentity(this.#client, this.#options);
-      if (identity) return identity;
-      await pause(kafkaRetryMs, this.#client.closing);
-    }
-  }
-
   /** Sends the first chunk of each backlog in one request. They have the same leader. */
   async #send(
     backlogs: readonly Backlog[],
     messages: OutgoingMessages,
     call: SessionCall,
   ): Promise<void> {
-    const address = leaderAddress(backlogs[0]!);
-    const chunks = backlogs.map(({ topic, partition, key, chunks }) => ({
-      topic: topic.name,
-      partition,
-      firstSequence: this.#sequences.get(key) ?? 0,
-      records: chunks[0]!,
-    }));
-    const options = this.#options, identity = this.#identity!;
-    const request = { options, identity, messages, chunks };
-    let answers: readonly ChunkAnswer[];
+    const [{ topic, partition }] = backlogs as [Backlog];
+    const leader = topic.leaders[partition], address = leader?.address;
+    const chunks = backlogs.map((backlog) => this.#firstChunk(backlog));
+    const { timeoutMs } = call;
+    const request = { options: this.#options, timeoutMs, messages, chunks };
+    let errors: readonly (ProtocolError | null)[];
     let isSent = false;
     try {
       if (!address) throw new ProtocolError("LEADER_NOT_AVAILABLE");
@@ -211,8 +216,14 @@ export class IdempotentProducer {
       if (connection.isMuted) await connection.unmuted();
       if (call.checkLease) await call.checkLease();
       isSent = true;
-      answers = (await produce(connection, request)).answers;
+      errors = await produceWhileLeading(
+        this.#client,
+        connection,
+        leader,
+        request,
+      );
     } catch (error) {
+      if (isSent && !this.#options.idempotent) call.lostAnswer?.();
       for (const backlog of backlogs) {
         backlog.failure = error;
         backlog.isInDoubt ||= isSent;
@@ -228,34 +239,33 @@ export class IdempotentProducer {
       }
       return;
     }
-    const byKey = new Map<string, Backlog>();
-    for (const each of backlogs) byKey.set(each.key, each);
-    for (const answer of answers) {
-      this.#apply(answer, byKey.get(keyOf(answer.topic, answer.index))!, call);
-    }
+    backlogs.forEach((backlog, n) =>
+      this.#apply(errors[n]!, backlog, messages, call)
+    );
   }
 
   #apply(
-    { errorCode, errorMessage }: ChunkAnswer,
+    error: ProtocolError | null,
     backlog: Backlog,
+    messages: OutgoingMessages,
     { refuse, written }: SessionCall,
   ): void {
-    const chunk = backlog.chunks.shift()!;
+    const chunk = backlog.chunks.shift()!, { records, doubt } = chunk;
     backlog.failure = undefined;
     backlog.cuts = 0;
-    if (errorCode === 0) {
-      const next = (this.#sequences.get(backlog.key) ?? 0) + chunk.length;
-      this.#sequences.set(backlog.key, next % 2 ** 31);
+    if (!error) {
+      const next = (this.#sequences.get(backlog.key) ?? 0) + records.length;
+      if (doubt) this.#doubts.delete(doubt);
+      else this.#sequences.set(backlog.key, next % 2 ** 31);
       backlog.isInDoubt = backlog.isUnanswered = false;
-      return written(chunk);
+      return written(records);
     }
-    const error = new ProtocolError(errorCode, errorMessage);
-    // A broker that checks the content of messages can answer with CORRUPT_MESSAGE each time.
-    if (error.canRetry && error.apiId !== "CORRUPT_MESSAGE") {
+    const meaning = meaningOf(error);
+    if (meaning === "early" || meaning === "doubtful") {
       backlog.failure = error;
-      backlog.isInDoubt ||= error.apiId !== "UNKNOWN_TOPIC_OR_PARTITION";
+      backlog.isInDoubt ||= meaning === "doubtful";
       backlog.chunks.unshift(chunk);
-    } else if (!refusals.includes(error.apiId) || backlog.isInDoubt) {
+    } else if (meaning === "fatal" || backlog.isInDoubt || doubt) {
       const fault = this.#fault(backlog, error);
       // A missing right for one topic must not stop the records of the others.
       const isOfOneTopic = this.#options.topicOf &&
@@ -266,52 +276,46 @@ export class IdempotentProducer {
         ? fault
         : new ConveyorError(unknownFault, fault.message);
       backlog.chunks.unshift(chunk);
-    } else if (chunk.length > 1) {
-      const half = chunk.length >> 1;
-      backlog.chunks.unshift(chunk.slice(0, half), chunk.slice(half));
+    } else if (records.length > 1) {
+      const half = records.length >> 1;
+      backlog.chunks.unshift(
+        chunkOf(messages, records.slice(0, half)),
+        chunkOf(messages, records.slice(half)),
+      );
     } else {
       const reason = `Kafka refused the message: ${wordsOf(error)}`;
-      refuse(chunk[0]!, new ConveyorError(Code.InvalidArgument, reason));
+      refuse(records[0]!, new ConveyorError(Code.InvalidArgument, reason));
     }
   }
 }
 
-/** Undefined if the broker has no id yet. Throws if it refuses an idempotent producer. */
-export async function askForIdentity(
+/** A broker that has just started, or is cut off from its controller, has no ids. Another one may have them. */
+export async function newIdentity(
   client: TopicClient,
   options: SinkOptions,
-): Promise<Identity | undefined> {
-  const response = await client.askAny((connection) =>
-    initProducerId(connection, { transactionalId: null, timeoutMs: 0 })
-  );
-  if (response.errorCode === 0) return response;
-  const error = new ProtocolError(response.errorCode);
-  if (!error.canRetry) throw brokerFault(options, error);
-}
-
-function addBacklogs(
-  all: Backlog[],
-  [topic, records]: Target,
-  batch: BatchView,
-  messages: OutgoingMessages,
-  { refuse }: SessionCall,
-): void {
-  const backlogs = new Map<number, Backlog>();
-  for (let n = 0, count = records?.length ?? batch.count; n < count; n++) {
-    const i = records ? records[n]! : n;
-    try {
-      const partition = messages.add(i, topic);
-      const backlog = backlogs.get(partition);
-      if (backlog) backlog.chunks[0]!.push(i);
-      else {
-        const key = keyOf(topic.name, partition);
-        backlogs.set(partition, { topic, partition, key, chunks: [[i]] });
-      }
-    } catch (error) {
-      refuse(i, encodingFault(error));
-    }
+): Promise<Identity> {
+  if (!options.idempotent) return noIdentity;
+  try {
+    return await client.patiently(() =>
+      client.askAny(async (connection) =>
+        succeeded(
+          await initProducerId(connection, {
+            transactionalId: null,
+            timeoutMs: 0,
+          }),
+        )
+      )
+    );
+  } catch (error) {
+    const { code, message, cause } = brokerFault(options, error);
+    const isRefused = cause instanceof ProtocolError
+      ? !cause.canRetry
+      : message.includes("InitProducerId");
+    const wayOut = isRefused
+      ? ". If the cluster allows no idempotent producer, set idempotent: false"
+      : "";
+    throw new ConveyorError(code, message + wayOut, { cause });
   }
-  backlogs.forEach((each) => all.push(each));
 }
 
 function hasChunks({ chunks }: Backlog): boolean {
@@ -320,8 +324,4 @@ function hasChunks({ chunks }: Backlog): boolean {
 
 function leaderAddress({ topic, partition }: Backlog): string | undefined {
   return topic.leaders[partition]?.address;
-}
-
-function keyOf(topic: string, partition: number): string {
-  return `${topic} ${partition}`;
 }

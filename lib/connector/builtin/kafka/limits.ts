@@ -2,13 +2,17 @@
 
 /** Time for a Kafka broker to accept a connection. Then the next broker is tried. */
 export const kafkaConnectTimeoutMs = 5_000;
-/** Time for a Kafka broker to answer a request. Then the connection is closed. */
+/** Time for a Kafka broker to answer a request, beyond the wait that the request allows. Then the connection is closed. */
 export const kafkaRequestTimeoutMs = 10_000;
 /** Silence after which TCP probes a connection to Kafka, so that firewalls keep it. Without TLS, a new one takes the next request. */
 export const kafkaKeepAliveMs = 60_000;
 /** Time that a broker holds a fetch of idle partitions, and of the others. Then the next one starts. */
 export const kafkaLongPollMs = 2_000;
 export const kafkaShortPollMs = 20;
+/** Time that a broker gets to read a backlog, as from tiered storage. Then the next fetch starts. */
+export const kafkaBacklogPollMs = 5_000;
+/** Fetches in a row that bring nothing of a backlog. Then the read fails, and starts again. */
+export const kafkaEmptyFetchesMax = 4;
 /** Time between the fetches from a broker whose messages keep coming. A partition that is behind does not wait. */
 export const kafkaPaceMs = 30;
 /** Bytes of messages at which the broker ends that time early. */
@@ -64,8 +68,16 @@ export const kafkaSpareBytesMax = 4 * 1024 * 1024;
 export const kafkaCutsMax = 3;
 /** Pause before the sink sends messages again that a broker has not confirmed. */
 export const kafkaRetryMs = 200;
-/** Bytes that a mirror sends to a Kafka partition in one request. A larger message goes alone. */
-export const kafkaMirrorChunkBytes = 1_000_000;
+/** Bytes of a request with messages, before compression. Event Hubs allows 1,046,528. A larger message goes alone. */
+export const kafkaRequestBytes = 1_000_000;
+/** Least time that a broker gets to store messages. It gets the whole time of a longer write. */
+export const kafkaProduceWaitMs = 30_000;
+/** Time without that answer after which the other brokers are asked for a new leader. If there is one, it gets the messages. */
+export const kafkaLeaderCheckMs = 2_000;
+/** Time for which a sink remembers unconfirmed messages of a failed write. After it, their retry can repeat them. */
+export const kafkaDoubtAgeMs = 3_600_000;
+/** Time for which a request is repeated while the controller or a coordinator is not ready. Then the stage waits. */
+export const kafkaPatienceMs = 5_000;
 /** Bytes of a mirror's messages that wait for Kafka, or that it has read back. Then it sends or drops them. */
 export const kafkaMirrorHeldBytesMax = 8 * 1024 * 1024;
 /** Bytes of old keys that a mirror holds while it reads a partition. With more, it reads it several times. */

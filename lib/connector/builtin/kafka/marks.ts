@@ -18,7 +18,6 @@ export async function hasOtherMessage(
 ): Promise<boolean> {
   const position = { epoch: -1, offset: markedOffset(mark) };
   const answer = await lookups.batchAt(topic, partition, position);
-  if (answer.kind === "failed") throw answer.error;
   if (answer.kind !== "messages") return false;
   const keeping = { ...options, tombstones: "keep" } as const;
   const records = new FetchedRecords(keeping, stage, partition, origin);

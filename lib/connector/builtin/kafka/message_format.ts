@@ -44,6 +44,10 @@ export const ownNames: readonly string[] = [
 /** Metadata is text, so a header that is not UTF-8 gets this prefix and is encoded. */
 export const binaryPrefix = "kafka.base64.";
 
+/** For messages that cannot be read, and whose end is not known. The source reports deleted messages as a gap. */
+export const unreadableWayOut =
+  "Make an intact replica the leader, or delete the oldest messages with kafka-delete-records.sh";
+
 /** Offsets and times are numbers, which are exact up to 2^53. */
 export function int64At(view: DataView, at: number): number {
   return view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4);

@@ -14,6 +14,7 @@ import { brokerFault } from "./broker_errors.ts";
 import type { BrokerFetcher, Subscription } from "./broker_fetcher.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
+import { passDamage } from "./damaged_batch.ts";
 import type { SourceOptions } from "./definition.ts";
 import type { EpochEnds } from "./epoch_ends.ts";
 import { FetchedRecords } from "./fetched_records.ts";
@@ -50,6 +51,11 @@ interface Missing {
   readonly divergesAt: number;
 }
 
+/** A position at which the leader has a damaged batch. */
+interface Damaged {
+  readonly damagedAt: Position;
+}
+
 export class PartitionRead {
   readonly #parts: ReadParts;
   readonly #start: ReadStart;
@@ -81,8 +87,7 @@ export class PartitionRead {
       const wasDeleted = yield* this.#deletion(cursor, found);
       const isThere = found && partition < found.leaders.length;
       if (options.topics && !isThere && (wasDeleted || !cursor)) return;
-      const topic = existing(options, found);
-      const leader = leaderOf(topic, partition);
+      let topic = existing(options, found);
       const origin = originOf(topic, partition, cursor);
       const records = new FetchedRecords(options, stage, partition, origin);
       let position = positionOf(origin, cursor);
@@ -100,12 +105,13 @@ export class PartitionRead {
         this.#endOffset = (await abortable(end, signal)).offset;
       }
       while (!this.#isClosed) {
+        const leader = leaderOf(topic, partition);
         this.#subscription = fetcherOf(leader.address).subscribe(
           { topic, partition, leaderEpoch: leader.epoch, position },
           () => this.#wake(),
         );
         records.mark = position.mark;
-        const missing: Missing | undefined = yield* this.#follow(
+        const obstacle: Missing | Damaged | undefined = yield* this.#follow(
           records,
           origin,
           position,
@@ -113,8 +119,24 @@ export class PartitionRead {
             hasOtherMessage(this.#parts, topic, partition, origin, mark),
         );
         this.#subscription.close();
-        if (!missing) break;
-        position = yield* this.#recover(topic, origin, missing, records.mark);
+        if (!obstacle) break;
+        if ("damagedAt" in obstacle) {
+          const at: Position = { ...obstacle.damagedAt, mark: records.mark };
+          [topic, position] = yield* passDamage(
+            lookups,
+            this.#start,
+            topic,
+            origin,
+            at,
+          );
+        } else {
+          position = yield* this.#recover(
+            topic,
+            origin,
+            obstacle,
+            records.mark,
+          );
+        }
         yield { kind: "progress", cursor: cursorOf(origin, position) };
       }
       if (!this.#isClosed) yield { kind: "end" };
@@ -152,18 +174,18 @@ export class PartitionRead {
     return true;
   }
 
-  /** Yields the events of the subscription, until the read is closed or at its end, or its position is missing. */
+  /** Yields the events of the subscription, until the read is closed or at its end, or cannot read at its position. */
   async *#follow(
     records: FetchedRecords,
     origin: string,
     position: Position,
     isReplaced: (mark: string) => Promise<boolean>,
-  ): AsyncGenerator<ReadEvent, Missing | undefined> {
+  ): AsyncGenerator<ReadEvent, Missing | Damaged | undefined> {
     const subscription = this.#subscription!, { epochEnds } = this.#parts;
     while (!this.#isClosed) {
       const answer = subscription.peek();
       const isUsable = answer?.kind === "messages" ||
-        answer?.kind === "nothing";
+        answer?.kind === "nothing" || answer?.kind === "damaged";
       if (isUsable && subscription.hasPaused() && records.mark) {
         if (await abortable(isReplaced(records.mark), this.#start.signal)) {
           return { offset: position.offset, divergesAt: -1 };
@@ -202,6 +224,8 @@ export class PartitionRead {
             : -1;
           return { offset: position.offset, divergesAt };
         }
+        case "damaged":
+          return { damagedAt: position };
         case "failed":
           throw answer.error;
         default:
@@ -256,6 +280,8 @@ export class PartitionRead {
     mark: string | undefined,
   ): AsyncGenerator<ReadEvent, Position> {
     const { partition, signal } = this.#start, { lookups } = this.#parts;
+    // A former leader lacks the latest messages, but they are not lost.
+    await abortable(lookups.requireLeader(topic, partition), signal);
     const first = await abortable(
       lookups.firstPosition(topic, partition),
       signal,

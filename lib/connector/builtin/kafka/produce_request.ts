@@ -4,15 +4,17 @@ import { crc32c } from "../../../base/crc32c.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import type { SinkOptions } from "./definition.ts";
-import { kafkaRequestTimeoutMs } from "./limits.ts";
+import { kafkaProduceWaitMs } from "./limits.ts";
 import { batchAt, batchVersion, setInt64 } from "./message_format.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
 import { codecs, compressions } from "./wire/compression.ts";
+import { codeOf, ProtocolError } from "./wire/errors.ts";
 import { type FieldReader, versionsOf } from "./wire/fields.ts";
 
 export interface ProduceRequest {
   readonly options: Pick<SinkOptions, "compression">;
-  readonly identity: Identity;
+  /** The time of the write. */
+  readonly timeoutMs: number;
   readonly messages: Messages;
   readonly chunks: readonly Chunk[];
 }
@@ -27,39 +29,40 @@ export interface Identity {
   readonly producerEpoch: number;
 }
 
+/** The identity of a producer that is not idempotent. */
+export const noIdentity: Identity = { producerId: -1n, producerEpoch: -1 };
+
 /** The messages that become one batch of a partition. */
 export interface Chunk {
+  readonly identity: Identity;
   readonly topic: string;
   readonly partition: number;
   readonly firstSequence: number;
   readonly records: readonly number[];
 }
 
-export interface ChunkAnswer {
-  readonly topic: string;
-  readonly index: number;
-  readonly errorCode: number;
-  readonly errorMessage: string;
-}
-
 interface ProduceAnswer {
-  readonly answers: readonly ChunkAnswer[];
+  /** By `partitionKey`. Null for a chunk that is stored. */
+  readonly errors: ReadonlyMap<string, ProtocolError | null>;
   readonly throttleTimeMs: number;
 }
 
 export const produceVersions = versionsOf("Produce", 0, [9, 8, 7], 9);
 const allReplicas = -1;
+const storedCodes = [0, codeOf("DUPLICATE_SEQUENCE_NUMBER")];
 
+/** Resolves with the error of each chunk, or null if it is stored. */
 export async function produce(
   connection: BrokerConnection,
   request: ProduceRequest,
-): Promise<ProduceAnswer> {
+): Promise<readonly (ProtocolError | null)[]> {
   const api = connection.choose(produceVersions);
   const fields = connection.begin(api), { out } = fields;
   const { compression } = request.options;
   const topics = Map.groupBy(request.chunks, topicOf);
+  const waitMs = Math.max(kafkaProduceWaitMs, Math.ceil(request.timeoutMs));
   fields.text(null) // No transaction.
-    .int16(allReplicas).int32(kafkaRequestTimeoutMs).size(topics.size);
+    .int16(allReplicas).int32(waitMs).size(topics.size);
   for (const chunks of topics.values()) {
     fields.text(chunks[0]!.topic).size(chunks.length);
     for (const chunk of chunks) {
@@ -79,7 +82,17 @@ export async function produce(
     }
     fields.tags();
   }
-  return await connection.send(fields.tags(), readAnswers);
+  const { errors } = await connection.send(fields.tags(), readAnswers, waitMs);
+  return request.chunks.map(({ topic, partition }) => {
+    const error = errors.get(partitionKey(topic, partition));
+    return error === undefined
+      ? new ProtocolError("REQUEST_TIMED_OUT", "The answer lacks the partition")
+      : error;
+  });
+}
+
+export function partitionKey(topic: string, partition: number): string {
+  return `${topic} ${partition}`;
 }
 
 function topicOf({ topic }: Chunk): string {
@@ -87,19 +100,24 @@ function topicOf({ topic }: Chunk): string {
 }
 
 function readAnswers(input: FieldReader): ProduceAnswer {
-  const answers: ChunkAnswer[] = [];
+  const errors = new Map<string, ProtocolError | null>();
   for (let topics = input.size(); topics > 0; topics--) {
     const topic = input.text();
     for (let left = input.size(); left > 0; left--) {
       const index = input.int32(), errorCode = input.int16();
       input.skip(24); // The offset and the time of the batch, and the start of the log.
       const errorMessage = input.api.version >= 8 ? readReason(input) : "";
-      answers.push({ topic, index, errorCode, errorMessage });
+      errors.set(
+        partitionKey(topic, index),
+        storedCodes.includes(errorCode)
+          ? null
+          : new ProtocolError(errorCode, errorMessage),
+      );
       input.tags();
     }
     input.tags();
   }
-  return { answers, throttleTimeMs: input.int32() };
+  return { errors, throttleTimeMs: input.int32() };
 }
 
 /** The words for the first bad message, or else for the batch. */
@@ -140,8 +158,8 @@ function writeMessages(
 function writeHead(
   { bytes, view, length }: ByteWriter,
   at: number,
-  { options, identity, messages }: ProduceRequest,
-  { firstSequence, records }: Chunk,
+  { options, messages }: ProduceRequest,
+  { identity, firstSequence, records }: Chunk,
   latestMs: number,
 ): void {
   const attributes = compressions.indexOf(options.compression);
@@ -155,7 +173,10 @@ function writeHead(
   setInt64(view, at + batchAt.latestTime, latestMs);
   view.setBigInt64(at + batchAt.producerId, identity.producerId);
   view.setInt16(at + batchAt.producerEpoch, identity.producerEpoch);
-  view.setInt32(at + batchAt.firstSequence, firstSequence);
+  view.setInt32(
+    at + batchAt.firstSequence,
+    identity === noIdentity ? -1 : firstSequence,
+  );
   view.setInt32(at + batchAt.count, records.length);
   const checked = bytes.subarray(at + batchAt.attributes, length);
   view.setUint32(at + batchAt.checksum, crc32c(checked));

@@ -286,6 +286,7 @@ export const createTopics = request(
       configs: within([5], structs({ ...setting, ...origin })),
     }),
   }),
+  kafkaRequestTimeoutMs,
 );
 
 function topicsOf<Fields extends Record<string, Layout<unknown>>>(
@@ -301,10 +302,11 @@ function request<Question, Answer extends object>(
   versions: Versions,
   question: Layout<Question>,
   answer: Layout<Answer>,
+  waitMs = 0,
 ): (connection: BrokerConnection, asked: Question) => Promise<Answer> {
   return async (connection, asked) => {
     const out = connection.begin(connection.choose(versions));
     question.write(out, asked);
-    return await connection.send(out, answer.read);
+    return await connection.send(out, answer.read, waitMs);
   };
 }

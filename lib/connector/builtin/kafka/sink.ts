@@ -11,8 +11,9 @@ import { type Session, sessionWrite } from "../../connection/session_writer.ts";
 import { Shared } from "../../connection/shared.ts";
 import type { SinkDriver } from "../../contract.ts";
 import type { SinkOptions } from "./definition.ts";
+import { Doubts } from "./doubts.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
-import { askForIdentity, IdempotentProducer } from "./idempotent_producer.ts";
+import { IdempotentProducer, newIdentity } from "./idempotent_producer.ts";
 import { SinkTopics } from "./sink_topics.ts";
 import { Throttle } from "./throttle.ts";
 import { checkTopic } from "./topic_checks.ts";
@@ -25,7 +26,7 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
   check: async (options) => {
     const warnings = await check(options);
     using client = new TopicClient(options);
-    await askForIdentity(client, options);
+    await newIdentity(client, options);
     return warnings;
   },
   open: async (given, { log }) => {
@@ -33,10 +34,11 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     const throttle = new Throttle(log), options = { ...given, throttle };
     const topics = new SinkTopics(options), expiry = new ExpiryWarnings(log);
     const { brokers, tls, sasl, oauth, oauth_extensions, msk_iam } = options;
+    const { verify_hostname: verifiesName } = options, doubts = new Doubts();
     const server = `Kafka at ${brokers.join(", ")}`;
     const clients = joinPool(
       pools,
-      [brokers, tls, sasl, oauth, oauth_extensions, msk_iam],
+      [brokers, tls, verifiesName, sasl, oauth, oauth_extensions, msk_iam],
       {
         server,
         open: () => new TopicClient(options),
@@ -47,7 +49,7 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     const sessionOn = (client: TopicClient): Pick<Session, "write"> => ({
       async write(batch, call) {
         const producer = idle.pop() ??
-          new IdempotentProducer(options, topics, expiry);
+          new IdempotentProducer(options, topics, expiry, doubts);
         await producer.write(client, batch, call);
         // A producer that has failed is not used again.
         idle.push(producer);
@@ -61,8 +63,10 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
       write: (batch, call) =>
         write(batch, call).catch((error) => {
           // Records of other partitions can pass while one broker is silent. That proves nothing.
-          const waits = batch.count === 1 &&
-            hasCode(error, Code.DeadlineExceeded);
+          // And a broker knows a repeated chunk, but not its halves.
+          const canHalve = batch.count > 1 &&
+            (doubts.hasSlowChunk || !options.idempotent);
+          const waits = !canHalve && hasCode(error, Code.DeadlineExceeded);
           throw waits
             ? new ConveyorError(Code.Unavailable, error.message)
             : error;

@@ -17,6 +17,7 @@ import {
   type TopicClient,
   topicIn,
 } from "./topic_client.ts";
+import type { ProtocolError } from "./wire/errors.ts";
 
 export interface SinkTopic extends Topic {
   /** Gives each partition that has a leader in turn. */
@@ -110,10 +111,10 @@ export class SinkTopics {
 /** Other records must not wait because one record has named a wrong topic. */
 function refusalOf(
   name: string,
-  topic: Topic | Error & { readonly canRetry?: unknown } | undefined,
+  topic: Topic | ProtocolError | undefined,
 ): Error | undefined {
   const reason = topic instanceof Error
-    ? !topic.canRetry && wordsOf(topic)
+    ? /INVALID_TOPIC|TOPIC_AUTHORIZATION/.test(topic.apiId) && wordsOf(topic)
     : topic === undefined
     ? "it does not exist. Create it, and replay the record"
     : topic.isInternal && "it belongs to Kafka itself";

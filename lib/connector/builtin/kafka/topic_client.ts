@@ -2,16 +2,26 @@
  * The connections to the brokers of a cluster. The router keeps the offsets and shares the partitions,
  * so the client joins no group.
  */
+import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { digest } from "../../digest.ts";
 import { BrokerConnection } from "./broker_connection.ts";
-import { brokerFault, wordsOf } from "./broker_errors.ts";
+import { brokerFault, protocolErrorOf, wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
-import { kafkaRequestTimeoutMs } from "./limits.ts";
+import {
+  kafkaPatienceMs,
+  kafkaRequestTimeoutMs,
+  kafkaRetryMs,
+} from "./limits.ts";
 import { isBrokerId, type TopicName } from "./position.ts";
-import { type Metadata, metadata, metadataById } from "./requests.ts";
-import { codeOf, ProtocolError } from "./wire/errors.ts";
+import {
+  findCoordinator,
+  type Metadata,
+  metadata,
+  metadataById,
+} from "./requests.ts";
+import { codeOf, ProtocolError, succeeded } from "./wire/errors.ts";
 import { noTopicId } from "./wire/fields.ts";
 
 export interface Topic extends TopicName {
@@ -45,6 +55,8 @@ export class TopicClient {
   readonly #closing = new AbortController();
   /** The brokers to ask, beginning with the broker that answered last. */
   #brokers: readonly string[];
+  /** The brokers that the cluster has listed last. */
+  #members: readonly string[] = [];
 
   constructor(options: TopicOptions) {
     this.#options = options;
@@ -72,11 +84,12 @@ export class TopicClient {
     const answer = await this.askAny((connection) =>
       this.#describe(connection, names, withRights)
     );
+    this.#members = answer.brokers.map(addressOf);
     this.#brokers = [
       ...new Set([
         this.#brokers[0]!,
         ...this.#options.brokers,
-        ...answer.brokers.map(addressOf),
+        ...this.#members,
       ]),
     ];
     return topicsIn(answer);
@@ -155,10 +168,70 @@ export class TopicClient {
         this.#brokers = [...new Set([address, ...this.#brokers])];
         return response;
       } catch (error) {
-        failure ??= error;
+        // An error code says more than a broker that is down.
+        failure = error instanceof ProtocolError ? error : failure ?? error;
       }
     }
     throw brokerFault(this.#options, failure);
+  }
+
+  /** With ZooKeeper, only this broker creates topics. Other clusters name any broker. */
+  async controller(): Promise<BrokerConnection> {
+    return await this.connectionTo(
+      await this.askAny(async (connection) => {
+        const { brokers, controllerId } = await this.#describe(connection, []);
+        const broker = brokers.find(({ nodeId }) => nodeId === controllerId);
+        if (broker) return addressOf(broker);
+        throw new ProtocolError(
+          "NOT_CONTROLLER",
+          "The cluster has no controller",
+        );
+      }),
+    );
+  }
+
+  /** The address of the broker that keeps a group or a transactional id. */
+  coordinator(of: "group" | "transaction", key: string): Promise<string> {
+    return this.askAny(async (connection) =>
+      addressOf(
+        succeeded(
+          await findCoordinator(connection, of === "group" ? 0 : 1, key),
+        ),
+      )
+    );
+  }
+
+  /** Repeats `attempt` for a while if its error code can pass, as when a coordinator starts or moves. */
+  async patiently<T>(attempt: () => Promise<T>): Promise<T> {
+    const lastTryMs = systemClock.monotonicMs() + kafkaPatienceMs;
+    for (;; await pause(kafkaRetryMs, this.closing)) {
+      try {
+        return await attempt();
+      } catch (error) {
+        const isLate = systemClock.monotonicMs() > lastTryMs;
+        if (isLate || !protocolErrorOf(error)?.canRetry) throw error;
+      }
+    }
+  }
+
+  /**
+   * Asks all brokers, because one that is cut off from its controller has old facts, and can take itself for
+   * a leader. The first broker whose facts are `isNewer` gets the next requests. False if there is none.
+   */
+  async preferNewer(
+    name: string,
+    isNewer: (topic: Topic) => boolean,
+  ): Promise<boolean> {
+    const best = await Promise.any(this.#members.map(async (address) => {
+      const connection = await this.connectionTo(address);
+      const topic = topicsIn(await this.#describe(connection, [name])).get(
+        name,
+      );
+      if (topic && !(topic instanceof Error) && isNewer(topic)) return address;
+      throw new Error("the broker knows nothing newer");
+    })).catch(() => undefined);
+    if (best) this.#brokers = [...new Set([best, ...this.#brokers])];
+    return best !== undefined;
   }
 
   /** The result of `connectionTo`, if it needs no wait. */
@@ -177,13 +250,19 @@ export class TopicClient {
     if (known?.isOpen && !known.isDue) return known;
     if (known?.isOpen) {
       // Its open requests still get their answers.
-      void pause(kafkaRequestTimeoutMs, this.#closing.signal)
-        .then(() => known.close());
+      void this.#retire(known);
     } else known?.close();
     const opening = this.#connect(address)
       .finally(() => this.#connecting.delete(address));
     this.#connecting.set(address, opening);
     return await opening;
+  }
+
+  async #retire(connection: BrokerConnection): Promise<void> {
+    do await pause(kafkaRequestTimeoutMs, this.closing); while (
+      connection.isBusy && !this.isClosed
+    );
+    connection.close();
   }
 
   async #connect(address: string): Promise<BrokerConnection> {
@@ -289,6 +368,6 @@ export function leaderOf({ leaders }: Topic, partition: number): Leader {
   throw new Error(`partition ${partition} has no leader`);
 }
 
-export function addressOf(broker: { host: string; port: number }): string {
+function addressOf(broker: { host: string; port: number }): string {
   return `${broker.host}:${broker.port}`;
 }

@@ -2,7 +2,7 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { SourceOptions } from "./definition.ts";
-import { type Fetched, fetchPartitions } from "./fetch_request.ts";
+import { type Fetched, fetchStored } from "./fetch_request.ts";
 import { kafkaListingMsPerPartition, kafkaPatternTopicsMax } from "./limits.ts";
 import type { Position } from "./position.ts";
 import { listOffsets, offsetTime } from "./requests.ts";
@@ -83,6 +83,20 @@ export class TopicLookups {
     return ask().finally(() => this.#earlier.delete(id));
   }
 
+  /** Throws if the leader that `topic` names for the partition has been replaced. */
+  async requireLeader(
+    { name, id, leaders }: Topic,
+    partition: number,
+  ): Promise<void> {
+    const isReplaced = await this.#client.preferNewer(
+      name,
+      (other) =>
+        other.id === id &&
+        (other.leaders[partition]?.epoch ?? -1) > leaders[partition]!.epoch,
+    );
+    if (isReplaced) throw new ProtocolError("FENCED_LEADER_EPOCH");
+  }
+
   /** The position of the oldest message, or of the first one at or after a time. */
   async firstPosition(
     topic: Topic,
@@ -102,22 +116,16 @@ export class TopicLookups {
     return this.#positionAt(topic, partition, offsetTime.latest);
   }
 
-  /** Fetches only the batch that has this position. */
-  async batchAt(
+  /** Fetches the batch that has this position, and more up to `bytesMax`. */
+  batchAt(
     topic: Topic,
     partition: number,
     position: Position,
+    bytesMax = 1,
   ): Promise<Fetched> {
     const { address, epoch } = leaderOf(topic, partition);
     const asked = { topic, partition, leaderEpoch: epoch, position };
-    for (;;) {
-      const answerFor = await fetchPartitions(
-        await this.#client.connectionTo(address),
-        { waitMs: 0, bytesMax: 1, partitions: [asked] },
-      );
-      const answer = answerFor(asked);
-      if (answer) return answer;
-    }
+    return fetchStored(this.#client, address, asked, bytesMax);
   }
 
   close(): void {

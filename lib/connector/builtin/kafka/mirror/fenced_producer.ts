@@ -1,6 +1,7 @@
 /**
- * Sends the messages of a mirror, in order for each partition. It never retries and never passes over a
- * message: after an error, a new producer reads where each partition ends.
+ * Sends the messages of a mirror, in order for each partition. It never passes over a message: after an
+ * error, a new producer reads where each partition ends. That read misses messages that are not replicated
+ * yet, so a chunk that a broker may have stored is first sent again until its fate is known.
  *
  * All producers of a stage share a transactional id, but use no transactions. The id gives each a higher
  * epoch than the one before, so a partition refuses a late request of an earlier producer.
@@ -9,23 +10,36 @@ import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
+import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { mirrorStop } from "../../../../mirror/stops.ts";
-import { brokerFault, silenceOf, wordsOf } from "../broker_errors.ts";
-import { refusals } from "../idempotent_producer.ts";
 import {
-  kafkaMirrorChunkBytes,
+  brokerFault,
+  protocolErrorOf,
+  silenceOf,
+  wordsOf,
+} from "../broker_errors.ts";
+import { produceWhileLeading } from "../leader_watch.ts";
+import {
   kafkaMirrorHeldBytesMax,
+  kafkaRequestBytes,
   kafkaRequestTimeoutMs,
   kafkaRetryMs,
 } from "../limits.ts";
 import { nullSize } from "../outgoing_messages.ts";
-import { type Identity, produce } from "../produce_request.ts";
-import { findCoordinator, initProducerId } from "../requests.ts";
-import { addressOf, hasId } from "../topic_client.ts";
+import type { Identity, Messages } from "../produce_request.ts";
+import {
+  chunkOf,
+  inRequests,
+  meaningOf,
+  type Sized,
+} from "../produce_rules.ts";
+import { initProducerId } from "../requests.ts";
+import { hasId, type Topic, type Topics } from "../topic_client.ts";
 import type { PartitionPlace } from "./partition_log.ts";
 import { exactHeader, stampHeader } from "./stamp.ts";
+import type { KafkaTarget } from "./target.ts";
 import type { Mirror } from "./topics.ts";
-import { ProtocolError } from "../wire/errors.ts";
+import { type ProtocolError, succeeded } from "../wire/errors.ts";
 
 /** Kafka has refused a message of this record. The text ends with the way out. */
 export class RefusedMessage extends Error {
@@ -40,12 +54,16 @@ interface Queue {
   readonly waiting: number[];
   sequence: number;
   chunkBytes: number;
+  /** Why the last attempt at the first chunk failed. */
+  failure?: Error | undefined;
+  /** True if the broker may have stored that chunk anyway. */
+  isInDoubt?: boolean;
 }
 
-const transactionKey = 1;
-
 export class FencedProducer {
-  readonly #mirror: Mirror;
+  /** Those of the present write. */
+  changes!: ChangeCursor;
+  readonly #mirror: KafkaTarget;
   readonly #identity: Identity;
   readonly #queues = new Map<PartitionPlace, Queue>();
   readonly #out = new ByteWriter();
@@ -54,32 +72,24 @@ export class FencedProducer {
   #ends: number[] = [];
   #records: number[] = [];
 
-  private constructor(mirror: Mirror, identity: Identity) {
+  private constructor(mirror: KafkaTarget, identity: Identity) {
     this.#mirror = mirror;
     this.#identity = identity;
   }
 
   /** Waits a while for a coordinator, which Kafka sets up at its first use. */
-  static async start(
-    mirror: Mirror,
-    signal: AbortSignal,
-  ): Promise<FencedProducer> {
-    const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs / 2;
-    for (;; await pause(kafkaRetryMs, signal)) {
-      const address = await coordinatorOf(mirror);
-      const answer = address === undefined ? undefined : await initProducerId(
-        await mirror.client.connectionTo(address),
-        { transactionalId: idOf(mirror), timeoutMs: kafkaRequestTimeoutMs },
+  static async start(mirror: KafkaTarget): Promise<FencedProducer> {
+    const { client } = mirror, transactionalId = idOf(mirror);
+    const identity = await client.patiently(async () => {
+      const address = await client.coordinator("transaction", transactionalId);
+      return succeeded(
+        await initProducerId(
+          await client.connectionTo(address),
+          { transactionalId, timeoutMs: kafkaRequestTimeoutMs },
+        ),
       );
-      if (answer?.errorCode === 0) return new FencedProducer(mirror, answer);
-      if (answer) requireTemporary(mirror, answer.errorCode);
-      if (systemClock.monotonicMs() < lastTryMs) continue;
-      throw new ConveyorError(
-        Code.Unavailable,
-        "Kafka has no transaction coordinator yet. If this lasts, " +
-          'the cluster may have fewer brokers than its "transaction.state.log.replication.factor"',
-      );
-    }
+    }).catch((error) => Promise.reject(startFault(mirror, error)));
+    return new FencedProducer(mirror, identity);
   }
 
   /** True if the queue must be flushed before the next change. */
@@ -103,7 +113,7 @@ export class FencedProducer {
         place,
         waiting: [],
         sequence: 0,
-        chunkBytes: kafkaMirrorChunkBytes,
+        chunkBytes: kafkaRequestBytes,
       };
       this.#queues.set(place, queue);
     }
@@ -127,135 +137,196 @@ export class FencedProducer {
   /** Resolves when all in-sync replicas have all queued messages. Throws RefusedMessage. */
   async flush(): Promise<void> {
     if (this.#starts.length === 0) return;
-    const timesMs = new Array(this.#starts.length).fill(systemClock.nowMs());
-    let queues = [...this.#queues.values()];
-    await this.#requireSameTopics(queues);
-    while (
-      (queues = queues.filter(({ waiting }) => waiting.length > 0)).length > 0
-    ) {
-      const requests = Map.groupBy(
-        queues,
-        ({ place }) => `${place.leader.address} ${place.topic}`,
-      );
-      await Promise.all(
-        requests.values().map((each) => this.#send(each, timesMs)),
-      );
+    const messages = {
+      out: this.#out,
+      starts: this.#starts,
+      ends: this.#ends,
+      timesMs: new Array(this.#starts.length).fill(systemClock.nowMs()),
+    };
+    let queues = [...this.#queues.values()].filter(hasMessages);
+    noteLeaders(queues, await this.#topicsOf(queues));
+    const { session } = this.#mirror, outerStep = session.longStep;
+    try {
+      // With a long step, the session outlives the timeout of its batch.
+      session.longStep ??= "confirming messages";
+      for (; queues.length > 0; queues = queues.filter(hasMessages)) {
+        await this.#sendChunks(queues, messages);
+        await this.#resolveDoubts(queues, messages);
+        const failure = queues.find(({ failure }) => failure)?.failure;
+        if (failure) throw failure;
+      }
+    } finally {
+      session.longStep = outerStep;
     }
     this.#out.length = 0;
     [this.#starts, this.#ends, this.#records] = [[], [], []];
   }
 
-  /** A request names its topic, so a new topic with the old name would take the messages. */
-  async #requireSameTopics(queues: readonly Queue[]): Promise<void> {
-    const wanted = new Map<string, string>();
-    for (const { place, waiting } of queues) {
-      if (waiting.length > 0) wanted.set(place.topic, place.topicId);
-    }
-    if (wanted.size === 0) return;
-    const found = await this.#mirror.client.topics([...wanted.keys()]);
-    for (const [name, id] of wanted) {
-      if (hasId(found.get(name), id)) continue;
-      throw new ConveyorError(
-        Code.Unavailable,
-        `Kafka no longer lists the topic ${quote(name)} that the mirror opened`,
-      );
+  async #resolveDoubts(
+    queues: readonly Queue[],
+    messages: Messages,
+  ): Promise<void> {
+    const { client, session } = this.#mirror;
+    while ((queues = queues.filter(({ isInDoubt }) => isInDoubt)).length > 0) {
+      const failure = queues[0]!.failure!;
+      session.longStep = `confirming messages. ${failure.message}`;
+      await pause(kafkaRetryMs, client.closing);
+      if (client.isClosed) throw failure;
+      const found = await this.#topicsOf(queues).catch((error) => {
+        queues[0]!.failure = error;
+      });
+      if (!found) continue;
+      noteLeaders(queues, found);
+      await this.#sendChunks(queues, messages);
     }
   }
 
-  /** Sends one chunk to each of these partitions, which have the same topic and leader. */
-  async #send(
-    queues: readonly Queue[],
-    timesMs: number[],
-  ): Promise<void> {
-    const { topic, leader } = queues[0]!.place, { client } = this.#mirror;
-    const options = { ...this.#mirror.options, topic };
+  #topicsOf(queues: readonly Queue[]): Promise<Topics> {
+    const names = new Set(queues.map(({ place }) => place.topic));
+    return this.#mirror.client.topics([...names]);
+  }
+
+  /** Sends one chunk to each of these partitions, and notes the results in the queues. */
+  #sendChunks(queues: readonly Queue[], messages: Messages): Promise<unknown> {
     const chunks = queues.map((queue) => ({
       queue,
-      topic,
-      partition: queue.place.partition,
-      firstSequence: queue.sequence,
-      ...this.#chunkOf(queue),
+      ...chunkOf(messages, queue.waiting, 0, queue.chunkBytes),
     }));
-    const messages = {
-      out: this.#out,
-      starts: this.#starts,
-      ends: this.#ends,
-      timesMs,
-    };
-    const refused = (message: number, reason: string) =>
-      new RefusedMessage(this.#records[message]!, reason);
-    const { answers } = await produce(
-      await client.connectionTo(leader.address),
-      { options, identity: this.#identity, messages, chunks },
-    ).catch((error) => {
-      const large = chunks.find(({ size }) => size > kafkaMirrorChunkBytes);
-      if (!large || silenceOf(error) !== "closed") {
-        throw brokerFault(options, error);
+    const requests = inRequests(
+      chunks,
+      ({ queue }) => queue.place.leader.address,
+      ({ size }) => size,
+    );
+    return Promise.all(requests.map((each) => this.#send(each, messages)));
+  }
+
+  async #send(
+    parts: readonly (Sized & { queue: Queue })[],
+    messages: Messages,
+  ): Promise<void> {
+    const { client, options } = this.#mirror, { timeoutMs } = this.changes;
+    const { leader } = parts[0]!.queue.place;
+    const chunks = parts.map(({ queue: { place, sequence }, records }) => ({
+      topic: place.topic,
+      partition: place.partition,
+      identity: this.#identity,
+      firstSequence: sequence,
+      records,
+    }));
+    let isSent = false;
+    try {
+      const connection = await client.connectionTo(leader.address);
+      isSent = true;
+      const errors = await produceWhileLeading(client, connection, leader, {
+        options,
+        timeoutMs,
+        messages,
+        chunks,
+      });
+      parts.forEach((part, n) => this.#apply(errors[n]!, part.queue, part));
+    } catch (error) {
+      for (const { queue, records, size } of parts) {
+        const isTooLarge = size > kafkaRequestBytes && isSent &&
+          silenceOf(error) === "closed";
+        queue.failure = isTooLarge
+          ? this.#refusal(
+            records,
+            `the broker closed the connection at a message of ${size} bytes. If this lasts, raise its "socket.request.max.bytes"`,
+          )
+          : this.#fault(queue, error);
+        queue.isInDoubt ||= isSent && !isTooLarge &&
+          silenceOf(error) !== undefined;
       }
-      throw refused(
-        large.records[0]!,
-        `the broker closed the connection at a message of ${large.size} bytes. If this lasts, raise its "socket.request.max.bytes"`,
-      );
-    });
-    for (const { index, errorCode, errorMessage } of answers) {
-      const { queue, records, size } = chunks.find(({ partition }) =>
-        partition === index
-      )!;
-      if (errorCode === 0) {
-        queue.sequence = (queue.sequence + records.length) % 2 ** 31;
-        queue.waiting.splice(0, records.length);
-        continue;
+    }
+  }
+
+  #apply(
+    error: ProtocolError | null,
+    queue: Queue,
+    { records, size }: Sized,
+  ): void {
+    const meaning = error && meaningOf(error), { isInDoubt = false } = queue;
+    queue.isInDoubt = meaning === "doubtful" ||
+      meaning === "early" && isInDoubt;
+    queue.failure = undefined;
+    if (!error) {
+      queue.sequence = (queue.sequence + records.length) % 2 ** 31;
+      queue.waiting.splice(0, records.length);
+      const { batch, index } = this.changes, [next = -1] = queue.waiting;
+      const record = this.#records[records.at(-1)!]!;
+      if (record < index && record !== this.#records[next]) {
+        this.#mirror.reports.lastRecords.note(queue.place, batch, record);
       }
-      const error = new ProtocolError(errorCode, errorMessage);
-      if (!refusals.includes(error.apiId)) throw brokerFault(options, error);
-      queue.chunkBytes = size >> 1;
-      if (records.length > 1) continue;
+    } else if (meaning !== "refused" || isInDoubt) {
+      queue.failure = this.#fault(queue, error);
+    } else if (records.length > 1) queue.chunkBytes = size >> 1;
+    else {
       const wayOut = error.apiId === "MESSAGE_TOO_LARGE"
         ? `It has ${size} bytes. Raise "max.message.bytes" of the topic with kafka-configs.sh`
         : "Change the settings of the topic";
-      throw refused(
-        records[0]!,
-        `the topic ${quote(topic)} refuses its message: ${
+      queue.failure = this.#refusal(
+        records,
+        `the topic ${quote(queue.place.topic)} refuses its message: ${
           wordsOf(error)
         }. ${wayOut}`,
       );
     }
   }
 
-  #chunkOf(
-    { waiting, chunkBytes }: Queue,
-  ): { records: number[]; size: number } {
-    let count = 0, size = 0;
-    for (; count < waiting.length; count++) {
-      const n = waiting[count]!;
-      // Kafka puts up to 12 bytes before each message.
-      const next = size + 12 + this.#ends[n]! - this.#starts[n]!;
-      if (count > 0 && next > chunkBytes) break;
-      size = next;
-    }
-    return { records: waiting.slice(0, count), size };
+  #fault({ place: { topic } }: Queue, error: unknown): Error {
+    return brokerFault({ ...this.#mirror.options, topic }, error);
+  }
+
+  #refusal([message]: readonly number[], reason: string): Error {
+    return new RefusedMessage(this.#records[message!]!, reason);
   }
 }
 
-/** The address of the coordinator, if there is one. Throws if the login may not use the transactional id. */
-export async function coordinatorOf(
-  mirror: Mirror,
-): Promise<string | undefined> {
-  const { errorCode, ...broker } = await mirror.client.askAny((connection) =>
-    findCoordinator(connection, transactionKey, idOf(mirror))
+/** Throws if the login may not use the transactional id. A coordinator that is not ready is no fault. */
+export async function checkTransactionalId(mirror: Mirror): Promise<void> {
+  await mirror.client.coordinator("transaction", idOf(mirror)).catch(
+    (error) => {
+      if (!protocolErrorOf(error)?.canRetry) throw startFault(mirror, error);
+    },
   );
-  if (errorCode === 0) return addressOf(broker);
-  return void requireTemporary(mirror, errorCode);
+}
+
+function hasMessages({ waiting }: Queue): boolean {
+  return waiting.length > 0;
+}
+
+/** Throws if a topic is gone. A request names its topic, so a new topic with the old name would take the messages. */
+function noteLeaders(queues: readonly Queue[], found: Topics): void {
+  for (const { place } of queues) {
+    const { topic: name, topicId, partition } = place;
+    const topic = found.get(name);
+    if (!hasId(topic, topicId)) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        `Kafka no longer lists the topic ${quote(name)} that the mirror opened`,
+      );
+    }
+    place.leader = (topic as Topic).leaders[partition] ?? place.leader;
+  }
 }
 
 function idOf({ stage }: Mirror): string {
   return `conveyor/${stage.pipelineId}/${stage.stageId}`;
 }
 
-function requireTemporary(mirror: Mirror, errorCode: number): void {
-  const error = new ProtocolError(errorCode);
-  if (error.canRetry || error.apiId === "CONCURRENT_TRANSACTIONS") return;
-  throw mirrorStop(
+function startFault(mirror: Mirror, cause: unknown): Error {
+  const error = protocolErrorOf(cause);
+  if (error?.apiId === "COORDINATOR_NOT_AVAILABLE") {
+    return new ConveyorError(
+      Code.Unavailable,
+      "Kafka has no transaction coordinator yet. If this lasts, " +
+        'the cluster may have fewer brokers than its "transaction.state.log.replication.factor"',
+    );
+  }
+  if (!error?.apiId.endsWith("AUTHORIZATION_FAILED")) {
+    return brokerFault(mirror.options, cause);
+  }
+  return mirrorStop(
     `Cannot use the transactional id ${quote(idOf(mirror))}: ${
       wordsOf(error)
     }. ` +

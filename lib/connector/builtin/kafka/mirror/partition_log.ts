@@ -2,9 +2,11 @@
 import { returnBytes } from "../../../../base/byte_pool.ts";
 import { BatchView } from "../../../../data/batch_view.ts";
 import { tombstoneName } from "../../../../data/tombstone.ts";
+import { mirrorStop } from "../../../../mirror/stops.ts";
 import { bufferOf } from "../../../connection/node_buffer.ts";
+import { damageWords } from "../damaged_batch.ts";
 import type { SourceOptions } from "../definition.ts";
-import { fetchPartitions } from "../fetch_request.ts";
+import { fetchStored } from "../fetch_request.ts";
 import { FetchedRecords } from "../fetched_records.ts";
 import {
   kafkaMirrorHeldBytesMax,
@@ -21,7 +23,8 @@ export interface PartitionPlace {
   readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
-  readonly leader: Leader;
+  /** The producer keeps it current. */
+  leader: Leader;
 }
 
 export interface StoredMessage {
@@ -158,23 +161,22 @@ export class PartitionLog {
         leaderEpoch: leader.epoch,
         position,
       };
-      const answerFor = await fetchPartitions(
-        await this.#client.connectionTo(leader.address),
-        {
-          waitMs: 0,
-          bytesMax: kafkaPartitionFetchBytes,
-          partitions: [asked],
-        },
+      const answer = await fetchStored(
+        this.#client,
+        leader.address,
+        asked,
+        kafkaPartitionFetchBytes,
       );
-      // A broker that throttles answers without partitions, and delays the next request.
-      const answer = answerFor(asked);
-      if (!answer) continue;
-      if (answer.kind === "failed") throw answer.error;
+      if (answer.kind === "damaged") {
+        throw mirrorStop(
+          `${damageWords(topic, partition, offset, answer.nextOffset)}. ` +
+            'Make an intact replica the leader, or delete the topic and run "conveyor recopy"',
+        );
+      }
       if (answer.kind === "missing") {
         throw new ProtocolError("OFFSET_OUT_OF_RANGE");
       }
       if (answer.kind === "nothing") {
-        if (answer.endOffset >= to) return;
         throw new ProtocolError("OFFSET_NOT_AVAILABLE");
       }
       for (records.load(answer, position); records.hasNext;) {

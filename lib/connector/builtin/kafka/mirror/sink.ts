@@ -9,6 +9,7 @@ import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { Throttle } from "../throttle.ts";
 import { withTokens } from "../with_tokens.ts";
+import { LastRecords } from "./last_records.ts";
 import { KafkaTarget, type Reports } from "./target.ts";
 
 /** Imported by URL, so that a mirror of JSON does not load them. */
@@ -61,5 +62,9 @@ async function modeWarnings(registry: Registry): Promise<readonly string[]> {
 }
 
 function reportsOf(stage: StageContext): Reports {
-  return { warnings: new ValueWarnings(stage), slowTopics: new Set() };
+  return {
+    warnings: new ValueWarnings(stage),
+    slowTopics: new Set(),
+    lastRecords: new LastRecords(),
+  };
 }

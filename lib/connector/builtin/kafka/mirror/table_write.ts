@@ -293,8 +293,11 @@ export class TableWrite implements TableWriter {
       ]!;
   }
 
-  #hasPassed({ origin, position }: Partition): boolean {
-    return origin === this.#origin && position > this.#position;
+  #hasPassed({ origin, position, log }: Partition): boolean {
+    if (origin !== this.#origin || position < this.#position) return false;
+    const { batch, index } = this.#changes;
+    return position > this.#position ||
+      this.#target.reports.lastRecords.isLast(log.place, batch, index);
   }
 
   #occasion(op: DebeziumOp): Occasion {

@@ -26,10 +26,11 @@ import { settingsOf } from "../topic_checks.ts";
 import { hasId, TopicClient } from "../topic_client.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import {
-  coordinatorOf,
+  checkTransactionalId,
   FencedProducer,
   RefusedMessage,
 } from "./fenced_producer.ts";
+import type { LastRecords } from "./last_records.ts";
 import { outdatesMessages } from "./migration.ts";
 import { checksumOf } from "./stamp.ts";
 import { TableWrite } from "./table_write.ts";
@@ -49,6 +50,7 @@ export interface Reports {
   readonly warnings: ValueWarnings;
   /** The topics for which the log has said that omitted values are read back. */
   readonly slowTopics: Set<string>;
+  readonly lastRecords: LastRecords;
 }
 
 export class KafkaTarget implements MirrorTarget, Mirror {
@@ -81,7 +83,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
   }
 
   async check(source: SourceTables | undefined): Promise<string[] | undefined> {
-    await coordinatorOf(this);
+    await checkTransactionalId(this);
     return source?.tables.filter(({ mayOmit }) => mayOmit).map(fullIdentity);
   }
 
@@ -107,9 +109,9 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     if (nowMs >= this.#renewalMs) {
       this.topics.clear();
       this.#renewalMs = nowMs + kafkaMirrorProducerAgeMs;
-      this.producer = await FencedProducer.start(this, this.closing.signal)
-        .catch((error) => Promise.reject(brokerFault(options, error)));
+      this.producer = await FencedProducer.start(this);
     }
+    this.producer.changes = changes;
     await apply().catch((error) => {
       if (error instanceof RefusedMessage) {
         throw changes.moveTo(error.record).refusal(error.message);

@@ -58,7 +58,10 @@ export async function openTopic(
   table: TableName,
 ): Promise<MirrorTopic | undefined> {
   const name = topicName(options, table);
-  const found = await client.find(true, name);
+  // A topic that is missing stops the mirror, so no broker may know it.
+  const found = await client.find(true, name) ??
+    (await client.preferNewer(name, () => true) &&
+      await client.find(true, name));
   if (!found) return undefined;
   requireRight(name, found.rights, "Write");
   requireRight(name, found.rights, "Read");
@@ -139,14 +142,17 @@ export async function requestTopic(
     name,
     configs: [{ name: "cleanup.policy", value: "compact" }],
   };
-  const { topics } = await client.askAny((connection) =>
-    createTopics(connection, { topics: [topic], isTrial })
-  );
-  const { errorCode, errorMessage } = topics[0]!;
-  if (errorCode === 0) return;
-  const error = new ProtocolError(errorCode, errorMessage);
-  if (error.apiId === "TOPIC_ALREADY_EXISTS") return;
-  if (error.canRetry) throw error;
+  const error = await client.patiently(async () => {
+    const { topics } = await createTopics(await client.controller(), {
+      topics: [topic],
+      isTrial,
+    });
+    const { errorCode, errorMessage } = topics[0]!;
+    const error = errorCode !== 0 && new ProtocolError(errorCode, errorMessage);
+    if (error && error.canRetry) throw error;
+    return error;
+  });
+  if (!error || error.apiId === "TOPIC_ALREADY_EXISTS") return;
   throw mirrorStop(
     `Cannot create the topic ${quote(name)} for table ${tableLabel(table)}: ${
       wordsOf(error)

@@ -96,6 +96,14 @@ export class ProtocolError extends Error {
   }
 }
 
+/** Throws the error of an answer. */
+export function succeeded<
+  Answer extends { errorCode: number; errorMessage?: string },
+>(answer: Answer): Answer {
+  if (answer.errorCode === 0) return answer;
+  throw new ProtocolError(answer.errorCode, answer.errorMessage);
+}
+
 /** A request got no answer. */
 export class Silence extends Error {
   constructor(readonly how: "closed" | "late", readonly requestBytes: number) {

@@ -14,6 +14,7 @@ export interface Receiver {
 export interface SocketParts {
   readonly address: string;
   readonly tls: TopicOptions["tls"];
+  readonly verifiesName: boolean;
   readonly receiver: Receiver;
   /** Closes the socket, also while it connects. */
   readonly closing: AbortSignal;
@@ -64,13 +65,14 @@ async function openPlain(
 async function openSecure(
   host: string,
   port: number,
-  { tls, receiver, closing, ended }: SocketParts,
+  { tls, verifiesName, receiver, closing, ended }: SocketParts,
 ): Promise<Write> {
   const { connect } = await import("node:tls");
   const { isIP } = await import("node:net");
   closing.throwIfAborted();
   const name = isIP(host) ? {} : { servername: host };
-  const socket = connect({ host, port, ...tls, ...name });
+  const check = verifiesName ? {} : { checkServerIdentity: () => undefined };
+  const socket = connect({ host, port, ...tls, ...name, ...check });
   closing.addEventListener("abort", () => socket.destroy());
   socket.setNoDelay().setKeepAlive(true, kafkaKeepAliveMs);
   await new Promise((resolve, reject) =>
@@ -101,6 +103,8 @@ function explained(cause: Error): Error {
     ? "TLS handshake failed. Check that the broker uses TLS at this port."
     : /fatal alert: \w*(Certificate|UnknownCA)/.test(cause.message)
     ? 'The broker needs a client certificate that it trusts. Check "cert" and "key" of "tls".'
+    : /does not match certificate|NotValidForName/.test(cause.message)
+    ? 'The certificate of the broker lacks its name. If "ca" of "tls" signs only this cluster, set verify_hostname: false.'
     : undefined;
   return advice ? new WrongSetup(advice, { cause }) : cause;
 }

@@ -24,6 +24,8 @@ Deno.test("kafka refuses options that do not fit together", () => {
     [kafkaSource, { msk_iam }, 'needs "tls"'],
     [kafkaSink, { oauth, oauth_extensions: { auth: "x" } }, 'found "auth"'],
     [kafkaSink, { topic: "{{kind}}" }, 'found "{{kind}}"'],
+    [kafkaSink, { tls: {}, verify_hostname: false }, 'needs "ca"'],
+    [kafkaSink, { mirror: true, idempotent: false }, "a mirror does not use"],
     [kafkaSink, { topic: 7 }, "found 7"],
     [kafkaSink, { topic: "{{key}}", mirror: true }, "only placeholders"],
     [

@@ -20,7 +20,7 @@ Deno.test("produce() asks for the acks of all in-sync replicas, in each version"
     };
     await produce(connection as unknown as BrokerConnection, {
       options: { compression: "none" },
-      identity: { producerId: 1n, producerEpoch: 0 },
+      timeoutMs: 0,
       messages: {} as Messages,
       chunks: [],
     });

@@ -41,3 +41,34 @@ Deno.test("kafka says that a broker needs a client certificate, and connects wit
   using known = clientWith({ ca, ...identity("client") });
   assertEquals((await known.connectionTo(address)).isOpen, true);
 });
+
+Deno.test("kafka checks only the authority with verify_hostname: false", async () => {
+  await using server = createServer(
+    identity("server"),
+    (socket) =>
+      socket.on("error", () => {}).once("data", () => socket.write(noVersions)),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  // The certificate names only "localhost".
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const clientWith = (ca: string, verify_hostname: boolean) =>
+    new TopicClient(
+      optionsOf(kafkaSource, {
+        brokers: [address],
+        topic: "orders",
+        tls: { ca: pem(ca) },
+        verify_hostname,
+      }),
+    );
+
+  using strict = clientWith("ca.pem", true);
+  await assertRejects(
+    () => strict.find(),
+    ConveyorError,
+    "set verify_hostname: false",
+  );
+  using foreign = clientWith("address.pem", false);
+  await assertRejects(() => foreign.connectionTo(address), Error, "failed");
+  using lenient = clientWith("ca.pem", false);
+  assertEquals((await lenient.connectionTo(address)).isOpen, true);
+});
