@@ -50,29 +50,31 @@ export async function requireSupport(
 ): Promise<void> {
   const stages: NonNullable<typeof config.stages> =
     Array.isArray(config?.stages) ? config.stages : [];
-  const letterSink = config?.deadLetter?.connector;
-  const isHosted = config?.buffer || letterSink ||
-    stages.some((stage) =>
-      stage?.connector || stage?.function || stage?.dedupe
-    );
-  if (!isHosted) return;
-  const isLater = stages.some((stage) => {
-    const { hosts, every, secrets } = stage?.function ?? {};
-    return stage?.dedupe || every || hosts?.length ||
-      Object.keys(secrets ?? {}).length;
-  });
+  const has = (test: (stage: typeof stages[number]) => unknown): boolean =>
+    stages.some((stage) => stage && test(stage));
+  const needs: readonly [isUsed: unknown, level: number, what: string][] = [
+    [has((it) => it.replacesBy?.length), 5, 'a stage that has "replaces_by"'],
+    [has((it) => it.routers?.length), 4, 'a stage that has "routers"'],
+    [config?.deadLetter?.connector, 4, "a connector for dead letters"],
+    [
+      has(({ dedupe, function: code }) =>
+        dedupe || code?.every || code?.hosts?.length ||
+        Object.keys(code?.secrets ?? {}).length
+      ),
+      3,
+      "dedupe, or a function with hosts, every or secrets",
+    ],
+    [
+      config?.buffer || has((it) => it.connector || it.function),
+      2,
+      "a connector, a function or a buffer",
+    ],
+  ];
+  const [, needed, what] = needs.find(([isUsed]) => isUsed) ?? [];
+  if (needed === undefined) return;
   const { hostsStages, level } = await ask();
-  const isPlaced = stages.some((stage) => stage?.routers?.length);
-  if (
-    isPlaced || letterSink ? level >= 4 : isLater ? level >= 3 : hostsStages
-  ) return;
-  const what = isPlaced
-    ? 'a stage that has "routers"'
-    : letterSink
-    ? "a connector for dead letters"
-    : isLater
-    ? "dedupe, or a function with hosts, every or secrets"
-    : "a connector, a function or a buffer";
+  // A router of level 2 does not say its level.
+  if (Math.max(level, hostsStages ? 2 : 0) >= needed) return;
   throw new ConveyorError(
     Code.FailedPrecondition,
     `Cannot apply a pipeline with ${what}: the router must be updated to this version`,

@@ -30,6 +30,7 @@ const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.router.FunctionConfig.rate",
   ".conveyor.router.FunctionConfig.secrets",
   ".conveyor.router.Stage.routers",
+  ".conveyor.router.Stage.replacesBy",
 ]);
 
 /** The modules of proto/messages by name, one for each `.proto` of `root`. */

@@ -29,21 +29,31 @@ export function fieldsOf(
         form,
       );
     case "Stage": {
-      if (!isMapping(form) || typeof form.lookup !== "string") return form;
-      const { lookup, ...rest } = form;
-      return { ...rest, lookup_service: lookup };
+      if (!isMapping(form)) return form;
+      const stage = withList(withList(form, "replaces_by"), "replacesBy");
+      const { lookup, ...rest } = stage;
+      return typeof lookup === "string"
+        ? { ...rest, lookup_service: lookup }
+        : stage;
     }
     case "ConnectorConfig":
       return connectorFields(form, path, faults);
     case "DedupeConfig":
-      return isMapping(form) && typeof form.key === "string"
-        ? { ...form, key: [form.key] }
-        : form;
+      return isMapping(form) ? withList(form, "key") : form;
     case "FunctionConfig":
       return functionFields(form, path, faults, read);
     default:
       return form;
   }
+}
+
+/** A text in place of a list is its only item. */
+function withList(
+  form: Readonly<Record<string, unknown>>,
+  name: string,
+): Readonly<Record<string, unknown>> {
+  const value = form[name];
+  return typeof value === "string" ? { ...form, [name]: [value] } : form;
 }
 
 function connectorFields(form: unknown, path: string, faults: Faults): unknown {

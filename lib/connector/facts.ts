@@ -107,10 +107,11 @@ interface SinkFacts {
   readonly keyScope?: string | undefined;
   /** What harm an old record can do there. The text follows the name of the stage. */
   readonly overwrites?: string | undefined;
-  /** True if a write of a router that has lost its lease cannot end up behind those of the next owner. */
-  readonly stopsLateWrites?: boolean;
-  /** True if a record never replaces another one there. A late write is then only a repeat. */
-  readonly onlyAppends?: boolean;
+  /**
+   * The parts by which a record replaces an earlier one there, such as `json.id`. None if a late write does no harm,
+   * because the target appends or refuses it. Undefined if that is unknown, or only `noteTargetKey` can say it.
+   */
+  readonly replacesBy?: readonly string[] | undefined;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;
   /**

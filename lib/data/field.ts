@@ -16,6 +16,8 @@ import { type JsonParts, type JsonSource, scanJson } from "./json_scan.ts";
  */
 export interface RecordField {
   (batch: BatchView, i: number): unknown;
+  /** Its name in options. A field that a connector has made has none. */
+  readonly part?: string;
   /** For `json.PATH`, the names of the path. With them a sink can copy the value as bytes. */
   readonly jsonPath?: readonly string[];
 }
@@ -25,7 +27,9 @@ export const { rawJSON, isRawJSON } = JSON as unknown as {
   isRawJSON(value: unknown): value is { readonly rawJSON: string };
 };
 
-const plainFields = new Map<string, RecordField>([
+type ReadField = (batch: BatchView, i: number) => unknown;
+
+const plainReads = new Map<string, ReadField>([
   ["json", payloadJson],
   ["text", (batch, i) => textOf("payload", batch, batch.payloads, i)],
   ["key", (batch, i) => textOf("key", batch, batch.keys, i)],
@@ -39,17 +43,26 @@ const plainFields = new Map<string, RecordField>([
   ["ingestion_time", (batch, i) => timeText(batch.ingestionTime(i))],
 ]);
 
+const plainFields = new Map<string, RecordField>(
+  plainReads.entries().map((
+    [part, read],
+  ) => [part, Object.assign(read, { part })]),
+);
+
 /** All names but `json.PATH` and `metadata.NAME`. */
 export const plainFieldNames: readonly string[] = [...plainFields.keys()];
 
 export function fieldNamed(name: string): RecordField | undefined {
   const [, part, rest] = /^(json|metadata)\.(.+)$/.exec(name) ?? [];
   if (rest === undefined) return plainFields.get(name);
-  if (part === "metadata") return (batch, i) => member(batch.metadata(i), rest);
+  if (part === "metadata") {
+    const read: ReadField = (batch, i) => member(batch.metadata(i), rest);
+    return Object.assign(read, { part: name });
+  }
   const jsonPath = rest.split(".");
-  const field: RecordField = (batch, i) =>
+  const read: ReadField = (batch, i) =>
     jsonPath.reduce(member, payloadJson(batch, i));
-  return Object.assign(field, { jsonPath });
+  return Object.assign(read, { part: name, jsonPath });
 }
 
 /** The value of a field as text: a string as it is, and anything else as JSON. */

@@ -2,12 +2,14 @@
 import type { BatchPolicy, Stage } from "../../proto/messages/router.ts";
 import { codecNamed } from "../../proto/schema.ts";
 import { isMirror, mirrorBatch } from "../mirror/options.ts";
+import { writerSuffix } from "../records/pipeline/buffer_stages.ts";
 import {
   compilePipeline,
   type PipelineResult,
   withStages,
 } from "../records/pipeline/pipeline.ts";
-import type { CompiledStage } from "../records/pipeline/types.ts";
+import { replacesNothing } from "../records/pipeline/stage_settings.ts";
+import type { CompiledStage, TargetKey } from "../records/pipeline/types.ts";
 import { mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
@@ -23,10 +25,10 @@ export function compileWithFacts(
   if (result.kind === "invalid") return result;
   const pipeline = withStages(result.pipeline, (stage) => {
     const planned = stages[stage.index]!, { facts } = planned;
+    const targetKey = targetKeyOf(stage, planned);
     return {
       ...stage,
-      ...fearsLateWrites(stage, planned) && { fearsLateWrites: true },
-      ...facts.onlyAppends && { onlyAppends: true },
+      ...targetKey && { targetKey },
       ...facts.keysFrom && { keysByContent: true },
       ...facts.overwrites && { overwrites: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
@@ -48,25 +50,34 @@ export function runnable({ running }: Plan): PipelineResult {
   }
   if (compiled.kind === "invalid") return compiled;
   const stopping = mirrorStages(running);
-  const pipeline = withStages(
-    compiled.pipeline,
-    (stage) =>
-      stopping.has(stage.id)
-        ? { ...stage, stopsAtFailure: true, fearsLateWrites: false }
-        : stage,
-  );
+  const hasWriter = compiled.pipeline.stages.some(({ targetKey }) => targetKey);
+  const pipeline = withStages(compiled.pipeline, (stage) => {
+    if (stopping.has(stage.id)) {
+      return { ...stage, stopsAtFailure: true, targetKey: undefined };
+    }
+    // A buffer passes a late write on if it has forgotten the first copy.
+    const passesOn = hasWriter && stage.id.endsWith(writerSuffix);
+    return passesOn ? { ...stage, targetKey: guessedKey } : stage;
+  });
   return { kind: "valid", pipeline };
 }
 
+/** A target of which nothing is known may replace a record by the next one with its key. */
+const guessedKey: TargetKey = { parts: ["key"], from: "guess" };
+
 /** A mirror orders its rows by their versions, and consumers that pull drop repeats. */
-function fearsLateWrites(
+function targetKeyOf(
   stage: CompiledStage,
-  { options, facts }: PlannedStage,
-): boolean {
-  const { hosted } = stage.selector;
-  if (hosted?.kind === "function") return hosted.network !== undefined;
-  return stage.kind === "sink" && stage.delivery !== "pull" &&
-    !isMirror(options) && !facts.stopsLateWrites;
+  { config, options, facts: { replacesBy } }: PlannedStage,
+): TargetKey | undefined {
+  const { hosted } = stage.selector, { replacesBy: parts = [] } = config;
+  if (isMirror(options) || parts.includes(replacesNothing)) return undefined;
+  if (parts.length > 0) return { parts, from: "stage" };
+  const writes = hosted?.kind === "function"
+    ? hosted.network !== undefined && stage.kind === "transform"
+    : stage.kind === "sink" && stage.delivery !== "pull";
+  if (!writes || replacesBy?.length === 0) return undefined;
+  return replacesBy ? { parts: replacesBy, from: "connector" } : guessedKey;
 }
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */

@@ -20,6 +20,8 @@ const laterReferencesLevel = 3;
 export const placementLevel = 4;
 /** The level from which routers know `dead_letter.connector`. */
 const letterSinkLevel = 4;
+/** The level from which routers know `replaces_by`. */
+const replacesByLevel = 5;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
@@ -33,6 +35,7 @@ function stageLevel({ config: stage, spec }: PlannedStage): number {
   return Math.max(
     isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
     stage.routers?.length ? placementLevel : 0,
+    stage.replacesBy?.length ? replacesByLevel : 0,
     valueLevel(optionsIn(stage), spec?.options.type),
   );
 }

@@ -42,7 +42,7 @@ export const handoverMs = 2_000;
 export const tenureLookMs = 50;
 /** Time for the cluster to store the holder of a partition. Then the router tries again. */
 export const tenureWriteMs = 3_000;
-/** Time between two checks of all tenures for records to read again. */
+/** Time between two checks of all tenures for repairs that are due. */
 export const tenuresLookMs = 200;
 /** Time between two searches for shares that name this router although it no longer uses them. */
 export const leftSharesLookMs = 3_000;
@@ -50,12 +50,20 @@ export const leftSharesLookMs = 3_000;
 export const timedOutShare = 0.5;
 /** The share of a stage's timeout that a connector's write may take. Then its server counts as unavailable. */
 export const writeTimeoutShare = 0.8;
-/** After a reread for a call without an answer, this many of its waits pass before the next. Calls in between are reported. */
-export const rereadPauseWaits = 4;
-/** Time that a target gets to apply a write without an answer, once it takes records again. Then they are read again. */
-export const unansweredWriteMs = 3_000;
-/** Earlier holders of a partition that the cluster remembers. A late write of another one becomes a gap. */
-export const rereadsMax = 4;
+/** Least time that a target gets to apply a write without an answer, if the stage's `attempt_timeout` is shorter. */
+export const lateWriteMsMin = 3_000;
+/** The first records of a new owner whose keys can have been in flight at the old one. Later keys are not watched. */
+export const suspectRecordsMax = 250_000;
+/** Keys and records that a router keeps for repairs. With more, it reads the records from the source again. */
+export const watchedBytesMax = 64 * 1024 * 1024;
+/** Bytes that each such key and record counts beside its own. */
+export const watchedKeyBytes = 100;
+/** Time that a router keeps a partition of another owner, to repair from memory. Then the owner reads again. */
+export const keepShareMs = 90_000;
+/** Pause after a repair that has failed. */
+export const rereadPauseMs = 5_000;
+/** Lost holders of a partition, and groups of calls without an answer, that the cluster remembers. Older ones are merged. */
+export const doubtsMax = 4;
 /** Size of a cursor that the cluster keeps for each of them. With a larger one, the source counts as unable to go back. */
 export const rereadCursorBytesMax = 200 * 1024;
 /** Time to collect changes before a node checks again what to pull. */

@@ -28,7 +28,7 @@ import { DedupeFiles } from "./hosted/dedupe_files.ts";
 import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
-import { ReplicatedLateWrites } from "./hosted/late_writes.ts";
+import { lateWritesOf, targetKeyOf } from "./hosted/late_writes.ts";
 import { feedOf, feedsOnlyMirrors } from "./hosted/mirror_copies.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import type { ConnectorHost } from "./hosted/remote_driver.ts";
@@ -109,6 +109,7 @@ export async function startRecords(
       committed: (...partition) => state.position(...partition),
       commit: (positions) => pulls.commit(positions),
     },
+    targetKeyOf: (pipelineId, stage) => targetKeyOf(state, pipelineId, stage),
     random: systemRandom,
     release: releaseBytes,
     // A router without ports sends no messages, and has no flag for their size.
@@ -128,7 +129,7 @@ export async function startRecords(
       intake: flow,
       leaseMs: options.leaseMs,
       dataDir: options.dataDir,
-      lateWrites: new ReplicatedLateWrites({
+      lateWrites: lateWritesOf({
         ...targets.host,
         replicated,
         flow,

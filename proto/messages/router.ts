@@ -192,6 +192,12 @@ export interface Stage {
    */
   routers?: number[] | undefined;
   /**
+   * The parts by which its target replaces an earlier record, such as
+   * "json.id", or "nothing" if it only appends or reads. Files can write one
+   * part without a list. Empty: what the connector knows, or the key.
+   */
+  replacesBy?: string[] | undefined;
+  /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */

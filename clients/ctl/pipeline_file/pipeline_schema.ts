@@ -63,16 +63,20 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
     required: type.fields.filter(isRequired).map(({ name }) => fieldName(name)),
     additionalProperties: false,
   };
+  const texts = { type: ["array", "string"], items: { type: "string" } };
   const orText = { ...long, type: ["object", "string"] };
   switch (type.name) {
     case "PipelineConfig":
       return { ...long, required: ["id"] };
     case "Edge":
       return { ...orText, pattern: "->" };
+    case "Stage":
+      properties["replaces_by"] = orNull(texts);
+      patternProperties["^replacesBy$"] = orNull(texts);
+      return long;
     case "DedupeConfig": {
-      const key = { type: ["array", "string"], items: { type: "string" } };
       const required = ["key", "within"];
-      return { ...long, properties: { ...properties, key }, required };
+      return { ...long, properties: { ...properties, key: texts }, required };
     }
     case "LookupConfig":
       return orText;

@@ -7,7 +7,11 @@ import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import { onBeat } from "../../base/scheduler.ts";
+import {
+  onBeat,
+  type Scheduler,
+  systemScheduler,
+} from "../../base/scheduler.ts";
 import type { CursorSource, CursorStart } from "../kit/cursor_record.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {
@@ -21,6 +25,7 @@ import {
   cursorNumbers,
   cursorSaveMs,
   cursorSavesPerSecond,
+  cursorSaveWaitMs,
 } from "./limits.ts";
 
 export interface CursorReadParts {
@@ -31,6 +36,12 @@ export interface CursorReadParts {
   readonly partition: number;
   /** Above all numbers that the router knows. */
   readonly position: bigint;
+  /** The last read of the partition in this thread. It has ended. */
+  readonly earlier?: CursorRead | undefined;
+  /** A cursor before the stored one. The read begins there, and stores no cursor. */
+  readonly from?: string | undefined;
+  /** @default that of the system */
+  readonly scheduler?: Scheduler;
 }
 
 /** The reads of this thread whose cursors are moving. They share the rate of saves. */
@@ -50,6 +61,8 @@ export class CursorRead {
   readonly #before: SavedCursor | undefined;
   #isReserved = false;
   #saving: Promise<void> | undefined;
+  /** Set while the cluster stores no cursor. Resolves when it does again. */
+  #slowSave: PromiseWithResolvers<void> | undefined;
   #skipsPause = false;
   #wake: () => void = () => {};
 
@@ -63,13 +76,16 @@ export class CursorRead {
     this.#parts = parts;
     this.#ending.signal.onabort = () => this.#finishing.abort();
     this.#before = before;
-    this.ledger = new CursorLedger(saved.cursor, first);
+    this.ledger = new CursorLedger(parts.from ?? saved.cursor, first);
     this.#saved = { ...saved, reserved: first + cursorNumbers };
   }
 
-  /** Loads the stored cursor. */
-  static async start(parts: CursorReadParts): Promise<CursorRead> {
+  /** Loads the stored cursor. If no other read has followed the earlier one, its last cursor is stored first. */
+  static async start(
+    { earlier, ...parts }: CursorReadParts,
+  ): Promise<CursorRead> {
     const { store, sourceId, partition } = parts;
+    if (earlier && earlier.#isUnsaved) await earlier.#save();
     const latest = await store.load(sourceId, partition);
     const epoch = await store.epoch(sourceId, partition);
     const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
@@ -80,6 +96,11 @@ export class CursorRead {
   /** True if an operator has ever reset the partition. */
   get wasReset(): boolean {
     return this.#saved.epoch > 0;
+  }
+
+  /** The cursor that the cluster has, as far as this read knows. */
+  get stored(): string | undefined {
+    return this.#saved.cursor;
   }
 
   /** True if the read takes no more records. */
@@ -102,13 +123,15 @@ export class CursorRead {
     if (pulling.aborted) return;
     pulling.addEventListener("abort", end);
     try {
-      const { cursor } = this.#saved;
+      const { cursor } = this.ledger;
       const items = source.read({ partition, cursor, signal });
       for await (const item of untilAborted(items, signal)) {
         const count = cursorsIn(item);
         const next = this.ledger.next + BigInt(count);
         if (signal.aborted || next > this.#saved.reserved) break;
         if (count > 0 && !this.#isReserved) await this.#reserve();
+        // A crash would repeat all records behind the stored cursor.
+        if (this.#slowSave) await abortable(this.#slowSave.promise, signal);
         if (signal.aborted) break;
         yield item;
         if (this.ledger.size <= cursorLagRecordsMax) continue;
@@ -189,32 +212,50 @@ export class CursorRead {
   }
 
   get #isUnsaved(): boolean {
-    return this.#isReserved && this.ledger.cursor !== this.#saved.cursor;
+    return this.#isReserved && this.#parts.from === undefined &&
+      this.ledger.cursor !== this.#saved.cursor;
   }
 
   async #keepSaving(): Promise<void> {
     const { signal } = this.#finishing;
+    const { scheduler = systemScheduler } = this.#parts;
     let hasFailed = false;
     savers++;
     while (this.#isUnsaved) {
       this.#skipsPause = false;
+      const cancel = scheduler.after(cursorSaveWaitMs, () => this.#holdReads());
       try {
-        await this.#save(this.ledger.cursor!);
+        await this.#save();
+        this.#releaseReads();
       } catch (error) {
         if (!hasFailed) this.#parts.report(error);
         hasFailed = true;
         if (signal.aborted) break;
+        if (this.#isUnsaved) this.#holdReads();
+      } finally {
+        cancel();
       }
       const shareMs = savers * 1_000 / cursorSavesPerSecond;
       if (this.#skipsPause && shareMs <= cursorSaveMs) continue;
-      await pause(Math.max(cursorSaveMs, shareMs), signal, onBeat());
+      await pause(Math.max(cursorSaveMs, shareMs), signal, onBeat(scheduler));
     }
     savers--;
+    this.#releaseReads();
     this.#saving = undefined;
   }
 
-  async #save(cursor: string): Promise<void> {
+  #holdReads(): void {
+    this.#slowSave ??= Promise.withResolvers();
+  }
+
+  #releaseReads(): void {
+    this.#slowSave?.resolve();
+    this.#slowSave = undefined;
+  }
+
+  async #save(): Promise<void> {
     const { source, store, sourceId, partition } = this.#parts;
+    const cursor = this.ledger.cursor!;
     const saved = { ...this.#saved, cursor };
     if (!await advanceCursor(store, sourceId, partition, saved)) {
       this.#isReserved = false;

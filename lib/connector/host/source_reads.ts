@@ -23,6 +23,7 @@ import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import { offeredBytesMax } from "./limits.ts";
 import { ReadLag } from "./read_lag.ts";
+import { rereadEvents } from "./reread_events.ts";
 import type { OfRead, Sharing } from "./worker_calls.ts";
 
 export interface SourceParts extends Admission {
@@ -39,6 +40,8 @@ export class SourceReads {
   readonly #source: Reader | Listener;
   readonly #parts: SourceParts;
   readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
+  /** The last read of each partition. It can have a cursor that the cluster could not store. */
+  readonly #latest: Map<number, CursorRead> = new Map();
   /** The steps of `atEnd`, by their reads. */
   readonly #lastSteps: Map<number, () => Promise<void>> = new Map();
   /** The latest read of a listener. Undefined until its port is open. */
@@ -102,8 +105,11 @@ export class SourceReads {
     const { store, gaps, log } = this.#parts;
     const report = (reason: unknown): void =>
       log.warn("Cannot save the cursor of a source", { reason });
-    const read = await CursorRead.start({ ...request, source, store, report });
+    const { partition, from } = request, earlier = this.#latest.get(partition);
+    const parts = { ...request, source, store, report, earlier };
+    const read = await CursorRead.start(parts);
     if (signal.aborted) return;
+    this.#latest.set(partition, read);
     this.#reads.set(request.read, read);
     const atEnd: ReadStart["atEnd"] = (step) => {
       if (!read.isEnding) this.#lastSteps.set(request.read, step);
@@ -115,7 +121,10 @@ export class SourceReads {
       atEnd,
     };
     const gated = {
-      read: (at: ReadStart) => gatedEvents(source, { ...at, ...more }, gaps),
+      read: (at: ReadStart) =>
+        from === undefined
+          ? gatedEvents(source, { ...at, ...more }, gaps)
+          : rereadEvents(source, { ...at, ...more }, read.stored),
     };
     const noteForLag = this.lag.watch(request.partition, read);
     let isFirst = true;

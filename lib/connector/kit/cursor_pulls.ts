@@ -37,13 +37,15 @@ export class CursorPulls implements NumberedSource {
       throw invalidArgument("partitions", rule, [...partitions]);
     }
     const [partition = 0] = partitions;
-    await this.#reads.get(partition)?.close();
+    const earlier = this.#reads.get(partition);
+    await earlier?.close();
     const position = positions.get(partition) ?? 0n;
     const read = await CursorRead.start({
       ...this.#parts,
       sourceId,
       partition,
       position,
+      earlier,
     });
     if (signal.aborted) return;
     // Another pull can have started during the load. Its acks would reach the new read.

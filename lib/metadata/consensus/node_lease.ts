@@ -77,6 +77,8 @@ class Term implements Lease {
 }
 
 export class NodeLease {
+  /** Leases that have run out. */
+  losses = 0;
   readonly #parts: NodeLeaseParts;
   readonly #closing = new AbortController();
   /** Of the latest registration. */
@@ -242,6 +244,7 @@ export class NodeLease {
       "Lease ended: this router writes no pulled records until it reaches the cluster",
       { leaseMs: ttlMs },
     );
+    this.losses++;
     this.#longMs = 2 * ttlMs;
     this.#isBusyUntilMs = this.#parts.clock.monotonicMs() + longNodeLeaseForMs;
     this.#end();

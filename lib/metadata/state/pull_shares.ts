@@ -40,18 +40,20 @@ export interface PullShare {
   readonly of: number;
 }
 
-/** The shares that a node owns. `services` are the replicas of all sources. */
+/** The shares that a node owns or `keeps`. `services` are the replicas of all sources. */
 export function ownedShares(
   services: readonly RegisteredService[],
   nodes: NodesView,
   nodeId: number,
+  keeps: (sourceId: string, partition: number) => boolean = () => false,
 ): PullShare[] {
   const sources = Map.groupBy(services, sourceIdFor);
   return [...sources].flatMap(([sourceId, replicas]) => {
     const of = Math.max(...replicas.map(sharesOf));
     return Array.from({ length: of }, (_, partition) => partition)
       .filter((partition) =>
-        nodes.pullOwner(sourceId, partition)?.nodeId === nodeId
+        nodes.pullOwner(sourceId, partition)?.nodeId === nodeId ||
+        keeps(sourceId, partition)
       )
       .map((partition) => ({
         sourceId,

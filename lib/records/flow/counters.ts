@@ -37,6 +37,8 @@ export class StageCounters {
   /** The filtered records that no edge or rule took. */
   unrouted = 0;
   dropped = 0;
+  /** Records that the stage has sent again, although its target may have them. */
+  repeated = 0;
   /** Records that a lookup passed on without an answer. */
   missed = 0;
   /** Answered calls, and their total duration. */

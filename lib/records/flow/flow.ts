@@ -7,6 +7,8 @@
  */
 import { AckTracker } from "./acks/ack_tracker.ts";
 import { Budget, pressureLevel } from "./acks/budget.ts";
+import type { Fence } from "./acks/fence.ts";
+import type { WatchedStage } from "./acks/watch.ts";
 import { CallHold } from "./call_hold.ts";
 import { CallLedger } from "./call_ledger.ts";
 import type { InboundBatch } from "./acks/inbound_batch.ts";
@@ -26,6 +28,8 @@ import { type FlowOptions, resolveFlowOptions } from "./flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { OffsetCommitter } from "./acks/offset_committer.ts";
 import { Pipelines } from "./pipelines/pipelines.ts";
+import { type WriterBehind, writersBehind } from "./pipelines/repair_routes.ts";
+import { repair } from "./admission/repairer.ts";
 import type { CreditAnswer } from "./admission/credits.ts";
 import { heldPartitions } from "./admission/held_partitions.ts";
 import { type Handover, Receiver } from "./admission/receiver.ts";
@@ -218,6 +222,23 @@ export class Flow implements AsyncDisposable {
   withdraw(): void {
     this.#pipelines.withdraw();
     this.#flushAcks();
+  }
+
+  /** The stages at which a late write with records of this source could replace newer ones. */
+  writersOf(sourceId: string): readonly WriterBehind[] {
+    const source = {
+      sourceId,
+      pipelineId: "",
+      entries: [],
+      entriesVersion: -1,
+    };
+    return this.#pipelines.entriesFor(source)
+      .flatMap(({ run, stage }) => writersBehind(run, stage));
+  }
+
+  /** Writes the kept records of a stage once more. Resolves with false if they must be tried again. */
+  repair(fence: Fence, stage: WatchedStage): Promise<boolean> {
+    return repair(this.#context, this.#pipelines, fence, stage);
   }
 
   /** The status of a pipeline. Undefined if it does not run here. */

@@ -1,6 +1,7 @@
 /** The state and the ports that all parts of a flow share. */
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import type { Goal } from "../pipeline/replay_routes.ts";
+import type { CompiledStage } from "../pipeline/types.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
@@ -64,6 +65,11 @@ export interface FlowPorts {
   readonly messageBytesMax?: number;
   /** True if a condition that uses a text as another value is no filter, as in `once`. @default false */
   readonly isStrict?: boolean;
+  /** The parts by which the target of a stage replaces records, if more is known than its `targetKey` says. */
+  readonly targetKeyOf?: (
+    pipelineId: string,
+    stage: CompiledStage,
+  ) => readonly string[] | undefined;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
   /** Undefined if tracing is off. */

@@ -53,6 +53,12 @@ const stageMetrics: readonly (readonly [
     ({ dropped }) => dropped,
   ],
   [
+    "repeated_total",
+    "counter",
+    "Records that a stage sent again although its target may have them: after a call without an answer, or in a repair.",
+    ({ repeated }) => repeated,
+  ],
+  [
     "condition_failures_total",
     "counter",
     "Conditions behind a stage that failed on a record and counted as false.",

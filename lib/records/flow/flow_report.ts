@@ -22,6 +22,7 @@ export interface StageReport {
   readonly filtered: number;
   readonly unrouted: number;
   readonly dropped: number;
+  readonly repeated: number;
   readonly missed: number;
   readonly conditionFailures: number;
   /** Why the first condition failed. Undefined if none failed. */
@@ -66,6 +67,7 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
     filtered,
     unrouted: counters.unrouted,
     dropped,
+    repeated: counters.repeated,
     missed: counters.missed,
     conditionFailures: (before?.conditionFailures ?? 0) +
       stage.conditionFailures,

@@ -2,6 +2,7 @@
  * The kind, service and settings of a stage, with defaults filled in. A setting that has no effect
  * on this kind of stage is an error, because its author expects an effect.
  */
+import { fieldNamed } from "../../data/field.ts";
 import { parallelismMax } from "../limits.ts";
 import { serviceLabelsMax } from "../../metadata/limits.ts";
 import type { ServiceSelector, Stage } from "../../../proto/messages/router.ts";
@@ -124,6 +125,7 @@ function checkFit(
       `must not be set on a ${kind} stage`,
     );
   }
+  checkReplacesBy(stage, kind, `${path}.replaces_by`, faults);
   const { routers = [] } = stage;
   if (routers.length > 0 && !stage.connector && !stage.function) {
     faults.addDescription(
@@ -147,6 +149,26 @@ function checkFit(
       `${path}.service_selector.labels["${deliveryLabel}"]`,
       `must not be set on a ${kind} stage: only the records of a sink stage can be pulled`,
     );
+  }
+}
+
+/** The value of `replaces_by` for a target that only appends or reads. */
+export const replacesNothing = "nothing";
+
+function checkReplacesBy(
+  { replacesBy: parts = [], dedupe }: Stage,
+  kind: CompiledStage["kind"],
+  path: string,
+  faults: Faults,
+): void {
+  if (parts.length === 0) return;
+  if (dedupe || kind !== "sink" && kind !== "transform") {
+    const what = dedupe ? "dedupe" : kind;
+    faults.addDescription(path, `must not be set on a ${what} stage`);
+  } else if (parts.join() !== replacesNothing && !parts.every(fieldNamed)) {
+    const rule =
+      `must be ${replacesNothing}, or parts of a record, such as key or json.id`;
+    faults.add(path, rule, parts);
   }
 }
 

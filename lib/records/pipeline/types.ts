@@ -43,13 +43,18 @@ export interface StageSettings {
   readonly stopsAtFailure?: boolean;
   /** True for a sink that replaces rows by a field. A late record could overwrite a newer one there. */
   readonly overwrites?: boolean;
-  /** True if a call that arrives late can leave an old record as the last one at the target. */
-  readonly fearsLateWrites?: boolean;
-  /** True for a sink at which that old record replaces no other. */
-  readonly onlyAppends?: boolean;
+  /** Undefined if a call that arrives late can replace no newer record at the target. */
+  readonly targetKey?: TargetKey | undefined;
   /** True for a sink that each router opens without waiting for a record. */
   readonly worksBetweenWrites?: boolean;
   readonly routes: StageRoutes;
+}
+
+/** The parts of a record by which a target replaces an earlier one, such as `key` or `json.id`. */
+export interface TargetKey {
+  readonly parts: readonly string[];
+  /** Who says so: `replaces_by` of the stage, the options of its connector, or nobody. */
+  readonly from: "stage" | "connector" | "guess";
 }
 
 /** A stage where records enter the pipeline. */

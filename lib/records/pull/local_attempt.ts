@@ -11,7 +11,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import type { BudgetLimits } from "../flow/acks/budget.ts";
-import type { InboundBatch } from "../flow/acks/inbound_batch.ts";
+import type { InboundBatch, Repair } from "../flow/acks/inbound_batch.ts";
 import { rejectionMessage } from "../flow/acks/rejection.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
@@ -36,6 +36,8 @@ export interface LocalPull {
   /** The committed offset of the partition. The read sees every commit that was answered. */
   readonly offset: (signal: AbortSignal) => Promise<bigint | undefined>;
   readonly until?: ReadRequest["until"];
+  readonly from?: ReadRequest["from"];
+  readonly repair?: Repair;
 }
 
 export class LocalAttempt implements Attempt, SourceListener {
@@ -52,6 +54,8 @@ export class LocalAttempt implements Attempt, SourceListener {
   readonly #reading = new AbortController();
   #read: LocalRead | undefined;
   #failure: ConveyorError | undefined;
+  /** Acks that wait at the fence. */
+  #held = 0;
   #wakeBatch: () => void = () => {};
   #wakeEnd: () => void = () => {};
 
@@ -81,6 +85,7 @@ export class LocalAttempt implements Attempt, SourceListener {
         batchRecords: 1,
         window,
         fence: target.tenure?.fence,
+        repair: local.repair,
       },
     });
   }
@@ -99,7 +104,7 @@ export class LocalAttempt implements Attempt, SourceListener {
         if (asConveyorError(error).code !== Code.OutOfRange) throw error;
         this.#stop(error);
       });
-      while (this.#session.inFlight > 0) {
+      while (this.#session.inFlight + this.#held > 0) {
         const acked = new Promise<void>((resolve) => this.#wakeEnd = resolve);
         await abortable(acked, closing);
       }
@@ -119,8 +124,15 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { borders, count, refused } = batch.freshRanges();
     if (refused !== undefined) this.#refused(rejectionMessage(refused));
     this.settled += count;
-    this.#read!.settle({ first: batch.ids.sequence(0), borders });
-    this.#wakeEnd();
+    const first = batch.ids.sequence(0), { fence } = this.#session;
+    const send = (): void => {
+      this.#held--;
+      this.#read!.settle({ first, borders });
+      this.#wakeEnd();
+    };
+    this.#held++;
+    if (fence) fence.whenStored(send);
+    else send();
   }
 
   granted(): void {}
@@ -184,12 +196,14 @@ export class LocalAttempt implements Attempt, SourceListener {
 
   async #request(signal: AbortSignal): Promise<ReadRequest> {
     const { sourceId, partition = 0, inFlightMax } = this.#target;
-    const { source: { messageBytesMax }, bounds, offset, until } = this.#local;
+    const { source: { messageBytesMax }, bounds, offset, until, from } =
+      this.#local;
     const next = (await offset(signal) ?? -1n) + 1n;
     return {
       sourceId,
       partition,
       until,
+      from,
       position: freshPosition(this.#target, this.#intake, this.#session, next),
       batchRecords: Math.min(
         batchRecordsWaiting,

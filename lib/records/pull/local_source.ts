@@ -49,6 +49,8 @@ export interface ReadRequest {
   readonly heldBytesMax: number;
   /** With "now", the read ends when it has sent what the source has. */
   readonly until?: "now" | undefined;
+  /** A cursor before the stored one. The read begins there, stores no cursor, and may end at the stored one. */
+  readonly from?: string | undefined;
 }
 
 export interface SentBatch {

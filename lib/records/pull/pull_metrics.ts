@@ -18,3 +18,21 @@ export function* pullMetrics(
     pulls.filter(({ trouble }) => trouble !== undefined).length,
   );
 }
+
+export function* leaseMetrics(
+  losses: number,
+  takeovers: number,
+): Generator<Metric, void, void> {
+  yield single(
+    "conveyor_leases_lost_total",
+    "counter",
+    "Leases of this router that ended because it could not renew them.",
+    losses,
+  );
+  yield single(
+    "conveyor_partitions_taken_over_total",
+    "counter",
+    "Partitions that this router took from a router that had lost its lease, as in a crash.",
+    takeovers,
+  );
+}

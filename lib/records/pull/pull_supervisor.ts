@@ -22,12 +22,17 @@ import { codeName, type Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
 import { pullBeginMs, pullLeaveMs, pullLookMs } from "../limits.ts";
+import { localPull, reread } from "./local_pulls.ts";
 import type { LocalSource } from "./local_source.ts";
-import { pullMetrics } from "./pull_metrics.ts";
+import { leaseMetrics, pullMetrics } from "./pull_metrics.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
+import type { Reread } from "./repairs.ts";
+import type { Share } from "./stored_share.ts";
 import type { TenureParts } from "./tenure.ts";
 import { Tenures } from "./tenures.ts";
+
+export type LateWrites = Pick<TenureParts, "mayRepair" | "placeOf" | "report">;
 
 export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly replicated: ReplicatedState;
@@ -37,7 +42,7 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly leaseMs?: number;
   readonly dataDir?: string;
   readonly intake: PullPorts["intake"] & TenureParts["intake"];
-  readonly lateWrites: TenureParts["lateWrites"];
+  readonly lateWrites: LateWrites;
   readonly beforeRead?: TenureParts["beforeRead"];
   readonly clock: Clock;
   /** Limits of the node. */
@@ -73,6 +78,8 @@ export class PullSupervisor {
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
     this.#tenures = new Tenures({
       ...parts,
+      ...parts.lateWrites,
+      reread: (share, read) => this.#reread(share, read),
       lease: () => this.#lease?.current,
       owns: (share) => this.#owns(share),
       changed: () => this.changed(),
@@ -167,8 +174,9 @@ export class PullSupervisor {
     return troubles;
   }
 
-  metrics(): Iterable<Metric> {
-    return pullMetrics([...this.#pulls.values()]);
+  *metrics(): Iterable<Metric> {
+    yield* pullMetrics([...this.#pulls.values()]);
+    yield* leaseMetrics(this.#lease?.losses ?? 0, this.#tenures.takeovers);
   }
 
   #look(): void {
@@ -189,18 +197,24 @@ export class PullSupervisor {
       this.#pulledHere.delete(id);
     }
     const reachable = lease ? sources.filter(({ endpoint }) => endpoint) : [];
-    const shares = ownedShares(reachable, state.nodes, nodeId).filter((
-      { sourceId },
-    ) => this.#parts.mayPull?.(sourceId) ?? true);
+    const kept = this.#tenures.sharesIn("keeping");
+    const keeps = (sourceId: string, partition: number): boolean =>
+      kept.some((it) => it.sourceId === sourceId && it.partition === partition);
+    const shares = ownedShares(reachable, state.nodes, nodeId, keeps)
+      .filter(({ sourceId }) => this.#parts.mayPull?.(sourceId) ?? true);
     this.#unfenced = new Set(
-      shares.filter(isUnfenced).map(({ sourceId }) => sourceId),
+      [
+        ...shares.filter(isUnfenced),
+        // The next owner has not started, and will start behind these offsets.
+        ...this.#tenures.sharesIn("keeping", "draining"),
+      ].map(({ sourceId }) => sourceId),
     );
     const wanted = new Map([
       ...shares.map((share) =>
         [keyOf(share), () => this.#pullService(share, lease!)] as const
       ),
       ...locals.flatMap((source) =>
-        this.partitionsOf(source).map((partition) =>
+        this.partitionsOf(source, keeps).map((partition) =>
           [
             `${source.key}/${partition}`,
             () => this.#pullLocal(source, partition, lease),
@@ -216,15 +230,20 @@ export class PullSupervisor {
     }
   }
 
-  /** The partitions of a local source that this node pulls. */
-  partitionsOf({ sourceId, partitions }: LocalSource): readonly number[] {
+  /** The partitions of a local source that this node owns or `keeps`. */
+  partitionsOf(
+    { sourceId, partitions }: LocalSource,
+    keeps: (sourceId: string, partition: number) => boolean = () => false,
+  ): readonly number[] {
     if (partitions === "local") return [this.#parts.nodeId % 2 ** 32];
     if (this.#parts.mayPull?.(sourceId) === false) return [];
     return Array.from(
       { length: this.#lease?.held ? partitions : 0 },
       (_, at) => at,
     )
-      .filter((partition) => this.#owns({ sourceId, partition }));
+      .filter((partition) =>
+        this.#owns({ sourceId, partition }) || keeps(sourceId, partition)
+      );
   }
 
   #pullService(
@@ -248,14 +267,7 @@ export class PullSupervisor {
     lease: Lease | undefined,
   ): SourcePull {
     const { sourceId, url } = source;
-    const { replicated, flow } = this.#parts;
-    const local = {
-      source,
-      bounds: resolveFlowOptions(flow).bounds,
-      offset: async (signal: AbortSignal) =>
-        (await replicated.upToDate(signal)).position(sourceId, partition)
-          ?.offset,
-    };
+    const local = localPull(this.#parts, source, partition);
     const pull = this.#begin(
       {
         sourceId,
@@ -272,6 +284,20 @@ export class PullSupervisor {
     return pull;
   }
 
+  #reread(share: Share, read: Reread): Promise<void> {
+    const target = {
+      ...share,
+      consumerId: this.#consumerOf(share.partition),
+      inFlightMax: this.#windowRecords,
+    };
+    return reread(this.#parts, target, read);
+  }
+
+  #consumerOf(partition: number | undefined): string {
+    const consumer = `conveyor-${this.#parts.clusterId}`;
+    return partition === undefined ? consumer : `${consumer}/${partition}`;
+  }
+
   #begin(
     target: Omit<PullTarget, "consumerId" | "inFlightMax">,
     shares: number,
@@ -279,7 +305,6 @@ export class PullSupervisor {
   ): SourcePull {
     const { sourceId, partition } = target;
     this.#pulledHere.add(sourceId);
-    const consumer = `conveyor-${this.#parts.clusterId}`;
     // The cursor must first pass the records in flight. Under new numbers they would arrive twice.
     const earlier = [...target.renumbers ? this.#stopping : []].filter((
       { target: other },
@@ -290,9 +315,7 @@ export class PullSupervisor {
       {
         ...target,
         tenure,
-        consumerId: partition === undefined
-          ? consumer
-          : `${consumer}/${partition}`,
+        consumerId: this.#consumerOf(partition),
         inFlightMax: Math.max(1, Math.floor(this.#windowRecords / shares)),
       },
       this.#ports,

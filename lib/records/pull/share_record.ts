@@ -1,9 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * What the cluster keeps about one share of a source: the lease that holds it, and the places from which it may have
- * to be read again. It is stored as JSON, and later versions must read this form.
+ * What the cluster keeps about one share of a source: the lease that holds it, and the doubts about its writes. It is
+ * stored as JSON, and later versions must read this form. A router of ad00571 sets the cursor back for each doubt with
+ * `waitMs`, and ignores the fields after it.
  */
-import { rereadsMax } from "../limits.ts";
+import { doubtsMax } from "../limits.ts";
 
 /** A stored cursor of a source. After an operator's reset, the partition has another epoch. */
 export interface Place {
@@ -12,14 +13,20 @@ export interface Place {
   readonly epoch: number;
 }
 
-/** A holder whose writes may arrive after later ones. */
+/** Writes that may arrive after newer ones. */
 export interface Doubt {
-  /** If a holder doubts its own calls, this is the id of no lease. */
+  /** A lease that was lost. With a slash, it is no lease, but names calls that got no answer. */
   readonly leaseId: string;
-  /** Before all records that the holder had in flight. */
+  /** Before all records of these writes. */
   readonly from: Place;
-  /** The time after which the owner reads again, or reports that it cannot. Undefined while there is no reason to. */
+  /** The time after which the owner repairs. Undefined if no repair is due, but the router of the lease may still report. */
   readonly waitMs?: number | undefined;
+  /** The names of the writers. Undefined for all. */
+  readonly stages?: readonly string[] | undefined;
+  /** True until a record with a key is settled. A new owner then sees all records that a repair needs. */
+  readonly isFresh?: boolean | undefined;
+  /** Rises when another call joins the doubt, so that its wait begins again. */
+  readonly revision?: number | undefined;
 }
 
 export interface ShareRecord {
@@ -31,24 +38,40 @@ export interface ShareRecord {
 
 export const freeShare: ShareRecord = { doubts: [] };
 
-/** `lost` describes the earlier holder, if there still is one. */
+/** Differs when the wait of a doubt must begin again. */
+export function waitKey({ leaseId, waitMs, stages, revision }: Doubt): string {
+  return JSON.stringify([leaseId, waitMs, stages, revision]);
+}
+
+export function doubtIn(
+  record: ShareRecord | undefined,
+  id: string,
+): Doubt | undefined {
+  return record?.doubts.find(({ leaseId }) => leaseId === id);
+}
+
+/** `lost` describes the writes of the earlier holder, if there still is one. */
 export function claimed(
   record: ShareRecord,
   leaseId: string,
-  lost: Omit<Doubt, "leaseId">,
+  lost: Pick<Doubt, "from" | "waitMs">,
 ): ShareRecord {
-  const { holder, doubts } = record;
-  return {
-    holder: leaseId,
-    doubts: holder === undefined || holder === leaseId
-      ? doubts
-      : added(doubts, { ...lost, leaseId: holder }),
-  };
+  const { holder } = record, isFresh = lost.waitMs !== undefined;
+  const { doubts } = holder === undefined
+    ? record
+    : withDoubt(record, { leaseId: holder, ...lost, isFresh });
+  return { holder: leaseId, doubts };
 }
 
-/** The record after a call of its holder has overtaken a call without an answer. */
+/** Adds a doubt, or replaces the one with its id. */
 export function withDoubt(record: ShareRecord, doubt: Doubt): ShareRecord {
-  return { ...record, doubts: added(record.doubts, doubt) };
+  const at = record.doubts.findIndex(({ leaseId }) =>
+    leaseId === doubt.leaseId
+  );
+  const doubts = at < 0
+    ? bounded([...record.doubts, doubt])
+    : record.doubts.with(at, doubt);
+  return { ...record, doubts };
 }
 
 /** The record after all calls of a lease have ended, and none of them can be late. */
@@ -62,53 +85,24 @@ export function withoutLease(
   return others.length === doubts.length ? record : { holder, doubts: others };
 }
 
-/**
- * The record after all calls of a lease have ended, and one of them can be late. `from` is the present place. It
- * counts only if no other holder has followed. Returns undefined if there is no cursor to read from.
- */
-export function withLateWrite(
-  { holder, doubts }: ShareRecord,
-  { leaseId, from, waitMs }: Doubt,
-): ShareRecord | undefined {
-  if (holder === leaseId) {
-    if (from.cursor === undefined) return undefined;
-    return { doubts: added(doubts, { leaseId, from, waitMs }) };
-  }
-  const at = doubts.findIndex((doubt) => doubt.leaseId === leaseId);
-  if (doubts[at]?.from.cursor === undefined) return undefined;
-  return { holder, doubts: doubts.with(at, { ...doubts[at]!, waitMs }) };
+/** The record after a repair. A doubt that has changed meanwhile needs another one. */
+export function repaired(record: ShareRecord, done: Doubt): ShareRecord {
+  const { leaseId, from } = done, stored = doubtIn(record, leaseId);
+  if (!stored || waitKey(stored) !== waitKey(done)) return record;
+  return leaseId.includes("/")
+    ? withoutLease(record, leaseId)
+    : withDoubt(record, { leaseId, from });
 }
 
-/** The record after the cursor has gone back for a doubt. The doubt stays, because its router may still report. */
-export function reread(record: ShareRecord, done: Doubt): ShareRecord {
-  const at = record.doubts.findIndex(({ leaseId }) => leaseId === done.leaseId);
-  const { from } = done;
-  return {
-    ...record,
-    doubts: record.doubts.map((doubt, n) => {
-      if (n === at && doubt.waitMs === done.waitMs) {
-        return { leaseId: doubt.leaseId, from };
-      }
-      // After a reset by an operator, the cursor has not gone back.
-      const isLater = n > at && doubt.from.epoch === from.epoch;
-      return isLater ? { ...doubt, from } : doubt;
-    }),
-  };
-}
-
-/** At the limit, a doubt without a reason goes first. The oldest of the others covers the second oldest. */
-function added(doubts: readonly Doubt[], doubt: Doubt): readonly Doubt[] {
-  const at = doubts.findIndex(({ leaseId }) => leaseId === doubt.leaseId);
-  // A lease can hold a share several times. A doubt of its earlier tenure may still wait.
-  const waitMs = doubts[at]?.waitMs;
-  if (waitMs !== undefined) {
-    return doubts.with(at, {
-      ...doubts[at]!,
-      waitMs: Math.max(waitMs, doubt.waitMs ?? 0),
-    });
-  }
-  const all = [...doubts.filter((_, n) => n !== at), doubt];
-  if (all.length <= rereadsMax) return all;
-  const idle = all.slice(0, -1).findIndex((each) => each.waitMs === undefined);
-  return all.toSpliced(idle < 0 ? 1 : idle, 1);
+/** At the limit, a doubt without a repair goes. If there is none, one reread covers the two oldest. */
+function bounded(doubts: readonly Doubt[]): readonly Doubt[] {
+  if (doubts.length <= doubtsMax) return doubts;
+  const idle = doubts.slice(0, -1).findIndex((it) => it.waitMs === undefined);
+  if (idle >= 0) return doubts.toSpliced(idle, 1);
+  const [first, second] = doubts as [Doubt, Doubt];
+  return doubts.toSpliced(0, 2, {
+    leaseId: `${second.leaseId}/and earlier`,
+    from: first.from,
+    waitMs: Math.max(first.waitMs!, second.waitMs!),
+  });
 }

@@ -16,7 +16,7 @@ import type { Fence } from "../flow/acks/fence.ts";
 import type { Flow } from "../flow/flow.ts";
 import { pullBackoffMs, pullBackoffMsMax, pullBeginMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
-import { systemRandom } from "../../base/random.ts";
+import { type Random, systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
 import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
@@ -68,6 +68,8 @@ export interface PullPorts {
   readonly channels: Pick<ChannelPool, "call" | "stream" | "messageBytesMax">;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;
+  /** @default that of the system */
+  readonly random?: Random;
 }
 
 /** The pull of one share. */
@@ -148,8 +150,9 @@ export class SourcePull {
       const waits = this.target.waitsAtLargeRecord &&
         this.#trouble?.code === Code.OutOfRange;
       this.#failures = settled > 0 && !waits ? 1 : this.#failures + 1;
-      const ms = backoffMs(this.#policy, this.#failures, systemRandom);
-      await pause(ms, signal, this.#ports.scheduler);
+      const { scheduler, random = systemRandom } = this.#ports;
+      const ms = backoffMs(this.#policy, this.#failures, random);
+      await pause(ms, signal, scheduler);
     }
   }
 

@@ -1,60 +1,33 @@
 /**
  * The time in which this router holds one share of a source, under one lease. It claims the share when the earlier
- * holder has released it or has lost its lease. It releases the share when its records are settled or withdrawn, and
- * their calls have ended. A router without others stores no holder and withdraws nothing.
+ * holder has released it or has lost its lease. It releases the share when its calls have ended. `tenure_step.ts`
+ * decides, and this file carries that out.
  */
-import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { pause } from "../../base/pause.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { Fence, type Writer } from "../flow/acks/fence.ts";
+import type { Fence } from "../flow/acks/fence.ts";
 import type { Flow } from "../flow/flow.ts";
-import {
-  handoverMs,
-  pullBeginMs,
-  tenureLookMs,
-  tenuresLookMs,
-  tenureWriteMs,
-  unansweredWriteMs,
-} from "../limits.ts";
-import { DoubtTimes } from "./doubt_times.ts";
-import {
-  claimed,
-  type Doubt,
-  type Place,
-  reread,
-  type ShareRecord,
-  withDoubt,
-  withLateWrite,
-  withoutLease,
-} from "./share_record.ts";
+import { tenureLookMs, tenureWriteMs } from "../limits.ts";
+import { Doubts, type DoubtsParts } from "./doubts.ts";
+import { Repairs, type RepairsParts } from "./repairs.ts";
+import { claimed, type ShareRecord } from "./share_record.ts";
 import type { SourcePull } from "./source_pull.ts";
 import { type Share, shareKey, StoredShare } from "./stored_share.ts";
+import {
+  nextPhase,
+  type Phase,
+  type TenureFacts,
+  type TenureState,
+  workOf,
+} from "./tenure_step.ts";
 
-/** What the router does about writes that may have arrived late. */
-export interface LateWrites {
-  /** The stored cursor, as this router knows it. */
-  placeOf(share: Share): Place;
-  /** The time in which a target can still apply the write of a vanished holder. Undefined if that does no harm. */
-  waitAfterLoss(share: Share): number | undefined;
-  /** Sets the cursor back. No pull of the share runs. */
-  rewind(share: Share, place: Place): Promise<void>;
-  /**
-   * Reports a late write that no reread mends. It is `seen` if a call was still open when the share moved. A second
-   * report with the same id stores no second gap.
-   */
-  report(share: Share, id: string, write: "seen" | "possible"): Promise<void>;
-}
-
-export interface TenureParts {
+export interface TenureParts extends DoubtsParts, RepairsParts {
   readonly replicated: ReplicatedState;
-  readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly intake: Pick<Flow, "withdraw">;
-  readonly lateWrites: LateWrites;
+  readonly intake: Pick<Flow, "withdraw" | "writersOf" | "repair">;
   readonly owns: (share: Share) => boolean;
   /** Awaited between the claim of a share and its first read, when the previous holder has settled its records. */
   readonly beforeRead?:
@@ -62,6 +35,8 @@ export interface TenureParts {
     | undefined;
   /** Called when the pulls of a share must start again. */
   readonly changed: () => void;
+  /** Called when a share is taken from a router that has lost its lease. */
+  readonly tookOver: () => void;
   /** Aborts when the router stops, so that no tenure waits for records or calls. */
   readonly stopping: AbortSignal;
   /** Aborts when the router no longer waits for the cluster. */
@@ -74,24 +49,24 @@ const fenceLevel = 4;
 type Pull = Pick<SourcePull, "ended" | "drain" | "close">;
 
 export class Tenure {
-  readonly fence: Fence;
+  readonly share: Share;
+  readonly doubts: Doubts;
   /** Resolves when a pull may read. */
   ready: Promise<void>;
   /** Resolves when no record is left, with false if the router has stopped before it could release the share. */
   readonly ended: Promise<boolean>;
-  isOver = false;
-  readonly #share: Share;
   readonly #parts: TenureParts;
   readonly #stored: StoredShare;
+  readonly #repairs: Repairs;
   readonly #pulls: Set<Pull> = new Set();
-  readonly #over = Promise.withResolvers<void>();
-  /** True from the first attempt to claim the share, as an attempt can succeed without an answer. */
-  #mayHold = false;
-  /** True if an attempt to release the share has found this lease in its record. */
-  #wasNamed = false;
-  /** True while `ready` is pending. */
-  #isBusy = false;
-  readonly #doubts: DoubtTimes = new DoubtTimes(crypto.randomUUID());
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #ended = Promise.withResolvers<boolean>();
+  #state: TenureState;
+  #earlier: Tenure | undefined;
+  #isWriting = false;
+  #isRereading = false;
+  #isReleased = false;
+  #cancelLook: (() => void) | undefined;
 
   /** `earlier` is the last tenure of the share on this router. */
   constructor(
@@ -100,12 +75,27 @@ export class Tenure {
     parts: TenureParts,
     earlier?: Tenure,
   ) {
-    this.#share = share;
+    this.share = share;
     this.#parts = parts;
+    this.#earlier = earlier;
+    this.#state = { phase: "waiting", sinceMs: parts.clock.monotonicMs() };
     this.#stored = new StoredShare(parts.replicated, shareKey(share));
-    this.fence = new Fence(lease, (writer) => this.#overtaken(writer));
-    this.ready = this.#busy(this.#begin(earlier?.ended));
-    this.ended = this.#over.promise.then(() => this.#end());
+    this.doubts = new Doubts(share, lease, parts, () => this.#lookIn(0));
+    this.#repairs = new Repairs(share, this.doubts, parts, {
+      store: (change) => this.#update(change),
+      withoutPulls: (work) => this.#withoutPulls(work),
+    });
+    this.ready = this.#ready.promise;
+    this.ended = this.#ended.promise;
+    this.#lookIn(0);
+  }
+
+  get fence(): Fence {
+    return this.doubts.fence;
+  }
+
+  get phase(): Phase {
+    return this.#state.phase;
   }
 
   add(pull: Pull): void {
@@ -113,94 +103,74 @@ export class Tenure {
     void pull.ended.then(() => this.#pulls.delete(pull));
   }
 
-  /** Ends the tenure if it has lost its reason, and reads again if that is due. Called periodically. */
+  /** Takes the steps that are due. Called periodically. */
   look(): void {
-    if (this.isOver) return;
-    const { replicated, owns, stopping } = this.#parts;
-    const alone = isAlone(replicated);
-    const isUsed = this.#pulls.size > 0 || this.fence.records > 0;
-    const isOwn = alone || owns(this.#share);
-    if (!isUsed || !isOwn || this.fence.isClosed || stopping.aborted) {
-      this.isOver = true;
-      this.#restartPulls();
-      return this.#over.resolve();
+    let facts = this.#facts();
+    for (
+      let phase;
+      (phase = nextPhase(this.#state, facts)) !== this.phase;
+      facts = this.#facts()
+    ) {
+      const left = this.phase;
+      this.#state = { phase, sinceMs: facts.nowMs };
+      this.#enter(phase, left);
     }
-    if (this.#isBusy) return;
-    // The router was alone at the start.
-    if (!alone && !this.#holds) return void this.#busy(this.#claim());
-    if (this.#doubts.unstored) return void this.#busy(this.#storeOwnDoubt());
-    const due = this.#dueDoubt();
-    if (due === undefined) return;
-    if (due.from.cursor === undefined) void this.#busy(this.#report(due));
-    else this.ready = this.#busy(this.#reread(due));
-  }
-
-  get #holds(): boolean {
-    return this.#stored.record?.holder === this.fence.lease.id;
-  }
-
-  async #busy(work: Promise<unknown>): Promise<void> {
-    this.#isBusy = true;
-    await work;
-    this.#isBusy = false;
-  }
-
-  async #begin(earlier: Promise<unknown> | undefined): Promise<void> {
-    const { replicated, scheduler, stopping } = this.#parts;
-    await earlier;
-    if (isAlone(replicated)) return;
-    // A router that was alone until now must be the first to claim the shares that it pulls.
-    if (!this.#stored.record) await pause(pullBeginMs, stopping, scheduler);
-    while (!this.isOver && !this.#holds) {
-      await this.#claim();
-      if (!this.#holds) await this.#pause();
+    if (this.fence.isClosed && facts.hasRecords && !facts.isStopping) {
+      this.#parts.intake.withdraw();
     }
-    if (!this.isOver) await this.#parts.beforeRead?.(this.#share.sourceId);
+    const work = this.#isWriting ? undefined : workOf(this.#state, facts);
+    if (work === "claim") void this.#write(this.#claim());
+    if (work === "store doubts") void this.#write(this.#storeDoubts());
+    if (work === "release") void this.#write(this.#release());
+    if (work === "repair") this.#repairs.look(this.#stored.record);
+    if (!["reading", "keeping", "ended"].includes(this.phase)) {
+      this.#lookIn(tenureLookMs);
+    }
   }
 
-  /** Does nothing while another live router holds the share. */
-  async #claim(): Promise<void> {
-    const { replicated, lateWrites } = this.#parts, share = this.#share;
-    const isHeld = (holder: string | undefined): boolean =>
-      replicated.state.nodes.list().some(({ registrationId, expired }) =>
-        registrationId === holder && !expired
-      );
-    if (isHeld(this.#stored.record?.holder) || this.fence.isClosed) return;
-    this.#mayHold = true;
-    let lost: string | undefined;
-    const isDone = await this.#tried((signal) =>
-      this.#stored.update((record) => {
-        const keeps = isHeld(record.holder) || this.fence.isClosed;
-        lost = keeps ? undefined : record.holder;
-        return keeps ? record : claimed(record, this.fence.lease.id, {
-          from: lateWrites.placeOf(share),
-          waitMs: lateWrites.waitAfterLoss(share),
-        });
-      }, signal)
-    );
-    if (isDone && this.#holds) this.#warnOfUnfenced();
-    if (!isDone || lost === undefined) return;
-    log.info(
-      "Partition taken over from a router that lost its lease",
-      this.#fields,
-    );
+  #facts(): TenureFacts {
+    const { replicated, clock, owns, stopping, stopped } = this.#parts;
+    const { fence, doubts } = this, { record } = this.#stored;
+    if (this.#earlier?.phase === "ended") this.#earlier = undefined;
+    return {
+      nowMs: clock.monotonicMs(),
+      holder: record ? this.#holderOf(record) : "never",
+      isAlone: isAlone(replicated),
+      isOwner: isAlone(replicated) || owns(this.share),
+      hasEarlier: this.#earlier !== undefined,
+      hasPulls: this.#pulls.size > 0 || this.#isRereading,
+      hasRecords: fence.records > 0,
+      hasOpenCalls: fence.hasOpenCalls,
+      isFenceClosed: fence.isClosed,
+      isStopping: stopping.aborted,
+      hasUnstoredDoubt: doubts.isUnstored,
+      hasMemory: doubts.hasMemory,
+      isReleased: this.#isReleased || stopped.aborted,
+    };
   }
 
-  async #end(): Promise<boolean> {
-    const { replicated, clock, intake, stopping } = this.#parts;
-    const { fence } = this;
-    // The next owner does not wait for a share that nobody holds.
-    const wasAlone = !this.#mayHold && fence.records > 0;
-    if (wasAlone && !isAlone(replicated)) await this.#claim();
-    if (fence.records > 0 && !stopping.aborted) this.#warnOfUnfenced();
-    const untilMs = clock.monotonicMs() + handoverMs;
-    while (
-      (this.#pulls.size > 0 || fence.records > 0) && !fence.isClosed &&
-      clock.monotonicMs() < untilMs && !stopping.aborted
-    ) await this.#pause();
-    fence.close();
-    for (const pull of this.#pulls) void pull.close();
-    if (fence.records > 0 && !stopping.aborted) {
+  #holderOf({ holder }: ShareRecord): TenureFacts["holder"] {
+    if (holder === this.fence.lease.id) return "me";
+    const isLive = this.#parts.replicated.state.nodes.list()
+      .some((node) => node.registrationId === holder && !node.expired);
+    return isLive ? "other" : "nobody";
+  }
+
+  #enter(phase: Phase, left: Phase): void {
+    const { beforeRead, changed, stopping } = this.#parts, { fence } = this;
+    if (phase === "reading" && left === "waiting") {
+      this.#warnOfUnfenced();
+      this.doubts.watchFresh(this.#stored.record);
+      this.#ready.resolve(beforeRead?.(this.share.sourceId));
+    } else if (phase === "draining") {
+      if (fence.records > 0) this.#warnOfUnfenced();
+      void this.#drainPulls();
+    } else if (phase === "withdrawing") {
+      fence.close();
+      this.#repairs.close();
+      for (const pull of this.#pulls) void pull.close();
+      changed();
+      if (fence.records === 0 || stopping.aborted) return;
       log.info(
         "Records withdrawn: this router no longer holds their partition",
         {
@@ -208,154 +178,65 @@ export class Tenure {
           records: fence.records,
         },
       );
+    } else if (phase === "releasing") fence.giveUpCalls();
+    else if (phase === "ended") {
+      this.#cancelLook?.();
+      this.doubts.forget();
+      this.#ended.resolve(this.#isReleased);
     }
-    const withdrawWhile = async (holds: () => boolean): Promise<void> => {
-      while (holds() && !stopping.aborted) {
-        intake.withdraw();
-        if (holds()) await this.#pause();
-      }
-    };
-    await withdrawWhile(() => fence.hasOpenCalls);
-    // A record can also wait behind those of other partitions. Only the next tenure here must wait for it.
-    const released = this.#release();
-    await withdrawWhile(() => fence.records > 0);
-    return await released;
   }
 
-  async #release(): Promise<boolean> {
-    await this.ready;
-    if (!this.#mayHold && !this.#holds) return true;
-    const { stopped, scheduler } = this.#parts;
-    while (!await this.#tried((signal) => this.#storeRelease(signal))) {
-      await pause(tenuresLookMs, stopped, scheduler);
-      if (stopped.aborted) return false;
-    }
+  /** A write that has failed is tried again at the next periodic look. */
+  async #write(writing: Promise<boolean>): Promise<void> {
+    this.#isWriting = true;
+    const isDone = await writing;
+    this.#isWriting = false;
+    if (isDone) this.#lookIn(0);
+  }
+
+  /** Changes nothing if another router was faster. */
+  async #claim(): Promise<boolean> {
+    let lost: string | undefined;
+    const isDone = await this.#update((record) => {
+      const isFree = this.#holderOf(record) === "nobody" &&
+        !this.fence.isClosed;
+      lost = isFree ? record.holder : undefined;
+      return isFree
+        ? claimed(record, this.fence.lease.id, this.doubts.ofLostHolder())
+        : record;
+    });
+    if (!isDone || lost === undefined) return isDone;
+    this.#parts.tookOver();
+    log.info(
+      "Partition taken over from a router that lost its lease",
+      this.#fields,
+    );
     return true;
   }
 
-  async #storeRelease(signal: AbortSignal): Promise<void> {
-    const { lateWrites, owns, stopping } = this.#parts, share = this.#share;
-    const leaseId = this.fence.lease.id;
-    await this.#stored.update(async (stored) => {
-      const record = this.#withOwnDoubt(stored);
-      const isLeftOut = this.#doubts.unstored && record === stored;
-      const lateWrite = isLeftOut ? "unanswered" : this.fence.lateWrite;
-      const waitMs = lateWrite === "unanswered" ? unansweredWriteMs : 0;
-      // An attempt can succeed without an answer. A takeover would have left a doubt.
-      const isNamed = record.holder === leaseId ||
-        record.doubts.some((doubt) => doubt.leaseId === leaseId);
-      if (this.#wasNamed && !isNamed) return record;
-      this.#wasNamed = isNamed;
-      // No other router has written yet if this one still holds the share.
-      const isLate = record.holder === leaseId
-        ? lateWrite === "unanswered" && (stopping.aborted || !owns(share))
-        : lateWrite !== undefined;
-      if (!isLate) return withoutLease(record, leaseId);
-      const doubt = { leaseId, from: lateWrites.placeOf(share), waitMs };
-      const next = withLateWrite(record, doubt);
-      if (next) return next;
-      await lateWrites.report(share, leaseId, "seen");
-      return withoutLease(record, leaseId);
-    }, signal);
+  #storeDoubts(): Promise<boolean> {
+    return this.doubts.store((change) => this.#update(change));
   }
 
-  /** A router without others reads again only for a sink that is known to overwrite, as repeats do no harm there. */
-  #overtaken({ onlyAppends, overwrites, retry }: Writer): void {
-    const { replicated, lateWrites, clock } = this.#parts;
-    if (onlyAppends || isAlone(replicated) && !overwrites) return;
-    this.#doubts.overtaken(
-      lateWrites.placeOf(this.#share),
-      Math.max(retry.attemptTimeoutMs, unansweredWriteMs),
-      clock.monotonicMs(),
-    );
-    this.#parts.changed();
-  }
-
-  #storeOwnDoubt(): Promise<boolean> {
-    return this.#tried(async (signal) => {
-      await this.#stored.update((record) => this.#withOwnDoubt(record), signal);
-      if (this.#holds || isAlone(this.#parts.replicated)) this.#doubts.stored();
-    });
-  }
-
-  /** Adds nothing after a takeover, because the next holder may have set the cursor before the doubt's place. */
-  #withOwnDoubt(record: ShareRecord): ShareRecord {
-    const { unstored } = this.#doubts;
-    const holds = record.holder === this.fence.lease.id ||
-      isAlone(this.#parts.replicated);
-    return unstored && holds ? withDoubt(record, unstored) : record;
-  }
-
-  /** The wait begins when the target takes records again. A target that hangs has not applied the late write either. */
-  #dueDoubt(): Doubt | undefined {
-    const { clock, lateWrites } = this.#parts;
-    const isStuck = ({ cursor }: Place): boolean =>
-      this.fence.records > 0 && cursor !== undefined &&
-      lateWrites.placeOf(this.#share).cursor === cursor;
-    const { doubts = [] } = this.#stored.record ?? {};
-    return this.#doubts.due(doubts, isStuck, clock.monotonicMs());
-  }
-
-  async #reread(doubt: Doubt): Promise<void> {
-    const { lateWrites, clock } = this.#parts;
-    const ended = Array.from(this.#pulls, ({ ended }) => ended);
-    this.#restartPulls();
-    await Promise.all(ended);
-    if (this.isOver || this.fence.isClosed) return;
-    const change = (record: ShareRecord): ShareRecord => {
-      const next = reread(record, doubt);
-      // No router reports on an own doubt later.
-      return this.#doubts.isOwn(doubt)
-        ? withoutLease(next, doubt.leaseId)
-        : next;
-    };
-    await this.#tried(async (signal) => {
-      await lateWrites.rewind(this.#share, doubt.from);
-      await this.#stored.update(change, signal);
-      this.#doubts.done(doubt, clock.monotonicMs());
-    });
-    this.#doubts.wentBack(doubt.from);
-  }
-
-  #report(doubt: Doubt): Promise<boolean> {
-    const { lateWrites, clock } = this.#parts, { leaseId } = doubt;
-    return this.#tried(async (signal) => {
-      await lateWrites.report(this.#share, leaseId, "possible");
-      await this.#stored.update((each) => withoutLease(each, leaseId), signal);
-      this.#doubts.done(doubt, clock.monotonicMs());
-    });
-  }
-
-  /** A router of an earlier release stores no holder, so any share may come from it or go to it. */
-  #warnOfUnfenced(): void {
-    const { levelLowest } = this.#parts.replicated.metadata.levels;
-    if (levelLowest >= fenceLevel) return;
-    log.warn(
-      "Partition moves beside a router of an earlier release: old records can arrive after newer ones",
-      this.#fields,
-    );
-  }
-
-  #restartPulls(): void {
-    for (const pull of this.#pulls) void pull.drain();
-    this.#parts.changed();
+  async #release(): Promise<boolean> {
+    const isDone = await this.#update((record) => this.doubts.released(record));
+    return this.#isReleased = isDone;
   }
 
   /** False if the write has failed, as it does while the cluster has no majority. */
-  async #tried(
-    write: (signal: AbortSignal) => Promise<void>,
+  async #update(
+    change: (record: ShareRecord) => ShareRecord,
   ): Promise<boolean> {
-    const { scheduler, stopped } = this.#parts;
-    const late = new AbortController();
+    const { scheduler, stopped } = this.#parts, late = new AbortController();
     const cancel = scheduler.after(tenureWriteMs, () => late.abort());
     try {
-      await write(AbortSignal.any([late.signal, stopped]));
+      const signal = AbortSignal.any([late.signal, stopped]);
+      await this.#stored.update(change, signal);
       return true;
     } catch (error) {
-      const reason = messageOf(error);
       log.debug("Cannot store the holder of a partition", {
         ...this.#fields,
-        reason,
+        reason: messageOf(error),
       });
       return false;
     } finally {
@@ -363,11 +244,38 @@ export class Tenure {
     }
   }
 
-  #pause(): Promise<void> {
-    return pause(tenureLookMs, this.#parts.stopping, this.#parts.scheduler);
+  /** The pulls that start meanwhile wait for the end of `work`. */
+  #withoutPulls<T>(work: () => Promise<T>): Promise<T> {
+    this.#isRereading = true;
+    const done = this.#drainPulls().then(work)
+      .finally(() => this.#isRereading = false);
+    this.ready = done.then(() => {}, () => {});
+    return done;
+  }
+
+  #drainPulls(): Promise<unknown> {
+    this.#parts.changed();
+    return Promise.all(Array.from(this.#pulls, (pull) => pull.drain()));
+  }
+
+  #lookIn(ms: number): void {
+    if (this.phase === "ended") return;
+    this.#cancelLook?.();
+    this.#cancelLook = this.#parts.scheduler.after(ms, () => this.look());
+  }
+
+  /** A router of an earlier release stores no holder, so any share may come from it or go to it. */
+  #warnOfUnfenced(): void {
+    const { replicated } = this.#parts;
+    if (isAlone(replicated)) return;
+    if (replicated.metadata.levels.levelLowest >= fenceLevel) return;
+    log.warn(
+      "Partition moves beside a router of an earlier release: old records can arrive after newer ones",
+      this.#fields,
+    );
   }
 
   get #fields(): { source: string; partition: number } {
-    return { source: this.#share.sourceId, partition: this.#share.partition };
+    return { source: this.share.sourceId, partition: this.share.partition };
   }
 }

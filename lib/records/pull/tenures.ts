@@ -2,18 +2,27 @@
 import { onBeat } from "../../base/scheduler.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
-import { leftSharesLookMs, tenuresLookMs } from "../limits.ts";
+import { leftSharesLookMs, tenuresLookMs, watchedBytesMax } from "../limits.ts";
 import { LeftShares } from "./left_shares.ts";
 import { type Share, shareKey } from "./stored_share.ts";
 import { Tenure, type TenureParts } from "./tenure.ts";
+import type { Phase } from "./tenure_step.ts";
+
+const takesPulls: ReadonlySet<Phase> = new Set([
+  "waiting",
+  "reading",
+  "keeping",
+]);
 
 export interface TenuresParts
-  extends Omit<TenureParts, "stopping" | "stopped"> {
+  extends Omit<TenureParts, "stopping" | "stopped" | "room" | "tookOver"> {
   readonly lease: () => Lease | undefined;
   readonly dataDir?: string;
 }
 
 export class Tenures {
+  /** Shares that this router has taken from one that had lost its lease. */
+  takeovers = 0;
   readonly #parts: TenuresParts & TenureParts;
   /** By the key of their share. */
   readonly #latest: Map<string, Tenure> = new Map();
@@ -29,6 +38,8 @@ export class Tenures {
   constructor(parts: TenuresParts) {
     this.#parts = {
       ...parts,
+      room: { bytes: watchedBytesMax },
+      tookOver: () => this.takeovers++,
       stopping: this.#stopping.signal,
       stopped: this.#stopped.signal,
     };
@@ -48,7 +59,7 @@ export class Tenures {
   /** The running tenure of a share, or a new one. The caller must add a pull to it at once. */
   of(share: Share, lease: Lease): Tenure {
     const key = shareKey(share), earlier = this.#latest.get(key);
-    if (earlier?.isOver === false) return earlier;
+    if (earlier && takesPulls.has(earlier.phase)) return earlier;
     const tenure = new Tenure(share, lease, this.#parts, earlier);
     this.#latest.set(key, tenure);
     this.#unreleased.add(tenure);
@@ -60,7 +71,13 @@ export class Tenures {
   }
 
   look(): void {
-    for (const tenure of this.#latest.values()) tenure.look();
+    for (const tenure of this.#unreleased) tenure.look();
+  }
+
+  /** The shares whose tenures are in one of these phases. */
+  sharesIn(...phases: readonly Phase[]): Share[] {
+    return [...this.#unreleased].filter(({ phase }) => phases.includes(phase))
+      .map(({ share }) => share);
   }
 
   /** Closes all fences, and releases the shares if the cluster answers in time. Idempotent. */
@@ -79,7 +96,7 @@ export class Tenures {
     );
     this.#left.noteEnded(
       [...byLease].flatMap(([id, tenures]) =>
-        tenures.some(({ fence }) => fence.lateWrite) ? [] : [id]
+        tenures.some(({ doubts }) => doubts.hasOwn) ? [] : [id]
       ),
     );
   }

@@ -72,8 +72,7 @@ export class ReplicatedMemory implements StageMemory {
       const start = this.#keyOf(entryPrefix).slice(0, -"/".length);
       return digest(state.checkpoints.under(start).map(({ data }) => data));
     }
-    const entry = gapEntryIn(state, state.checkpoints.get(this.#keyOf(name)));
-    return entry && "note" in entry ? entry.note : undefined;
+    return noteIn(state, this.#stage, name);
   }
 
   async save(name: string, text: string): Promise<void> {
@@ -99,6 +98,20 @@ export class ReplicatedMemory implements StageMemory {
 
   #keyOf(name: string): string {
     if (name === typesName) return gapKey(this.#stage, `type-${this.#nodeId}`);
-    return gapKey(this.#stage, name === "note" ? name : `note-${name}`);
+    return noteKey(this.#stage, name);
   }
+}
+
+/** A text of a stage's memory, as this router knows it. */
+export function noteIn(
+  state: ReplicatedState["state"],
+  stage: StageName,
+  name: string,
+): string | undefined {
+  const entry = gapEntryIn(state, state.checkpoints.get(noteKey(stage, name)));
+  return entry && "note" in entry ? entry.note : undefined;
+}
+
+function noteKey(stage: StageName, name: string): string {
+  return gapKey(stage, name === "note" ? name : `note-${name}`);
 }

@@ -92,7 +92,7 @@ export const elasticsearchSink: Spec<ElasticsearchOptions> = {
     overwrites: id && on_conflict !== "nothing"
       ? 'replaces documents by "id", so a replayed record may overwrite a newer document'
       : undefined,
-    stopsLateWrites: !id || on_conflict === "nothing",
+    replacesBy: !id || on_conflict === "nothing" ? [] : [id.part!],
     keyScope: id || mirror ? undefined : `the index "${index}"`,
   }),
 };

@@ -329,7 +329,7 @@ function sinkFacts(options: FileSinkOptions): Facts {
       ? {}
       : bulkBatch(1_000, { ...options, format }),
     worksBetweenWrites: isParquet,
-    onlyAppends: true,
+    replacesBy: [],
   };
 }
 

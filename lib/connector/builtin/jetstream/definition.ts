@@ -88,7 +88,7 @@ export const bufferWriter: Spec<BufferOptions> = {
   facts: (options) => ({
     uses: uses(options),
     creates: `stream "${options.stream}"`,
-    onlyAppends: true,
+    replacesBy: [],
     batch: {
       maxRecords: 4 * bufferMessageRecords,
       maxBytes: 4 * bufferMessageBytes,

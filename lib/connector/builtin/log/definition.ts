@@ -26,7 +26,7 @@ export type LogOptions = ValueOf<typeof options>;
 export const logSink: Spec<LogOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  facts: () => ({ onlyAppends: true }),
+  facts: () => ({ replacesBy: [] }),
 };
 
 export const log: Connector = {

@@ -81,7 +81,7 @@ export const mysqlSink: Spec<SinkOptions> = {
     ...tableFacts(options, `the table "${options.table}"`),
     ...serverFacts(options),
     ...replaceFacts(options, options.url),
-    stopsLateWrites: true,
+    replacesBy: [],
     batch: { maxRecords: mysqlBatchRecords, maxBytes: mysqlBatchBytes },
     writes: { servers: [placeOf(options.url)], name: options.table },
   }),

@@ -176,7 +176,7 @@ export const natsSink: Spec<NatsSinkOptions> = {
     uses: withSchemaUses(options, { hosts: options.servers }),
     subjectStart: options.subject,
     writesMetadata: true,
-    onlyAppends: true,
+    replacesBy: [],
     keyScope: `the subject "${options.subject}"`,
   }),
 };

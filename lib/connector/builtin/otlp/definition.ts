@@ -105,7 +105,7 @@ export const otlpSink: Spec<OtlpSinkOptions> = {
   facts: ({ url }) => ({
     uses: { hosts: [hostOf(url)] },
     writes: urlPlace(url),
-    onlyAppends: true,
+    replacesBy: [],
     needsProtocol: "OTLP requests as protobuf or JSON",
   }),
 };

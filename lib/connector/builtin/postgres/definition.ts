@@ -246,7 +246,7 @@ export const postgresSink: Spec<SinkOptions> = {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
       ...replaceFacts(options, url),
       ...serverFacts(options),
-      stopsLateWrites: true,
+      replacesBy: [],
       ...!mirror && {
         batch: {
           maxRecords: postgresBatchRecords,

@@ -146,7 +146,7 @@ export const redisSink: Spec<RedisSinkOptions> = {
       writes: { servers: [serverOf(url, redisPort)], name: stream },
       subjectStart: stream,
       writesMetadata: fields === undefined,
-      onlyAppends: true,
+      replacesBy: [],
       keyScope: `the ${
         hasIdempotencyKey(fields) ? `stream "${stream}"` : keys
       }`,

@@ -182,7 +182,7 @@ export const s3Sink: Spec<S3SinkOptions> = {
     needsJson: needsJson(options.format),
     batch: bulkBatch(5_000, options),
     worksBetweenWrites: options.format === "parquet",
-    onlyAppends: true,
+    replacesBy: [],
     keyScope: `the objects of "${pipelineId}/${stageId}"`,
   }),
 };

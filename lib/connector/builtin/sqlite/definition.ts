@@ -80,7 +80,7 @@ export const sqliteSink: Spec<SinkOptions> = {
       `the table "${options.table}" of "${normalize(options.path)}"`,
     ),
     ...replaceFacts(options, resolve(options.path)),
-    stopsLateWrites: true,
+    replacesBy: [],
     ...fileFacts(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
   }),

@@ -21,7 +21,7 @@ export type StdoutOptions = ValueOf<typeof options>;
 export const stdoutSink: Spec<StdoutOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  facts: ({ format }) => ({ needsJson: needsJson(format), onlyAppends: true }),
+  facts: ({ format }) => ({ needsJson: needsJson(format), replacesBy: [] }),
   oneWorker: true,
 };
 

@@ -9,7 +9,11 @@ import { slotsAtFirst } from "../../limits.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { Budget } from "./budget.ts";
 import type { Fence } from "./fence.ts";
-import { type InboundBatch, Outcome } from "./inbound_batch.ts";
+import {
+  type BatchSender,
+  type InboundBatch,
+  Outcome,
+} from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
 import { Rejection } from "./rejection.ts";
 import { WatchedRecords, type Watcher } from "./watched_records.ts";
@@ -34,6 +38,8 @@ export class AckTracker implements EntryOwner {
   readonly raised: PartitionWindow[] = [];
   /** Number of records that were settled. */
   settled = 0;
+  /** Number of open batches of repairs. */
+  repairs = 0;
   readonly watched: WatchedRecords = new WatchedRecords();
   readonly #budget: Budget;
   #branches: Uint32Array = new Uint32Array(slotsAtFirst);
@@ -72,6 +78,7 @@ export class AckTracker implements EntryOwner {
     batch.order = this.#opened++;
     this.#batches[batch.number] = batch;
     if (batch.sender.fence) this.#fenced++;
+    if (batch.sender.repair) this.repairs++;
   }
 
   /** The slot that `take` or `join` uses next. */
@@ -102,6 +109,10 @@ export class AckTracker implements EntryOwner {
       place: this.#placeOf[slot]!,
       window: this.#windowOf[slot],
     };
+  }
+
+  senderOf(slot: number): BatchSender {
+    return this.#batches[this.#batchOf[slot]!]!.sender;
   }
 
   /** The slots of the records that arrived with a certain id. This checks every record in flight. */
@@ -194,7 +205,8 @@ export class AckTracker implements EntryOwner {
       }
       this.#marks[slot]! |= removedMark;
       slots.add(slot);
-      windows.add(this.#windowOf[slot]!);
+      const window = this.#windowOf[slot];
+      if (window) windows.add(window);
     }
     // If the partition comes back, a settled record must follow the withdrawn ones again.
     for (const window of windows) window.resumeAt((window.offset ?? -1n) + 1n);
@@ -264,6 +276,7 @@ export class AckTracker implements EntryOwner {
       if (batch.open > 0) continue;
       this.#batches[batch.number] = undefined;
       if (batch.sender.fence) this.#fenced--;
+      if (batch.sender.repair) this.repairs--;
       this.#freeNumbers.push(batch.number);
       batch.close();
     }

@@ -5,17 +5,18 @@
  */
 import type { Lease } from "../../../metadata/consensus/node_lease.ts";
 import { pullBeginMs } from "../../limits.ts";
-import type { CompiledStage } from "../../pipeline/types.ts";
+import type { KeyedRecord, Watch, Writer } from "./watch.ts";
 
-export type Writer = Pick<
-  CompiledStage,
-  "id" | "onlyAppends" | "overwrites" | "retry"
->;
+/** Records of one fence that can replace others at the target of a stage. */
+export interface Writes {
+  readonly writer: Writer;
+  readonly records: readonly KeyedRecord[];
+}
 
 /** A call with records of a fence. */
 export interface FencedCall {
-  /** The stage, if a late arrival of the call can put an old record behind a newer one. */
-  readonly writer: Writer | undefined;
+  /** Undefined if no record of this fence has a key at the target. */
+  readonly writesOf: (fence: Fence) => Writes | undefined;
   /** Ends a call that could wait forever. */
   readonly cancel: (() => void) | undefined;
 }
@@ -23,22 +24,28 @@ export interface FencedCall {
 /** After `unanswered`, such as a timeout, the target can still apply the call. */
 export type CallEnd = "answered" | "failed" | "unanswered";
 
+export interface FenceOwner {
+  /** The watch for a call that its target can apply until `waitMs` from now. */
+  watchFor(waitMs: number): Watch;
+  /** Acks wait until the cluster has stored a watch. */
+  acksWait(): void;
+}
+
 export class Fence {
   readonly lease: Lease;
   /** Records that have no outcome yet. */
   records = 0;
-  /** True if a write was still open after the end of the lease. */
-  #hasOutlivedLease = false;
+  /** Records that have got one while the fence was open. */
+  settled = 0;
+  readonly watches: Set<Watch> = new Set();
+  readonly #owner: FenceOwner;
   readonly #calls: Set<FencedCall> = new Set();
-  /** The ids of the writers whose latest call has got no answer. */
-  readonly #unanswered: Set<string> = new Set();
-  readonly #overtaken: (writer: Writer) => void;
+  readonly #heldAcks: (() => void)[] = [];
   #isClosed = false;
 
-  /** Calls `overtaken` at the first answer after a call without one, before the records of that answer settle. */
-  constructor(lease: Lease, overtaken: (writer: Writer) => void = () => {}) {
+  constructor(lease: Lease, owner: FenceOwner) {
     this.lease = lease;
-    this.#overtaken = overtaken;
+    this.#owner = owner;
   }
 
   /** Asks the lease each time, because no timer has fired yet when a process wakes from a pause. */
@@ -50,16 +57,6 @@ export class Fence {
     return this.#calls.size > 0;
   }
 
-  /**
-   * Says whether a write may arrive after those of the next owner. With `answered`, it has arrived by now. With
-   * `unanswered`, its target can still apply it.
-   */
-  get lateWrite(): "answered" | "unanswered" | undefined {
-    const isOpen = this.#calls.values().some(({ writer }) => writer);
-    if (isOpen || this.#unanswered.size > 0) return "unanswered";
-    return this.#hasOutlivedLease ? "answered" : undefined;
-  }
-
   close(): void {
     this.#isClosed = true;
     for (const { cancel } of this.#calls) cancel?.();
@@ -69,18 +66,45 @@ export class Fence {
     this.#calls.add(call);
   }
 
-  /** A call that has `failed` in time says nothing about an earlier call that timed out. */
   callEnded(call: FencedCall, how: CallEnd): void {
-    const { writer } = call;
-    this.#calls.delete(call);
-    if (writer === undefined) return;
     // The next owner reads nothing in its first moments.
     const isLate = this.lease.leftMs() < -pullBeginMs;
-    this.#hasOutlivedLease ||= isLate;
-    if (how === "unanswered" || how === "failed" && isLate) {
-      this.#unanswered.add(writer.id);
-    }
-    if (how !== "answered" || this.isClosed) return;
-    if (this.#unanswered.delete(writer.id)) this.#overtaken(writer);
+    if (!this.#calls.delete(call) || how !== "unanswered" && !isLate) return;
+    const writes = call.writesOf(this);
+    if (writes === undefined) return;
+    const { writer, records } = writes;
+    this.#owner.watchFor(how === "answered" ? 0 : writer.waitMs)
+      .suspect(writer, records);
+  }
+
+  /** For a router that stops, and will get no answer. */
+  giveUpCalls(): void {
+    for (const call of this.#calls) this.callEnded(call, "unanswered");
+  }
+
+  recordsEnded(count: number): void {
+    this.records -= count;
+    if (this.isClosed) return;
+    this.settled += count;
+    if (this.watches.size === 0) return;
+    for (const watch of this.watches) watch.hasSettled ||= watch.revision > 0;
+    if (this.#holdsAcks) this.#owner.acksWait();
+  }
+
+  /** Sends acks once the cluster knows of each watch. A cursor that went on earlier would hide the doubt after a crash. */
+  whenStored(sendAcks: () => void): void {
+    if (this.#holdsAcks) this.#heldAcks.push(sendAcks);
+    else sendAcks();
+  }
+
+  /** A watch was stored, or has ended. */
+  watchesChanged(): void {
+    if (this.#holdsAcks) return;
+    for (const sendAcks of this.#heldAcks.splice(0)) sendAcks();
+  }
+
+  get #holdsAcks(): boolean {
+    return this.watches.size > 0 &&
+      this.watches.values().some(({ isUnstored }) => isUnstored);
   }
 }

@@ -23,11 +23,18 @@ export enum Outcome {
   Rejected = 3,
 }
 
+/** Sends records that were settled before. */
+export interface Repair {
+  /** The names of the writers to which the records go on. Undefined for all writers. */
+  readonly stages: readonly string[] | undefined;
+}
+
 export interface BatchSender {
   /** True if the sender no longer gets acks. */
   readonly closed: boolean;
   /** Defined if another router can take the records over. */
   readonly fence?: Fence | undefined;
+  readonly repair?: Repair | undefined;
   /** Reports the outcome of the records in `batch.fresh`, up to `freshCount`. */
   onAcked(batch: InboundBatch): void;
 }

@@ -6,6 +6,7 @@ import {
   type BatchSender,
   InboundBatch,
   Outcome,
+  type Repair,
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
@@ -42,6 +43,7 @@ export interface PulledSource {
   readonly window?: { readonly records: number; readonly bytes: number };
   /** Defined if another router can take the source over. */
   readonly fence?: Fence | undefined;
+  readonly repair?: Repair | undefined;
 }
 
 /** The parts of the flow that a session uses. */
@@ -62,6 +64,7 @@ export class SourceSession implements BatchSender, Producer {
   /** Name of the client. Empty if it gave none. */
   producerId = "";
   readonly fence: Fence | undefined;
+  readonly repair: Repair | undefined;
   readonly #host: SessionHost;
   readonly #listener: SourceListener;
   readonly #pulledFrom: string | undefined;
@@ -105,6 +108,7 @@ export class SourceSession implements BatchSender, Producer {
     this.#pulledFrom = pulled?.sourceId;
     this.#window = pulled?.window;
     this.fence = pulled?.fence;
+    this.repair = pulled?.repair;
     if (pulled) {
       this.#source = host.sources.get(pulled.sourceId, host.pipelineId);
       this.#largestRecords = pulled.batchRecords;
@@ -242,7 +246,7 @@ export class SourceSession implements BatchSender, Producer {
 
   onAcked(batch: InboundBatch): void {
     this.#inFlight -= batch.freshCount;
-    if (this.fence) this.fence.records -= batch.freshCount;
+    this.fence?.recordsEnded(batch.freshCount);
     this.#host.context.tracer?.acked(batch);
     const areRefused = this.#count(batch);
     if (this.closed || this.fence?.isClosed) return;

@@ -1,6 +1,6 @@
 /**
- * Accepts records that enter a pipeline at a stage and not from a source. These are replayed dead letters and records
- * from other sidecars. They have no offsets. Their sender gets one answer for the whole batch.
+ * Accepts records that enter a pipeline at a stage and not from a source. These are replayed dead letters, repairs,
+ * and records from other sidecars. They have no offsets. Their sender gets one answer for the whole batch.
  */
 import type { SourceAccount } from "../acks/budget.ts";
 import { type BatchSender, InboundBatch } from "../acks/inbound_batch.ts";
@@ -22,6 +22,8 @@ export interface Entry {
   readonly lineage: number | Float64Array;
   /** True if the records have passed the stage, and only need to be routed. */
   readonly hasPassed?: boolean;
+  /** True if the records go before all that wait at the stage. */
+  readonly isFirst?: boolean;
   /** The records that another sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
   /** Called with the slots of the records before they move. */
@@ -32,10 +34,17 @@ export interface Entry {
 
 export class StageEntry implements BatchSender {
   readonly closed = false;
+  readonly fence: BatchSender["fence"];
+  readonly repair: BatchSender["repair"];
   readonly #context: FlowContext;
   readonly #open: Map<InboundBatch, Entry> = new Map();
 
-  constructor(context: FlowContext) {
+  constructor(
+    context: FlowContext,
+    { fence, repair }: Pick<BatchSender, "fence" | "repair"> = {},
+  ) {
+    this.fence = fence;
+    this.repair = repair;
     this.#context = context;
   }
 
@@ -71,7 +80,8 @@ export class StageEntry implements BatchSender {
     entry.opened?.(slots);
     context.tracer?.accepted(batch, slots, entry.traceparents);
     const buffer = batch.bufferOf(slots);
-    run.enterAt(stage, buffer, entry.hasPassed);
+    if (entry.isFirst) run.enterFirst(stage, buffer);
+    else run.enterAt(stage, buffer, entry.hasPassed);
     buffer.release();
     context.flushAcks();
   }

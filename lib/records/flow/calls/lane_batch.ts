@@ -102,6 +102,14 @@ export class LaneBatch {
     return this.buffers[this.bufferOf[position]!]!;
   }
 
+  /** The buffer and the index of each record from this position on that the stage has not finished. */
+  *unfinished(from = 0): Iterable<readonly [RecordBuffer, number]> {
+    for (let position = from; position < this.count; position++) {
+      if (this.statuses[position] === RecordStatus.Done) continue;
+      yield [this.buffer(position), this.indexes[position]!];
+    }
+  }
+
   /** The ids of the buffer of a position. The record's id is at `indexes[position]`. */
   idsOf(position: number): RecordIds {
     return this.buffer(position).view.ids;

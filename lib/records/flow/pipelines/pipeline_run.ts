@@ -4,6 +4,8 @@
  */
 import { replayLingerMsMax } from "../../limits.ts";
 import { mismatchFailure, noRoute } from "../failure.ts";
+import { firstPositions } from "../calls/lane_batch.ts";
+import { takenBy } from "./repair_routes.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
@@ -153,6 +155,14 @@ export class PipelineRun implements PipelineScope {
     run.add(buffer, "all");
   }
 
+  /** As `enterAt`, but before all records that wait at the stage. */
+  enterFirst(stage: number, buffer: RecordBuffer): void {
+    const run = this.stages[stage]!, { count } = buffer.view;
+    this.#branches += count;
+    run.putBack(buffer, firstPositions(count));
+    run.wake();
+  }
+
   forward(stage: number, buffer: RecordBuffer, records: Records): void {
     this.#tap(stage, buffer, records);
     const routed = this.#route(stage, buffer, records);
@@ -168,11 +178,12 @@ export class PipelineRun implements PipelineScope {
     );
     for (const target of targets) {
       const next = this.stages[target.stage]!;
-      counters.countSent(next.settings.id, buffer.countOf(target.records));
-      if (next.settings.kind === "sink") {
-        this.#tap(target.stage, buffer, target.records);
-      }
-      next.add(buffer, target.records);
+      const sent = this.context.tracker.repairs === 0
+        ? target.records
+        : takenBy(next, buffer, target.records);
+      counters.countSent(next.settings.id, buffer.countOf(sent));
+      if (next.settings.kind === "sink") this.#tap(target.stage, buffer, sent);
+      next.add(buffer, sent);
     }
     if (loose > 0) this.#endUnrouted(stage, buffer, routed);
   }

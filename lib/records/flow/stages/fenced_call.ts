@@ -1,9 +1,17 @@
 /** Tells the fences of records when a call with them begins, and how it ends. */
 import { UnansweredError } from "../../../base/errors.ts";
 import { timedOutShare, writeTimeoutShare } from "../../limits.ts";
-import type { CallEnd, Fence } from "../acks/fence.ts";
+import type { CallEnd, Fence, FencedCall } from "../acks/fence.ts";
 import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
+import { type Held, writesOf } from "./target_keys.ts";
+
+/** The records of a call. */
+export interface CallRecords {
+  readonly fences: readonly Fence[];
+  /** Valid until the call has ended. It can list the other records of their batch too. */
+  readonly held: () => Iterable<Held>;
+}
 
 /** Sends a request. The end of a fence cancels it only if it has no timeout. */
 export function fencedCall(
@@ -11,7 +19,7 @@ export function fencedCall(
   instance: ServiceInstance,
   request: Uint8Array,
   limits: CallLimits,
-  fences: readonly Fence[],
+  { fences, held }: CallRecords,
 ): PromiseLike<Uint8Array> {
   if (fences.length === 0) return instance.port.call(request, limits);
   const { clock } = stage.run.context.ports;
@@ -20,7 +28,7 @@ export function fencedCall(
   const cancel = untimed && (() => untimed.abort());
   if (signal.aborted) cancel?.();
   if (cancel) signal.addEventListener("abort", cancel);
-  const end = beginCall(stage, instance, fences, cancel);
+  const end = beginCall(stage, { fences, held }, cancel);
   const startMs = clock.monotonicMs();
   let isLost = false;
   const ended = (how: CallEnd): void => {
@@ -70,21 +78,27 @@ export function mayStillRun(error: unknown): boolean {
 /** Returns the function that ends the call. */
 export function beginCall(
   stage: StageScope,
-  instance: ServiceInstance,
-  fences: readonly Fence[],
+  { fences, held }: CallRecords,
   cancel?: () => void,
 ): (how: CallEnd) => void {
-  const writer = isWrite(stage, instance) ? stage.settings : undefined;
-  const call = { writer, cancel };
+  const call: FencedCall = {
+    writesOf: (fence) => writesOf(stage, held(), fence),
+    cancel,
+  };
   for (const fence of fences) fence.callBegan(call);
   return (how) => fences.forEach((fence) => fence.callEnded(call, how));
 }
 
-/** True if the target would apply a call that arrives late. */
-export function isWrite(
-  { settings }: StageScope,
-  { exactlyOnce }: ServiceInstance,
-): boolean {
-  const dropsRepeats = exactlyOnce && !settings.selector.hosted;
-  return settings.fearsLateWrites === true && !dropsRepeats;
+/** Shows records that a stage has taken from its queue to the watches of their fences. */
+export function watchTaken(
+  stage: StageScope,
+  { fences, held }: CallRecords,
+): void {
+  for (const fence of fences) {
+    const writes = fence.watches.size > 0 && writesOf(stage, held(), fence);
+    if (!writes) continue;
+    for (const watch of fence.watches) {
+      watch.taken(writes.writer, writes.records);
+    }
+  }
 }

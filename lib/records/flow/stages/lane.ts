@@ -11,6 +11,7 @@ import {
   RecordStatus,
 } from "../calls/lane_batch.ts";
 import { countEnded } from "./ended_records.ts";
+import { watchTaken } from "./fenced_call.ts";
 import { LaneQueue } from "./lane_queue.ts";
 import { RecordBuffer, type Records } from "../record_buffer.ts";
 import type { ServedKind } from "../ports.ts";
@@ -149,6 +150,7 @@ export class Lane<Kind extends ServedKind> {
     this.queue.take(this.batch, count);
     this.#stage.taken(this.batch.count);
     this.#calls.begin(firstPositions(this.batch.count));
+    this.#watch(0);
     return true;
   }
 
@@ -161,7 +163,17 @@ export class Lane<Kind extends ServedKind> {
     this.queue.take(this.batch, more);
     this.#stage.taken(this.batch.count - count);
     this.#calls.append(firstPositions(this.batch.count).subarray(count));
+    this.#watch(count);
     return true;
+  }
+
+  /** Shows the records from this position on to the watches of their fences. */
+  #watch(from: number): void {
+    const { tracker } = this.#stage.run.context, { batch } = this;
+    if (this.#stage.settings.targetKey === undefined) return;
+    const positions = firstPositions(batch.count).subarray(from);
+    const fences = tracker.fencesOf(batch.slots, positions);
+    watchTaken(this.#stage, { fences, held: () => batch.unfinished(from) });
   }
 
   #send(): void {
@@ -192,7 +204,8 @@ export class Lane<Kind extends ServedKind> {
       const known = { instance, startMs, lastPass: undefined };
       return this.#pause(this.#answered(undefined, call, known));
     }
-    this.#service.call(instance, request, length, fences, (answer, ended) => {
+    const sent = { fences, held: () => this.batch.unfinished() };
+    this.#service.call(instance, request, length, sent, (answer, ended) => {
       if (!this.#closed) this.#ended(this.#answered(answer, call, ended));
     }, (error, ended, mayBeOthers) => {
       call.failed?.(error);
@@ -202,6 +215,7 @@ export class Lane<Kind extends ServedKind> {
         this.#service.forgetFailures();
         return this.#ended(undefined);
       }
+      if (ended.isUnanswered) this.#stage.counters.repeated += length;
       const step = this.#failures.failed(error, ended, mayBeOthers);
       this.#ended(this.#follow(step));
     });
@@ -239,6 +253,10 @@ export class Lane<Kind extends ServedKind> {
       return this.#follow(this.#failures.unreadable(error, ended));
     }
     counters.unknownResults += result.unknown;
+    if (ended.isUnanswered) {
+      counters.repeated +=
+        batch.positionsWith(call.positions, RecordStatus.Failed).length;
+    }
     if (result.spent) ports.release(result.spent);
     if (result.kind === "made") this.#keep(result);
     else {

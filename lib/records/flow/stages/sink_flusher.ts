@@ -93,8 +93,13 @@ export class SinkFlusher {
       batch.slots,
       positions,
     );
+    const added: Pending[] = [];
+    const held = () =>
+      added.flatMap(({ buffer, indexes }) =>
+        Array.from(indexes, (index) => [buffer, index] as const)
+      );
     if (fences.length > 0) {
-      group.ends.push(beginCall(this.#stage, sink.instance, fences));
+      group.ends.push(beginCall(this.#stage, { fences, held }));
     }
     const { length } = positions;
     for (let from = 0; from < length;) {
@@ -105,9 +110,10 @@ export class SinkFlusher {
         batch.indexes[position]!
       );
       buffer.retain();
-      group.pending.push({ buffer, indexes });
+      added.push({ buffer, indexes });
       from = to;
     }
+    group.pending.push(...added);
     this.#count += length;
     if (this.#count >= pendingRecordsMax) this.#flush();
     else this.#wait();
@@ -232,6 +238,7 @@ export class SinkFlusher {
   #writeAgain(group: Group): void {
     this.#forEach(group, ({ buffer, indexes }) => {
       this.#stage.counters.errors += indexes.length;
+      this.#stage.counters.repeated += indexes.length;
       this.#stage.putBack(buffer, indexes);
     });
   }

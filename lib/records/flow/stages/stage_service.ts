@@ -5,11 +5,10 @@
  */
 import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
-import type { CallEnd, Fence } from "../acks/fence.ts";
 import {
+  type CallRecords,
   fencedCall,
   hasTimedOut,
-  isWrite,
   mayStillRun,
 } from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
@@ -28,6 +27,7 @@ import {
 } from "../../limits.ts";
 import { warnOfUnanswered } from "./record_reports.ts";
 import type { StageScope } from "./stage_scope.ts";
+import { writesOf } from "./target_keys.ts";
 
 /** The instance to call, the time to wait for one that failed or is busy, or none if no instance is registered. */
 export type Choice<Kind extends ServedKind> =
@@ -40,6 +40,8 @@ export interface EndedCall<Kind extends ServedKind> {
   readonly startMs: number;
   /** The latest call in which records passed at the instance, at the start of this call. */
   readonly lastPass: Pass | undefined;
+  /** True if the target can have records of the call without having said so. */
+  isUnanswered?: boolean;
 }
 
 export class StageService<Kind extends ServedKind> {
@@ -189,7 +191,7 @@ export class StageService<Kind extends ServedKind> {
     instance: ServiceInstance<Kind>,
     request: Uint8Array,
     records: number,
-    fences: readonly Fence[],
+    sent: CallRecords,
     answered: (answer: Uint8Array, call: EndedCall<Kind>) => void,
     failed: (
       error: ConveyorError,
@@ -203,7 +205,8 @@ export class StageService<Kind extends ServedKind> {
     this.#breakers.get(id)?.called();
     this.#failing.get(id)?.called();
     const lastPass = this.#passes.get(id);
-    const call = { instance, startMs: clock.monotonicMs(), lastPass };
+    const startMs = clock.monotonicMs();
+    const call: EndedCall<Kind> = { instance, startMs, lastPass };
     const number = calls.begin(id);
     let isLost = false;
     fencedCall(this.#stage, instance, request, {
@@ -211,34 +214,33 @@ export class StageService<Kind extends ServedKind> {
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: run.signalFor(hasTimeout),
       lostAnswer: () => isLost = true,
-    }, fences).then((answer) => {
+    }, sent).then((answer) => {
       calls.end(id);
-      this.#noteEnd(call, isLost ? "unanswered" : "answered");
+      this.#noteEnd(call, sent, true, isLost);
       answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
-      this.#noteEnd(
-        call,
-        isLost || mayStillRun(error) ? "unanswered" : "failed",
-      );
+      this.#noteEnd(call, sent, false, isLost || mayStillRun(error));
       failed(error, call, mayBeOthers);
     });
   }
 
+  /** Records without a fence have no watch, so a warning must do. */
   #noteEnd(
-    { instance, startMs }: EndedCall<Kind>,
-    how: CallEnd,
+    call: EndedCall<Kind>,
+    { held }: CallRecords,
+    isAnswered: boolean,
+    isLost: boolean,
   ): void {
     const stage = this.#stage, { run, settings, hasTimeout } = stage;
-    if (!hasTimeout || settings.onlyAppends || !isWrite(stage, instance)) {
-      return;
-    }
-    const ms = run.context.ports.clock.monotonicMs() - startMs;
-    const share = ms / settings.retry.attemptTimeoutMs;
-    if (how === "unanswered" || hasTimedOut(stage, how === "answered", share)) {
+    if (!hasTimeout) return;
+    const ms = run.context.ports.clock.monotonicMs() - call.startMs;
+    call.isUnanswered = isLost ||
+      hasTimedOut(stage, isAnswered, ms / settings.retry.attemptTimeoutMs);
+    if (call.isUnanswered && writesOf(stage, held(), undefined)) {
       warnOfUnanswered(stage, ++this.#unansweredWrites);
     }
   }

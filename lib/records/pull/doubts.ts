@@ -1,0 +1,191 @@
+/** The watches of one tenure, and the doubts that the cluster stores for them. */
+import type { Clock } from "../../base/clock.ts";
+import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { Fence } from "../flow/acks/fence.ts";
+import { Watch, type WatchRoom } from "../flow/acks/watch.ts";
+import type { Flow } from "../flow/flow.ts";
+import { suspectRecordsMax } from "../limits.ts";
+import {
+  type Doubt,
+  doubtIn,
+  type Place,
+  type ShareRecord,
+  withDoubt,
+  withoutLease,
+} from "./share_record.ts";
+import type { Share } from "./stored_share.ts";
+
+export interface DoubtsParts {
+  readonly replicated: ReplicatedState;
+  readonly clock: Clock;
+  readonly intake: Pick<Flow, "writersOf">;
+  readonly room: WatchRoom;
+  /** The stored cursor, as this router knows it. */
+  readonly placeOf: (share: Share) => Place;
+}
+
+/** Stores what `change` makes of the share's record. False if that has failed. */
+export type StoreChange = (
+  change: (record: ShareRecord) => ShareRecord,
+) => Promise<boolean>;
+
+/** Calls of this tenure that their targets can still apply. */
+interface OwnCalls {
+  readonly watch: Watch;
+  readonly from: Place;
+  readonly sinceMs: number;
+  waitMs: number;
+}
+
+export class Doubts {
+  readonly fence: Fence;
+  /** Set during a reread, whose records are before the stored cursor. */
+  rereadFrom: Place | undefined;
+  readonly #share: Share;
+  readonly #parts: DoubtsParts;
+  #own: readonly OwnCalls[] = [];
+  /** True if an attempt to release the share has found this lease in its record. */
+  #wasNamed = false;
+
+  constructor(
+    share: Share,
+    lease: Lease,
+    parts: DoubtsParts,
+    acksWait: () => void,
+  ) {
+    this.#share = share;
+    this.#parts = parts;
+    const watchFor = (waitMs: number) => this.#watchFor(waitMs);
+    this.fence = new Fence(lease, { watchFor, acksWait });
+  }
+
+  /** True if a call of this tenure can still arrive late. */
+  get hasOwn(): boolean {
+    return this.#own.length > 0;
+  }
+
+  get isUnstored(): boolean {
+    return this.#settled.some(({ isUnstored }) => isUnstored);
+  }
+
+  get hasMemory(): boolean {
+    return this.#settled.some(({ isFull }) => !isFull);
+  }
+
+  get #settled(): Watch[] {
+    return [...this.fence.watches].filter(({ hasSettled }) => hasSettled);
+  }
+
+  /** The doubt about a holder that has lost its lease. Nothing is known about its calls. */
+  ofLostHolder(): Pick<Doubt, "from" | "waitMs"> {
+    const { intake, placeOf } = this.#parts;
+    const waits = intake.writersOf(this.#share.sourceId).map((it) => it.waitMs);
+    const waitMs = waits.length > 0 ? Math.max(...waits) : undefined;
+    return { from: placeOf(this.#share), waitMs };
+  }
+
+  /** The records of a fresh doubt come again, as the first ones of this tenure. */
+  watchFresh(record: ShareRecord | undefined): void {
+    for (const { leaseId, isFresh } of record?.doubts ?? []) {
+      if (!isFresh) continue;
+      const watch = new Watch(leaseId, this.#parts.room, suspectRecordsMax);
+      this.fence.watches.add(watch);
+    }
+  }
+
+  /** Lets the acks go on when the cluster knows of the watches. */
+  async store(store: StoreChange): Promise<boolean> {
+    let stored: (readonly [Watch, number])[] = [];
+    const isDone = await store((record) => {
+      stored = this.#settled.map((watch) => [watch, watch.revision]);
+      return this.#holds(record) ? this.#withWatches(record, false) : record;
+    });
+    if (!isDone) return false;
+    for (const [watch, revision] of stored) watch.storedRevision = revision;
+    this.fence.watchesChanged();
+    return true;
+  }
+
+  /** The record after all calls of the tenure have ended. */
+  released(record: ShareRecord): ShareRecord {
+    const { id } = this.fence.lease, lost = doubtIn(record, id);
+    const wasNamed = this.#wasNamed;
+    this.#wasNamed ||= record.holder === id || lost !== undefined;
+    if (this.#holds(record)) {
+      return withoutLease(this.#withWatches(record, true), id);
+    }
+    if (!this.hasOwn) return withoutLease(record, id);
+    // An earlier attempt has succeeded without an answer.
+    if (wasNamed && !lost) return record;
+    // If the cluster has forgotten the lease, no cursor is known to be early enough.
+    const { epoch } = this.#own[0]!.from;
+    return withDoubt(record, {
+      ...lost ?? { leaseId: id, from: { epoch } },
+      waitMs: Math.max(...this.#own.map(({ waitMs }) => waitMs)),
+      stages: [...new Set(this.#own.flatMap(({ watch }) => stagesOf(watch)))],
+    });
+  }
+
+  /** Ends the watches whose doubts the cluster no longer has. */
+  endClosed(record: ShareRecord | undefined): void {
+    for (const watch of this.fence.watches) {
+      const isNew = watch.isUnstored && this.#callsOf(watch);
+      if (isNew || doubtIn(record, watch.id)?.waitMs !== undefined) continue;
+      watch.forget();
+      this.fence.watches.delete(watch);
+      this.#own = this.#own.filter((calls) => calls.watch !== watch);
+      this.fence.watchesChanged();
+    }
+  }
+
+  /** Frees the memory of all watches. */
+  forget(): void {
+    for (const watch of this.fence.watches) watch.forget();
+  }
+
+  /** A call joins the latest watch for one wait. Under constant faults, the repairs would otherwise never be due. */
+  #watchFor(waitMs: number): Watch {
+    const { clock, room, placeOf } = this.#parts, nowMs = clock.monotonicMs();
+    const last = this.#own.at(-1);
+    if (
+      last && (!last.watch.hasSettled || nowMs - last.sinceMs < last.waitMs)
+    ) {
+      last.waitMs = Math.max(last.waitMs, waitMs);
+      return last.watch;
+    }
+    const watch = new Watch(`calls/${crypto.randomUUID()}`, room);
+    const from = this.rereadFrom ?? placeOf(this.#share);
+    this.#own = [...this.#own, { watch, from, sinceMs: nowMs, waitMs }];
+    this.fence.watches.add(watch);
+    return watch;
+  }
+
+  #withWatches(record: ShareRecord, isRelease: boolean): ShareRecord {
+    for (const watch of this.fence.watches) {
+      const { id: leaseId, hasSettled, revision } = watch;
+      if (!watch.isUnstored || !hasSettled && !isRelease) continue;
+      const own = this.#callsOf(watch), isFresh = !hasSettled;
+      // A call with an answer has arrived, and no other router has written yet.
+      if (own?.waitMs === 0) continue;
+      const stages = stagesOf(watch);
+      const doubt = own
+        ? { leaseId, from: own.from, waitMs: own.waitMs, stages, revision }
+        : doubtIn(record, leaseId);
+      if (doubt) record = withDoubt(record, { ...doubt, isFresh });
+    }
+    return record;
+  }
+
+  #callsOf(watch: Watch): OwnCalls | undefined {
+    return this.#own.find((calls) => calls.watch === watch);
+  }
+
+  #holds({ holder }: ShareRecord): boolean {
+    return holder === this.fence.lease.id || isAlone(this.#parts.replicated);
+  }
+}
+
+function stagesOf({ stages }: Watch): string[] {
+  return [...stages.keys()];
+}

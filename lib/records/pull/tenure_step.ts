@@ -1,0 +1,108 @@
+// Pure: no I/O, no clock, no randomness.
+/** The states of a tenure, and what it does next. */
+import { handoverMs, keepShareMs, pullBeginMs } from "../limits.ts";
+
+export type Phase =
+  /** The share is not claimed yet, and no pull reads. */
+  | "waiting"
+  | "reading"
+  /** Another router owns the share now. This one reads on, because only it can repair from memory. */
+  | "keeping"
+  /** No pull reads, and the records in flight may still settle. */
+  | "draining"
+  /** The fence is closed, and calls are still open. */
+  | "withdrawing"
+  /** All calls have ended. The cluster learns that, and the last records leave their queues. */
+  | "releasing"
+  | "ended";
+
+export interface TenureState {
+  readonly phase: Phase;
+  readonly sinceMs: number;
+}
+
+export interface TenureFacts {
+  readonly nowMs: number;
+  /** By the stored record. With `never`, no router has ever claimed the share. With `nobody`, it is free or its lease is lost. */
+  readonly holder: "never" | "nobody" | "other" | "me";
+  /** True if the cluster has no other member. It then stores no holder. */
+  readonly isAlone: boolean;
+  readonly isOwner: boolean;
+  /** True until the earlier tenure of the share on this router has ended. */
+  readonly hasEarlier: boolean;
+  readonly hasPulls: boolean;
+  readonly hasRecords: boolean;
+  readonly hasOpenCalls: boolean;
+  readonly isFenceClosed: boolean;
+  /** True if the router stops, and waits for no record or call. */
+  readonly isStopping: boolean;
+  /** True if acks wait for a doubt that the cluster does not know. */
+  readonly hasUnstoredDoubt: boolean;
+  /** True if a watch has seen records that the next owner would not read. */
+  readonly hasMemory: boolean;
+  /** True once the release is stored, or the router has given that up. */
+  readonly isReleased: boolean;
+}
+
+/** What a tenure does in one step. The cluster gets one write at a time. */
+export type Work = "claim" | "store doubts" | "repair" | "release";
+
+export function nextPhase(state: TenureState, facts: TenureFacts): Phase {
+  const { phase, sinceMs } = state, forMs = facts.nowMs - sinceMs;
+  const { hasRecords, isOwner, isStopping } = facts;
+  const isOver = !facts.hasPulls && !hasRecords || facts.isFenceClosed ||
+    isStopping;
+  switch (phase) {
+    case "waiting":
+      if (isOver || !isOwner) return "withdrawing";
+      return holds(facts) && !facts.hasEarlier ? "reading" : phase;
+    case "reading":
+    case "keeping":
+      if (isOver) return "withdrawing";
+      if (isOwner) return "reading";
+      return facts.hasMemory && (phase === "reading" || forMs < keepShareMs)
+        ? "keeping"
+        : "draining";
+    case "draining":
+      return isOver || forMs >= handoverMs ? "withdrawing" : phase;
+    case "withdrawing":
+      return facts.hasOpenCalls && !isStopping ? phase : "releasing";
+    case "releasing":
+      // A record can wait behind those of other partitions. Only the next tenure here must wait for it.
+      return facts.isReleased && (!hasRecords || isStopping) &&
+          !facts.hasEarlier
+        ? "ended"
+        : phase;
+    case "ended":
+      return phase;
+  }
+}
+
+export function workOf(
+  { phase, sinceMs }: TenureState,
+  facts: TenureFacts,
+): Work | undefined {
+  const mayClaim = !holds(facts) && facts.holder !== "other";
+  switch (phase) {
+    case "waiting": {
+      // A router that was alone until now must be the first to claim the shares that it pulls.
+      const yields = facts.holder === "never" &&
+        facts.nowMs - sinceMs < pullBeginMs;
+      return mayClaim && !yields && !facts.hasEarlier ? "claim" : undefined;
+    }
+    case "reading":
+    case "keeping":
+    case "draining":
+      if (mayClaim) return "claim";
+      if (facts.hasUnstoredDoubt) return "store doubts";
+      return phase === "draining" ? undefined : "repair";
+    case "releasing":
+      return facts.isReleased || facts.hasEarlier ? undefined : "release";
+    default:
+      return undefined;
+  }
+}
+
+function holds({ holder, isAlone }: TenureFacts): boolean {
+  return holder === "me" || isAlone;
+}
