@@ -158,8 +158,7 @@ export const serverSettings: readonly Setting[] = [
     option: "settings.onLateWrite",
     rule: { kind: "choice", choices: onLateWrites },
     fallback: "reread",
-    help:
-      "what follows a write that may have arrived after its partition moved",
+    help: "what follows a write that may have arrived after newer ones",
   },
   {
     key: "buffer.source_records",

@@ -3,6 +3,7 @@
  * the gate must catch each of them.
  */
 import { connectorMutants } from "./connectors.ts";
+import { handoverMutants } from "./handover.ts";
 import { leakMutants } from "./leaks.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
@@ -12,6 +13,7 @@ import { recordMutants } from "./records.ts";
 export const mutants: readonly Mutant[] = [
   ...raftMutants,
   ...recordMutants,
+  ...handoverMutants,
   ...leakMutants,
   ...connectorMutants,
   ...mirrorMutants,

@@ -14,12 +14,13 @@ import type { Place } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
 import type { OnLateWrite } from "../router_options.ts";
 import { exactlyOnce } from "../service_directory.ts";
-import type { ConnectorHost } from "./remote_driver.ts";
+import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { noteIn } from "./replicated_memory.ts";
 
 type State = ReplicatedState["state"];
 
-export interface LateWriteParts extends Pick<ConnectorHost, "gaps"> {
+export interface LateWriteParts {
+  readonly gaps: Pick<ReplicatedGaps, "keep">;
   readonly replicated: ReplicatedState;
   readonly flow: Pick<Flow, "entriesOf">;
   readonly onLateWrite: OnLateWrite;

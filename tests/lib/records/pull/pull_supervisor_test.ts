@@ -45,12 +45,13 @@ async function pulling(
     channels,
     lateWrites: {
       placeOf: () => ({ epoch: 0 }),
-      waitAfterLoss: () => undefined,
-      rewind: () => Promise.resolve(),
+      mayRepair: true,
       report: () => Promise.resolve(),
     },
     intake: {
       withdraw: () => {},
+      writersOf: () => [],
+      repair: () => Promise.resolve(true),
       numbers: () => ({}),
       openSource: () => {
         throw new ConveyorError(Code.Unavailable, "nothing is taken");

@@ -1,67 +1,66 @@
-import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
-import { rereadsMax } from "../../../../lib/records/limits.ts";
+import { assertEquals } from "@std/assert";
+import { doubtsMax } from "../../../../lib/records/limits.ts";
 import {
   claimed,
+  type Doubt,
   freeShare,
-  reread,
-  withLateWrite,
+  repaired,
+  withDoubt,
   withoutLease,
 } from "../../../../lib/records/pull/share_record.ts";
 
-const at = (cursor: number) => ({ cursor: `${cursor}`, epoch: 0 });
+const at = (cursor: string) => ({ cursor, epoch: 0 });
+const held = claimed(freeShare, "a", { from: at("0") });
 
-Deno.test("a holder that has lost its share decides whether it is read again from the place of the takeover", () => {
-  const taken = claimed(claimed(freeShare, "a", { from: at(0) }), "b", {
-    from: at(5),
+Deno.test("a takeover leaves a fresh doubt, until the lost holder says that no write was late", () => {
+  const taken = claimed(held, "b", { from: at("5"), waitMs: 30 });
+  assertEquals(taken, {
+    holder: "b",
+    doubts: [{ leaseId: "a", from: at("5"), waitMs: 30, isFresh: true }],
   });
-  assertEquals(taken, { holder: "b", doubts: [{ leaseId: "a", from: at(5) }] });
-  const report = { leaseId: "a", from: at(9) };
   assertEquals(withoutLease(taken, "a"), { holder: "b", doubts: [] });
-  assertEquals(withLateWrite(taken, { ...report, waitMs: 0 })?.doubts, [{
+  assertEquals(withoutLease(held, "a"), freeShare);
+});
+
+Deno.test("a repair ends a doubt about calls, and keeps the place of a lost lease", () => {
+  const lease: Doubt = {
     leaseId: "a",
-    from: at(5),
-    waitMs: 0,
-  }]);
-  assertEquals(
-    withLateWrite(taken, { ...report, leaseId: "forgotten", waitMs: 0 }),
-    undefined,
-  );
-  assertEquals(withoutLease(taken, "b"), {
-    doubts: taken.doubts,
-  });
+    from: at("5"),
+    waitMs: 30,
+    isFresh: true,
+  };
+  const calls: Doubt = { leaseId: "calls/1", from: at("7"), waitMs: 30 };
+  const both = [lease, calls].reduce(withDoubt, freeShare);
+  assertEquals([lease, calls].reduce(repaired, both).doubts, [
+    { leaseId: "a", from: at("5") },
+  ]);
 });
 
-Deno.test("a reread from before a reset keeps the places of later doubts", () => {
-  const before = { leaseId: "a", from: at(1), waitMs: 0 };
-  const after = { leaseId: "b", from: { cursor: "7", epoch: 1 }, waitMs: 0 };
-  assertEquals(reread({ doubts: [before, after] }, before).doubts[1], after);
-});
-
-Deno.test("a reread never moves the cursor forward, whatever the order of takeovers and reports", () => {
-  const random = seededRandom(1);
-  let record = freeShare, cursor = 0, rereads = 0;
-  for (let step = 0; step < 2_000; step++) {
-    cursor += Math.floor(random() * 5);
-    const doubt = record.doubts[Math.floor(random() * record.doubts.length)];
-    if (!doubt || random() < 0.3) {
-      record = claimed(record, `${step % 7}`, {
-        from: at(cursor),
-        ...random() < 0.5 && { waitMs: 9 },
-      });
-    } else if (doubt.waitMs === undefined) {
-      record = withLateWrite(record, {
-        ...doubt,
-        from: at(cursor),
-        waitMs: 0,
-      })!;
-    } else {
-      assert(Number(doubt.from.cursor) <= cursor);
-      cursor = Number(doubt.from.cursor);
-      record = reread(record, doubt);
-      rereads++;
-    }
-    assert(record.doubts.length <= rereadsMax);
+Deno.test("a doubt that has changed during its repair needs another one", () => {
+  const done: Doubt = { leaseId: "a", from: at("5"), waitMs: 30 };
+  for (
+    const change of [{ waitMs: 0 }, { stages: ["p/out"] }, { revision: 2 }]
+  ) {
+    const record = withDoubt(freeShare, { ...done, ...change });
+    assertEquals(repaired(record, done), record);
   }
-  assert(rereads > 100);
+});
+
+Deno.test("at the limit, a doubt without a repair goes, or else one reread covers the two oldest", () => {
+  const doubts = Array.from({ length: doubtsMax + 1 }, (_, n): Doubt => ({
+    leaseId: `${n}`,
+    from: at(`${n}`),
+    waitMs: 10 * (n + 1),
+    isFresh: true,
+  }));
+  const stored = (doubts: Doubt[]) =>
+    doubts.reduce(withDoubt, freeShare).doubts;
+  assertEquals(
+    stored(doubts.with(1, { leaseId: "1", from: at("1") })),
+    doubts.toSpliced(1, 1),
+  );
+  assertEquals(stored(doubts), [
+    { leaseId: "1/and earlier", from: at("0"), waitMs: 20 },
+    ...doubts.slice(2),
+  ]);
 });

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
 import { Fence } from "../../../../../lib/records/flow/acks/fence.ts";
+import { Watch } from "../../../../../lib/records/flow/acks/watch.ts";
 import { pullBeginMs } from "../../../../../lib/records/limits.ts";
 import { withStages } from "../../../../../lib/records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../../../../../lib/records/pipeline/types.ts";
@@ -18,25 +19,35 @@ import {
 } from "../../../../fixtures/flow/world_services.ts";
 import { orders } from "../../../../fixtures/flow/world_source.ts";
 
-/** A stream whose lease ends after `leaseMs`. */
+/** A stream whose lease ends after `leaseMs`. `doubts` gets the wait of each call that may be late. */
 function fenced(world: FlowWorld, leaseMs = Infinity) {
-  const untilMs = world.time.monotonicMs() + leaseMs;
-  const overtaken: string[] = [];
+  const untilMs = world.time.monotonicMs() + leaseMs, doubts: number[] = [];
   const fence = new Fence({
     id: "a",
     leftMs: () => untilMs - world.time.monotonicMs(),
-  }, ({ id }) => overtaken.push(id));
+  }, {
+    watchFor: (waitMs) => {
+      doubts.push(waitMs);
+      return new Watch("calls", { bytes: Infinity });
+    },
+    acksWait: () => {},
+  });
   return {
     fence,
-    overtaken,
+    doubts,
     source: world.source({ sourceId: "orders", batchRecords: 100, fence }),
   };
 }
 
-function fearing(pipeline: CompiledPipeline): CompiledPipeline {
+/** Its sink replaces records by these parts. */
+function replacing(
+  pipeline: CompiledPipeline,
+  parts = ["source_id"],
+): CompiledPipeline {
+  const targetKey = { parts, from: "stage" } as const;
   return withStages(
     pipeline,
-    (stage) => ({ ...stage, fearsLateWrites: stage.kind === "sink" }),
+    (stage) => stage.kind === "sink" ? { ...stage, targetKey } : stage,
   );
 }
 
@@ -118,78 +129,43 @@ Deno.test("Flow takes the records of a partition that comes back in their order,
   await world.flow.close();
 });
 
-Deno.test("Fence knows whether a write may be late", async () => {
-  const lateWrite = async (
-    service: Service,
-    leaseMs: number,
-    exactlyOnce = false,
+Deno.test("Fence doubts a call with keys that its target can apply late", async () => {
+  const doubtsOf = async (
+    first: ReturnType<Service>,
+    leaseMs = Infinity,
+    parts?: string[],
   ) => {
-    const world = new FlowWorld();
-    world.serve("archive", service, { exactlyOnce });
-    world.flow.setPipeline(fearing(straight()));
-    const { fence, source } = fenced(world, leaseMs);
-    source.push(orders(1, 1));
-    world.time.pass(100);
-    fence.close();
-    world.time.pass(60_000);
-    assertFalse(fence.hasOpenCalls);
-    assertEquals(world.letters, []);
-    await world.flow.close();
-    return fence.lateWrite;
-  };
-  const slow: Service = (records) => ({
-    ...writesAll(records),
-    afterMs: 1_000,
-  });
-  assertEquals(await lateWrite(slow, Infinity), undefined);
-  assertEquals(await lateWrite(slow, 1_100 - pullBeginMs), undefined);
-  assertEquals(await lateWrite(slow, 500), "answered");
-  assertEquals(await lateWrite(slow, 500, true), undefined);
-  const pending: Service = (records) => ({
-    ...writesAll(records),
-    status: WriteStatus.Pending,
-  });
-  assertEquals(await lateWrite(pending, Infinity), undefined);
-  const fails = (afterMs: number): Service => () => ({
-    error: Code.Internal,
-    afterMs,
-  });
-  assertEquals(await lateWrite(fails(1_000), Infinity), undefined);
-  assertEquals(await lateWrite(fails(1_000), 500), "unanswered");
-  assertEquals(await lateWrite(fails(30_000), Infinity), "unanswered");
-});
-
-Deno.test("Fence reports once that a call has overtaken calls that their service may still apply", async () => {
-  const overtakenAfter = async (failure: ReturnType<Service>) => {
     const world = new FlowWorld();
     let calls = 0;
     world.serve(
       "archive",
-      (records) => ++calls <= 2 ? failure : writesAll(records),
+      (records) => ({ ...writesAll(records), ...++calls === 1 && first }),
     );
-    world.flow.setPipeline(fearing(straight(batches(1))));
-    const { fence, source, overtaken } = fenced(world);
-    source.push(orders(1, 3));
-    world.time.pass(120_000);
-    assertEquals([fence.records, fence.lateWrite], [0, undefined]);
+    world.flow.setPipeline(replacing(straight(), parts));
+    const { fence, source, doubts } = fenced(world, leaseMs);
+    source.push(orders(1, 1));
+    world.time.pass(60_000);
+    assertFalse(fence.hasOpenCalls);
+    assertEquals(world.letters, []);
     await world.flow.close();
-    return overtaken.length;
+    return doubts;
   };
-  const error = Code.Unavailable;
-  assertEquals(await overtakenAfter({ error, afterMs: 30_000 }), 1);
-  assertEquals(await overtakenAfter({ error, noAnswer: "lost" }), 1);
-  assertEquals(await overtakenAfter({ error, noAnswer: "proxy" }), 1);
-  assertEquals(await overtakenAfter({ error, noAnswer: "unsent" }), 0);
-  assertEquals(await overtakenAfter({ error }), 0);
-});
-
-Deno.test("Fence keeps a write without an answer although another lane gets one after the move", () => {
-  const fence = new Fence({ id: "a", leftMs: () => 1 });
-  const call = { writer: straight().stages.at(-1)!, cancel: undefined };
-  fence.close();
-  fence.callEnded(call, "unanswered");
-  fence.callEnded(call, "answered");
-  assertEquals(fence.lateWrite, "unanswered");
+  const slow = { afterMs: 1_000 }, error = Code.Unavailable;
+  assertEquals(await doubtsOf(slow), []);
+  assertEquals(await doubtsOf(slow, 1_100 - pullBeginMs), []);
+  assertEquals(await doubtsOf(slow, 500), [0]);
+  assertEquals(await doubtsOf({ status: WriteStatus.Pending }), []);
+  assertEquals(await doubtsOf({ error, ...slow }), []);
+  assertEquals(await doubtsOf({ error, ...slow }, 500), [30_000]);
+  assertEquals(await doubtsOf({ error, afterMs: 30_000 }), [30_000]);
+  assertEquals(await doubtsOf({ error, noAnswer: "unsent" }), []);
+  for (const noAnswer of ["lost", "proxy"] as const) {
+    assertEquals(await doubtsOf({ error, noAnswer }), [30_000]);
+    assertEquals(
+      await doubtsOf({ error, noAnswer }, Infinity, ["metadata.a"]),
+      [],
+    );
+  }
 });
 
 Deno.test("Fence has an open call until a sink has flushed its pending records", async () => {
@@ -199,24 +175,24 @@ Deno.test("Fence has an open call until a sink has flushed its pending records",
     (records) => ({ ...writesAll(records), status: WriteStatus.Pending }),
     { flushes: [false] },
   );
-  world.flow.setPipeline(fearing(straight()));
-  const { fence, source } = fenced(world);
+  world.flow.setPipeline(replacing(straight()));
+  const { fence, source, doubts } = fenced(world);
   source.push(orders(1, 1));
   assert(world.time.runUntil(() => world.flushCalls === 1, 1_000));
   fence.close();
   assert(fence.hasOpenCalls);
   world.time.pass(60_000);
-  assertEquals([fence.hasOpenCalls, fence.records, fence.lateWrite], [
+  assertEquals([fence.hasOpenCalls, fence.records, doubts], [
     false,
     0,
-    "unanswered",
+    [30_000],
   ]);
   assertEquals(world.sequencesOf("archive"), [[1]]);
   await world.flow.close();
 });
 
-Deno.test("Flow warns of a write that has timed out, unless the sink drops repeats", async () => {
-  for (const exactlyOnce of [false, true]) {
+Deno.test("Flow counts the repeats of a write that has timed out, and warns if no fence watches it", async () => {
+  for (const isPushed of [true, false]) {
     const world = new FlowWorld();
     let calls = 0;
     world.serve(
@@ -225,17 +201,19 @@ Deno.test("Flow warns of a write that has timed out, unless the sink drops repea
         ++calls <= 2
           ? { error: Code.DeadlineExceeded, afterMs: 30_000 }
           : writesAll(records),
-      { exactlyOnce },
     );
-    world.flow.setPipeline(fearing(straight()));
-    const { source } = fenced(world);
+    const pipeline = replacing(straight());
+    world.flow.setPipeline(pipeline);
+    const source = isPushed ? world.source() : fenced(world).source;
     source.push(orders(1, 1));
     world.time.pass(120_000);
     assertEquals(source.outcomes(), ["Accepted"]);
+    const { stages } = world.flow.report(pipeline.id)!;
+    assertEquals([...stages.values()].map(({ repeated }) => repeated), [0, 2]);
     assertEquals(
       world.warnings.filter(({ message }) => /got no answer/.test(`${message}`))
         .map(({ writes }) => writes),
-      exactlyOnce ? [] : [1],
+      isPushed ? [1] : [],
     );
     await world.flow.close();
   }

@@ -1,0 +1,190 @@
+/**
+ * Three routers with the product's flow, leases, tenures and cursors. One partition goes to two sinks: `store` replaces
+ * by key, and `log` appends.
+ */
+import { type Random, seededRandom } from "../../lib/base/random.ts";
+import { encodeCommand } from "../../lib/metadata/state/command.ts";
+import { runnable } from "../../lib/plan/compile.ts";
+import { Flow } from "../../lib/records/flow/flow.ts";
+import type { ServiceDirectory } from "../../lib/records/flow/ports.ts";
+import { PullSupervisor } from "../../lib/records/pull/pull_supervisor.ts";
+import type { ShareRecord } from "../../lib/records/pull/share_record.ts";
+import { shareKey } from "../../lib/records/pull/stored_share.ts";
+import { lateWritesOf } from "../../lib/router/hosted/late_writes.ts";
+import { configCodec } from "../../proto/shared_codecs.ts";
+import { planFrom, postgres } from "../fixtures/flow/plans.ts";
+import { Consensus, Member } from "./consensus.ts";
+import {
+  type loads,
+  sourceId,
+  Topic,
+  type TopicSource,
+  topicSource,
+} from "./source.ts";
+import { Link, Target } from "./target.ts";
+import { Process, World } from "./world.ts";
+
+/** The `attempt_timeout` of both sinks. A target applies a write within this time, unless its router is paused. */
+export const timeoutMs = 8_000;
+
+export interface Setup {
+  readonly seed: number;
+  readonly load: keyof typeof loads;
+  /** With "slot", the source cannot go back. */
+  readonly source: "topic" | "slot";
+}
+
+export class Cluster {
+  readonly world: World = new World();
+  readonly consensus: Consensus = new Consensus(this.world);
+  readonly topic: Topic;
+  readonly store: Target = new Target();
+  readonly log: Target = new Target();
+  readonly routers: Router[];
+  /** The leases that have held the partition, in order. */
+  readonly holders: string[] = [];
+  hasDoubted = false;
+  readonly gaps: string[] = [];
+  readonly random: Random;
+  readonly plan: ReturnType<typeof planFrom>;
+
+  constructor({ seed, load, source }: Setup) {
+    const retry =
+      `retry: { attempt_timeout: ${timeoutMs}ms, initial_backoff: 100ms, max_backoff: 30s }, batch: { linger: 0s }`;
+    this.topic = new Topic(this.world, load);
+    this.random = seededRandom(seed);
+    this.plan = planFrom({
+      in: source === "slot" ? postgres("tables: [a]") : "connector: generate",
+      store: `sink: store, replaces_by: key, ${retry}`,
+      log: `sink: log, replaces_by: nothing, ${retry}`,
+    }, "in -> store, in -> log");
+    const config = configCodec.encode(this.plan.config);
+    this.consensus.commit(
+      encodeCommand({ createPipeline: { pipelineId: "p", config } }),
+    );
+    this.consensus.onCommit = () => {
+      const { holder, doubts = [] } = this.share ?? {};
+      this.hasDoubted ||= doubts.length > 0;
+      if (holder && holder !== this.holders.at(-1)) this.holders.push(holder);
+    };
+    this.routers = [1, 2, 3].map((id) => new Router(this, id));
+  }
+
+  /** The router that has the partition now. */
+  get holder(): Router | undefined {
+    const { state } = this.consensus;
+    const { holder } = this.share ?? {};
+    const node = state.nodes.list()
+      .find((node) => node.registrationId === holder && !node.expired);
+    return node && this.routers[node.nodeId - 1];
+  }
+
+  get share(): ShareRecord | undefined {
+    const key = shareKey({ sourceId, partition: 0 });
+    const { data } = this.consensus.state.checkpoints.get(key) ?? {};
+    return data && JSON.parse(new TextDecoder().decode(data));
+  }
+
+  get isRepaired(): boolean {
+    return this.share!.doubts.every(({ waitMs }) => waitMs === undefined);
+  }
+
+  /** The keys whose last value at the store is not the newest that it has got. */
+  get staleKeys(): string[] {
+    const { store: { applied }, topic: { keyOf } } = this;
+    const last = new Map(applied.map((n) => [keyOf(n), n]));
+    const stale = applied.filter((n) => n > last.get(keyOf(n))!);
+    return [...new Set(stale.map(keyOf))].filter((key) => key !== "");
+  }
+
+  restart({ id }: Router): void {
+    this.routers[id - 1] = new Router(this, id);
+  }
+}
+
+export class Router {
+  readonly id: number;
+  readonly process: Process;
+  readonly member: Member;
+  readonly toStore: Link;
+  readonly toLog: Link;
+  readonly flow: Flow;
+  readonly source: TopicSource;
+  readonly #pulls: PullSupervisor;
+  readonly #cluster: Cluster;
+
+  constructor(cluster: Cluster, id: number) {
+    const { world, consensus, random } = cluster;
+    const process = this.process = new Process(world);
+    const time = { clock: process, scheduler: process, random };
+    this.id = id;
+    this.#cluster = cluster;
+    this.member = new Member(consensus, process, () => this.#pulls?.changed());
+    this.toStore = new Link(world, process, cluster.store);
+    this.toLog = new Link(world, process, cluster.log);
+    const { replicated, leases } = this.member;
+    const services = {
+      source: () => undefined,
+      pick: ({ stageId: id }: { readonly stageId: string }) => ({
+        id,
+        port: id === "log" ? this.toLog : this.toStore,
+      }),
+    } as ServiceDirectory;
+    const flow = this.flow = new Flow({
+      ...time,
+      services,
+      deadLetters: { put: () => Promise.reject(new Error("a dead letter")) },
+      offsets: { committed: () => undefined, commit: () => Promise.resolve() },
+      release: () => {},
+      warn: () => {},
+    });
+    const compiled = runnable(cluster.plan);
+    if (compiled.kind === "invalid") throw new Error("The plan has faults");
+    flow.setPipeline(compiled.pipeline);
+    const source = this.source = topicSource(
+      cluster.topic,
+      process,
+      replicated,
+    );
+    const gaps = {
+      keep: (_stage: unknown, _partition: number, { id }: { id: string }) =>
+        Promise.resolve(void cluster.gaps.push(id)),
+    };
+    this.#pulls = new PullSupervisor({
+      ...time,
+      replicated,
+      leases,
+      nodeId: id,
+      clusterId: "c",
+      flow: {},
+      intake: flow,
+      channels: undefined!,
+      localSources: () => [source],
+      lateWrites: lateWritesOf({
+        replicated,
+        flow,
+        gaps,
+        onLateWrite: "reread",
+      }),
+    });
+    this.#pulls.start(() => `http://router-${id}`);
+  }
+
+  kill(): void {
+    this.process.isDead = true;
+    this.#cluster.consensus.members.delete(this.member);
+  }
+
+  /** Stops as at SIGTERM. */
+  async stop(drainMs = 5_000): Promise<void> {
+    let hasStopped = false;
+    const timeout = new Promise<void>((end) =>
+      this.process.after(drainMs, end)
+    );
+    void Promise.race([this.#pulls.leave(), timeout])
+      .then(() => this.#pulls.close())
+      .then(() => hasStopped = true);
+    await this.#cluster.world.until("the stop", () => hasStopped);
+    this.kill();
+  }
+}

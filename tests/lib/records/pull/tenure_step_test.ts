@@ -1,0 +1,104 @@
+/** The rules that the simulation in `tests/handover/` does not reach. */
+import { assertEquals } from "@std/assert";
+import { keepShareMs, pullBeginMs } from "../../../../lib/records/limits.ts";
+import {
+  nextPhase,
+  type Phase,
+  type TenureFacts,
+  workOf,
+} from "../../../../lib/records/pull/tenure_step.ts";
+
+const steady: TenureFacts = {
+  nowMs: 0,
+  holder: "me",
+  isAlone: false,
+  isOwner: true,
+  hasEarlier: false,
+  hasPulls: true,
+  hasRecords: true,
+  hasOpenCalls: false,
+  isFenceClosed: false,
+  isStopping: false,
+  hasUnstoredDoubt: false,
+  hasMemory: false,
+  isReleased: false,
+};
+const alone = { isAlone: true, holder: "never" } as const;
+const disowned = { isOwner: false, hasMemory: true };
+
+const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
+  ["a lone router reads without a claim", "waiting", alone, "reading repair"],
+  ["a new member lets the lone router claim first", "waiting", {
+    holder: "never",
+  }, "waiting"],
+  ["it claims a moment later", "waiting", {
+    holder: "never",
+    nowMs: pullBeginMs,
+  }, "waiting claim"],
+  ["a router that was alone claims what it reads", "reading", {
+    holder: "never",
+  }, "reading claim"],
+  ["also if the share has a new owner", "reading", {
+    holder: "never",
+    isOwner: false,
+  }, "draining claim"],
+  ["a share that moves on is not claimed", "waiting", {
+    holder: "nobody",
+    isOwner: false,
+  }, "withdrawing"],
+  ["the memory is kept for a time", "keeping", {
+    ...disowned,
+    nowMs: keepShareMs - 1,
+  }, "keeping repair"],
+  [
+    "but not forever",
+    "keeping",
+    { ...disowned, nowMs: keepShareMs },
+    "draining",
+  ],
+  ["a share can come back", "keeping", { hasMemory: true }, "reading repair"],
+  [
+    "held acks can settle in a handover",
+    "draining",
+    { hasUnstoredDoubt: true },
+    "draining store doubts",
+  ],
+  ["a stopped source ends its tenure", "reading", {
+    hasPulls: false,
+    hasRecords: false,
+  }, "withdrawing"],
+  [
+    "but only after its records",
+    "reading",
+    { hasPulls: false },
+    "reading repair",
+  ],
+  [
+    "the release does not wait for queued records",
+    "releasing",
+    {},
+    "releasing release",
+  ],
+  ["the next tenure does", "releasing", { isReleased: true }, "releasing"],
+  [
+    "a stop does not",
+    "releasing",
+    { isReleased: true, isStopping: true },
+    "ended",
+  ],
+  [
+    "an unused tenure does not release the share of the earlier one",
+    "releasing",
+    { hasEarlier: true },
+    "releasing",
+  ],
+];
+
+Deno.test("a tenure takes the step that its phase and the facts ask for", () => {
+  for (const [name, phase, changes, expected] of steps) {
+    const facts = { ...steady, ...changes };
+    const next = nextPhase({ phase, sinceMs: 0 }, facts);
+    const work = workOf({ phase: next, sinceMs: 0 }, facts);
+    assertEquals(work ? `${next} ${work}` : next, expected, name);
+  }
+});

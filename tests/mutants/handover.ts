@@ -1,0 +1,188 @@
+/** Bugs in the move of a partition, and in the repair of late writes. The simulation of the handover finds each. */
+import type { Mutant } from "./mutant.ts";
+
+const bugs: readonly [name: string, file: string, from: string, to: string][] =
+  [
+    [
+      "calls a sink with the records of a closed fence",
+      "lib/records/flow/stages/lane.ts",
+      "    if (fences.some(isClosed)) return this.#stage.withdraw();\n",
+      "",
+    ],
+    [
+      "leaves the fence open when it gives a partition up",
+      "lib/records/pull/tenure.ts",
+      "      fence.close();\n",
+      "",
+    ],
+    [
+      "takes a partition that a live router holds",
+      "lib/records/pull/tenure.ts",
+      'return isLive ? "other" : "nobody";',
+      'return "nobody";',
+    ],
+    [
+      "releases a partition while a call is open",
+      "lib/records/pull/tenure_step.ts",
+      'facts.hasOpenCalls && !isStopping ? phase : "releasing"',
+      '"releasing"',
+    ],
+    [
+      "withdraws records without a time to settle",
+      "lib/records/pull/tenure_step.ts",
+      'isOver || forMs >= handoverMs ? "withdrawing" : phase',
+      '"withdrawing"',
+    ],
+    [
+      "waits without end for records that cannot settle",
+      "lib/records/pull/tenure_step.ts",
+      "isOver || forMs >= handoverMs",
+      "isOver",
+    ],
+    [
+      "hands a partition over with the memory for its repair",
+      "lib/records/pull/tenure_step.ts",
+      "return facts.hasMemory &&",
+      "return false &&",
+    ],
+    [
+      "reads while its earlier tenure has records",
+      "lib/records/pull/tenure.ts",
+      "this.#earlier = earlier;",
+      "",
+    ],
+    [
+      "leaves withdrawn records in their queues",
+      "lib/records/pull/tenure.ts",
+      "this.#parts.intake.withdraw();",
+      "",
+    ],
+    [
+      "forgets the open calls of a router that stops",
+      "lib/records/pull/tenure.ts",
+      "fence.giveUpCalls();",
+      ";",
+    ],
+    [
+      "does not watch the writes of a lost holder",
+      "lib/records/pull/tenure.ts",
+      "this.doubts.watchFresh(this.#stored.record);",
+      "",
+    ],
+    [
+      "ends a tenure between the pulls of a reread",
+      "lib/records/pull/tenure.ts",
+      " || this.#isRereading",
+      "",
+    ],
+    [
+      "reads on during a reread",
+      "lib/records/pull/tenure.ts",
+      "this.ready = done.then(() => {}, () => {});",
+      "",
+    ],
+    [
+      "has no doubt about a lost holder",
+      "lib/records/pull/doubts.ts",
+      "waits.length > 0 ? Math.max(...waits) : undefined",
+      "undefined",
+    ],
+    [
+      "trusts a call that has outlived its lease",
+      "lib/records/flow/acks/fence.ts",
+      'how !== "unanswered" && !isLate',
+      'how !== "unanswered"',
+    ],
+    [
+      "trusts a call without an answer",
+      "lib/records/flow/acks/fence.ts",
+      'how !== "unanswered" && !isLate',
+      "!isLate",
+    ],
+    [
+      "moves the cursor before a doubt is stored",
+      "lib/records/flow/acks/fence.ts",
+      "if (this.#holdsAcks) this.#heldAcks.push(sendAcks);\n    else sendAcks();",
+      "sendAcks();",
+    ],
+    [
+      "takes a doubt for fresh after its records have settled",
+      "lib/records/pull/doubts.ts",
+      "isFresh = !hasSettled",
+      "isFresh = true",
+    ],
+    [
+      "reports a release again that has had no answer",
+      "lib/records/pull/doubts.ts",
+      "if (wasNamed && !lost) return record;",
+      "",
+    ],
+    [
+      "doubts an answered call although no other router has written",
+      "lib/records/pull/doubts.ts",
+      "if (own?.waitMs === 0) continue;",
+      "",
+    ],
+    [
+      "puts off a repair at each further call without an answer",
+      "lib/records/pull/doubts.ts",
+      "nowMs - last.sinceMs < last.waitMs",
+      "true",
+    ],
+    [
+      "doubts a call of a reread from the stored cursor on",
+      "lib/records/pull/doubts.ts",
+      "this.rereadFrom ?? ",
+      "",
+    ],
+    [
+      "counts the wait while the target is down",
+      "lib/records/pull/doubt_times.ts",
+      "!wait || records > 0 && settled === wait.settled",
+      "!wait",
+    ],
+    [
+      "repairs behind newer records",
+      "lib/records/flow/admission/repairer.ts",
+      "isFirst: true",
+      "isFirst: false",
+    ],
+    [
+      "sends a reread to all sinks",
+      "lib/records/flow/pipelines/repair_routes.ts",
+      "if (!isOnWay || keyOf",
+      "if (keyOf",
+    ],
+    [
+      "repairs keys that have not changed",
+      "lib/records/flow/acks/watch.ts",
+      "this.#take(watchedKeyBytes + key.length);\n    } else if (first !== identity) {",
+      "this.#take(watchedKeyBytes + key.length);\n    }\n    if (!this.isFull) {",
+    ],
+    [
+      "forgets the cursor that a stall has kept from the cluster",
+      "lib/connector/cursor/cursor_read.ts",
+      "if (earlier && earlier.#isUnsaved) await earlier.#save();",
+      "",
+    ],
+    [
+      "reads on while the cluster stores no cursor",
+      "lib/connector/cursor/cursor_read.ts",
+      "if (this.#slowSave) await abortable(this.#slowSave.promise, signal);",
+      "",
+    ],
+    [
+      "stores the cursors of a reread",
+      "lib/connector/cursor/cursor_read.ts",
+      " && this.#parts.from === undefined",
+      "",
+    ],
+  ];
+
+export const handoverMutants: readonly Mutant[] = bugs.map((
+  [name, file, from, to],
+) => ({
+  name: `handover ${name}`,
+  edits: [{ file, from, to }],
+  job: "handover/handover",
+}));
