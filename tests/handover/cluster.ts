@@ -32,6 +32,7 @@ export interface Setup {
   readonly load: keyof typeof loads;
   /** With "slot", the source cannot go back. */
   readonly source: "topic" | "slot";
+  readonly logLingerMs?: number;
 }
 
 export class Cluster {
@@ -48,15 +49,16 @@ export class Cluster {
   readonly random: Random;
   readonly plan: ReturnType<typeof planFrom>;
 
-  constructor({ seed, load, source }: Setup) {
+  constructor({ seed, load, source, logLingerMs = 0 }: Setup) {
     const retry =
-      `retry: { attempt_timeout: ${timeoutMs}ms, initial_backoff: 100ms, max_backoff: 30s }, batch: { linger: 0s }`;
+      `retry: { attempt_timeout: ${timeoutMs}ms, initial_backoff: 100ms, max_backoff: 500ms }`;
     this.topic = new Topic(this.world, load);
     this.random = seededRandom(seed);
     this.plan = planFrom({
       in: source === "slot" ? postgres("tables: [a]") : "connector: generate",
-      store: `sink: store, replaces_by: key, ${retry}`,
-      log: `sink: log, replaces_by: nothing, ${retry}`,
+      store: `sink: store, replaces_by: key, batch: { linger: 0s }, ${retry}`,
+      log:
+        `sink: log, replaces_by: nothing, batch: { linger: ${logLingerMs}ms }, ${retry}`,
     }, "in -> store, in -> log");
     const config = configCodec.encode(this.plan.config);
     this.consensus.commit(

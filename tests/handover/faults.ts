@@ -113,25 +113,6 @@ export const faults = {
     victim.toStore.release();
   },
 
-  "a lost lease while one sink asks to wait": async (cluster) => {
-    const { world, consensus, log, store, topic } = cluster;
-    store.isDown = true;
-    store.retryDelayMs = 30_000;
-    await world.pass(300);
-    consensus.hasMajority = false;
-    await world.pass(7_000);
-    consensus.hasMajority = true;
-    const { length } = topic;
-    await world.until(
-      "the other sink",
-      () => log.applied.includes(length),
-      8_000,
-    );
-    store.isDown = false;
-    store.retryDelayMs = undefined;
-    await world.until("the store", () => store.applied.includes(length));
-  },
-
   "a rolling restart": async (cluster) => {
     cluster.store.answerMs = 400;
     for (const router of [...cluster.routers]) {

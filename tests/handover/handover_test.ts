@@ -76,7 +76,6 @@ const repeatsMax: Partial<Record<keyof typeof faults, number>> = {
   "a rolling restart": 0,
   // These keep records in flight for longer.
   "a stall with a slow write": 2 * inFlight,
-  "a lost lease while one sink asks to wait": 2 * inFlight,
   "a planned move with a write in the network": 2 * inFlight,
   "a planned move away from a router without a link": 2 * inFlight,
   "a release that gets no answer": 2 * inFlight,
@@ -113,6 +112,16 @@ for (
     }
   });
 }
+
+test("records that wait for a full batch do not hold up the next tenure", async () => {
+  const setup = { seed: testSeed, load: "unique", source: "topic" } as const;
+  const cluster = new Cluster({ ...setup, logLingerMs: 60_000 });
+  const { world, store, topic } = cluster;
+  await world.pass(1_500);
+  await faults["a stall of the other routers"](cluster);
+  const { length } = topic;
+  await world.until("the store", () => store.applied.includes(length), 5_000);
+});
 
 for (const name of Object.keys(deepFaults)) {
   test(`a reread for the store alone, or a gap, follows ${name}`, async () => {

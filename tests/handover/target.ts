@@ -9,8 +9,6 @@ export class Target {
   /** The numbers of the records, in the order in which they were applied. */
   readonly applied: number[] = [];
   isDown = false;
-  /** The pause that it asks for while it is down. */
-  retryDelayMs: number | undefined;
   /** The time until it answers. */
   answerMs: number = tickMs;
   /** The leases under which calls began, without repeats in a row. */
@@ -73,12 +71,7 @@ export class Link implements SinkPort {
     const fail = (reason: "unsent" | "proxy") =>
       process.after(
         tickMs,
-        () =>
-          reject(
-            new UnansweredError(reason, Code.Unavailable, reason, {
-              retryDelayMs: target.retryDelayMs,
-            }),
-          ),
+        () => reject(new UnansweredError(reason, Code.Unavailable, reason)),
       );
     if (this.isCut || target.isDown) {
       fail("unsent");
