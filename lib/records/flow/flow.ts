@@ -6,7 +6,7 @@
  * ack, so their sources send them again.
  */
 import { AckTracker } from "./acks/ack_tracker.ts";
-import { Budget, pressureLevel } from "./acks/budget.ts";
+import { Budget } from "./acks/budget.ts";
 import type { Fence } from "./acks/fence.ts";
 import type { WatchedStage } from "./acks/watch.ts";
 import { CallHold } from "./call_hold.ts";
@@ -31,6 +31,7 @@ import { Pipelines } from "./pipelines/pipelines.ts";
 import { type WriterBehind, writersBehind } from "./pipelines/repair_routes.ts";
 import { repair } from "./admission/repairer.ts";
 import type { CreditAnswer } from "./admission/credits.ts";
+import { grantCredits } from "./admission/credit_requests.ts";
 import { heldPartitions } from "./admission/held_partitions.ts";
 import { type Handover, Receiver } from "./admission/receiver.ts";
 import {
@@ -149,20 +150,8 @@ export class Flow implements AsyncDisposable {
     requested: number,
     pipelineId = "",
   ): CreditAnswer {
-    const { budget, options, ports: { clock }, isDraining } = this.#context;
     const source = this.#sources.get(sourceId, pipelineId);
-    const expiresInMs = options.creditTtlMs;
-    if (source === undefined) {
-      return { granted: 0, available: 0, expiresInMs, level: 0 };
-    }
-    const nowMs = clock.monotonicMs();
-    const available = budget.recordRoom(source.account);
-    const room = Math.min(available, options.creditWindowRecords) -
-      source.credits.available(nowMs);
-    const granted = isDraining ? 0 : Math.max(0, Math.min(requested, room));
-    source.credits.grant(granted, nowMs + expiresInMs);
-    const level = pressureLevel(budget.fraction(source.account), 0);
-    return { granted, available, expiresInMs, level };
+    return grantCredits(this.#context, source, requested);
   }
 
   /** Finds the given partitions to which another connected producer pushes here. */
@@ -226,13 +215,7 @@ export class Flow implements AsyncDisposable {
 
   /** The stages at which a late write with records of this source could replace newer ones. */
   writersOf(sourceId: string): readonly WriterBehind[] {
-    const source = {
-      sourceId,
-      pipelineId: "",
-      entries: [],
-      entriesVersion: -1,
-    };
-    return this.#pipelines.entriesFor(source)
+    return this.#pipelines.entriesOf(sourceId)
       .flatMap(({ run, stage }) => writersBehind(run, stage));
   }
 

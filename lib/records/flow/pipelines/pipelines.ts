@@ -140,6 +140,12 @@ export class Pipelines {
     return source.entries;
   }
 
+  /** As `entriesFor`, for a source that need not have sent records. */
+  entriesOf(sourceId: string): readonly SourceEntry[] {
+    const unknown = { pipelineId: "", entries: [], entriesVersion: -1 };
+    return this.entriesFor({ sourceId, ...unknown });
+  }
+
   /** Looks for services again after a change. */
   servicesChanged(): void {
     this.#version++;

@@ -2,6 +2,7 @@
 import { UnansweredError } from "../../../base/errors.ts";
 import { timedOutShare, writeTimeoutShare } from "../../limits.ts";
 import type { CallEnd, Fence, FencedCall } from "../acks/fence.ts";
+import { firstPositions, type LaneBatch } from "../calls/lane_batch.ts";
 import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { type Held, writesOf } from "./target_keys.ts";
@@ -89,13 +90,18 @@ export function beginCall(
   return (how) => fences.forEach((fence) => fence.callEnded(call, how));
 }
 
-/** Shows records that a stage has taken from its queue to the watches of their fences. */
+/** Shows the records of a batch from this position on to the watches of their fences. The stage has just taken them. */
 export function watchTaken(
   stage: StageScope,
-  { fences, held }: CallRecords,
+  batch: LaneBatch,
+  from: number,
 ): void {
-  for (const fence of fences) {
-    const writes = fence.watches.size > 0 && writesOf(stage, held(), fence);
+  if (stage.settings.targetKey === undefined) return;
+  const positions = firstPositions(batch.count).subarray(from);
+  const { tracker } = stage.run.context;
+  for (const fence of tracker.fencesOf(batch.slots, positions)) {
+    const writes = fence.watches.size > 0 &&
+      writesOf(stage, batch.unfinished(from), fence);
     if (!writes) continue;
     for (const watch of fence.watches) {
       watch.taken(writes.writer, writes.records);

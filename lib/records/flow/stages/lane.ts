@@ -13,7 +13,8 @@ import {
 import { countEnded } from "./ended_records.ts";
 import { watchTaken } from "./fenced_call.ts";
 import { LaneQueue } from "./lane_queue.ts";
-import { RecordBuffer, type Records } from "../record_buffer.ts";
+import { outputBuffer } from "./output_buffer.ts";
+import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { ServedKind } from "../ports.ts";
 import { LaneRetries, type NextStep, type Pause } from "./lane_retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
@@ -150,7 +151,7 @@ export class Lane<Kind extends ServedKind> {
     this.queue.take(this.batch, count);
     this.#stage.taken(this.batch.count);
     this.#calls.begin(firstPositions(this.batch.count));
-    this.#watch(0);
+    watchTaken(this.#stage, this.batch, 0);
     return true;
   }
 
@@ -163,17 +164,8 @@ export class Lane<Kind extends ServedKind> {
     this.queue.take(this.batch, more);
     this.#stage.taken(this.batch.count - count);
     this.#calls.append(firstPositions(this.batch.count).subarray(count));
-    this.#watch(count);
+    watchTaken(this.#stage, this.batch, count);
     return true;
-  }
-
-  /** Shows the records from this position on to the watches of their fences. */
-  #watch(from: number): void {
-    const { tracker } = this.#stage.run.context, { batch } = this;
-    if (this.#stage.settings.targetKey === undefined) return;
-    const positions = firstPositions(batch.count).subarray(from);
-    const fences = tracker.fencesOf(batch.slots, positions);
-    watchTaken(this.#stage, { fences, held: () => batch.unfinished(from) });
   }
 
   #send(): void {
@@ -288,18 +280,8 @@ export class Lane<Kind extends ServedKind> {
 
   /** Keeps the records that a service made until they are forwarded. Settles records that end here. */
   #keep({ outputs, split, filtered, dropped, missed = 0 }: MadeRecords): void {
-    const { run, run: { context: { budget, ports } } } = this.#stage;
-    if (outputs) {
-      const { view, slots, lineage, recycle } = outputs, { bytes } = view;
-      budget.addDerived(bytes.length);
-      const bufferReleased = (): void => {
-        budget.removeDerived(bytes.length);
-        ports.release(bytes);
-        recycle();
-      };
-      const buffer = new RecordBuffer({ bufferReleased }, view, slots, lineage);
-      this.batch.addOutputs(buffer);
-    }
+    const { run } = this.#stage;
+    if (outputs) this.batch.addOutputs(outputBuffer(run.context, outputs));
     for (const { slot, more } of split) run.addBranches(slot, more);
     this.#stage.counters.missed += missed;
     this.#end(filtered, "filtered");

@@ -21,6 +21,7 @@ Deno.test("TroubleLog logs once that a stage waits, and once that it has resumed
     errors: 0,
     deadLettered: 0,
     dropped: 0,
+    repeated: 0,
     filtered: 0,
     unrouted: 0,
     missed: 0,
