@@ -119,6 +119,24 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "redis misses a restore if the stream has a higher id again",
+  job: "connectors/redis/source",
+  filter: "a higher id hides",
+  edits: [{
+    file: "lib/connector/builtin/redis/stream_counts.ts",
+    from: "!isShorter && added >= passed",
+    to: "!isShorter",
+  }],
+}, {
+  name: "sql acknowledges the half of a batch that it had no time for",
+  job: "lib/connector/sql/halves",
+  edits: [{
+    file: "lib/connector/sql/halves.ts",
+    from:
+      'throw new ConveyorError(Code.Unavailable, "The batch needs more time");',
+    to: "return [first];",
+  }],
+}, {
   name: "postgres acknowledges rows before their commit is on disk",
   job: "connectors/postgres/server_settings",
   edits: [{

@@ -56,6 +56,22 @@ test("redis source reports a restore, and reads ids that are used again", async 
   await assertRead(reader, forgotten, /lost its latest/, ["kept", "new"]);
 });
 
+test("redis source reports a restore that a higher id hides", async (server) => {
+  const add = (id: string) =>
+    server.use((redis) => redis.xadd("orders", id, "payload", id));
+  await add("1");
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  await readAfter(reader, undefined, 1);
+  const restore = server.backUp();
+  for (const id of ["5", "6", "7"]) await add(id);
+  const read = await readAfter(reader, undefined, 4);
+  await restore();
+  for (const id of ["2", "9"]) await add(id);
+  await using reading = new Reading(reader, read.at(-1)!.cursor);
+  await reading.until(/lost its latest/);
+  assertEquals(payloadsOf(await reading.take(3)), ["1", "2", "9"]);
+});
+
 test("redis source warns if an entry repeats a name", async (server) => {
   await server.use((redis) => redis.xadd("orders", "1", "a", "1", "a", "2"));
   const stage = stageOf();
