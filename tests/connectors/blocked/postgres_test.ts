@@ -1,7 +1,9 @@
 /** A blocked pipeline keeps no statement and no shutdown of PostgreSQL waiting, and loses nothing. */
+import { assert, assertEquals } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -159,6 +161,52 @@ if (isLong) {
         counts[id] = manyRows;
       }
       await sink.delivers(counts);
+    },
+  );
+
+  testOrSkip(
+    postgresMissing,
+    "a mirror waits for a locked table with one session, and its source leaves",
+    async () => {
+      await using source = await PostgresServer.start({ version });
+      await using target = await PostgresServer.start({ version });
+      await using router = await EmbeddedRouter.start();
+      await source.sql.unsafe(
+        `create table t ${columns}; insert into t values (0, '')`,
+      );
+      const read = { url: source.url, tables: ["t"], existing_rows: true };
+      await router.apply(JSON.stringify({
+        id: "p",
+        enabled: true,
+        stages: [
+          { id: "read", connector: { postgres: read } },
+          {
+            id: "copy",
+            connector: { postgres: { url: target.url, mirror: true } },
+          },
+        ],
+        edges: ["read -> copy"],
+      }));
+      await until(async () => await target.count("t").catch(() => 0) === 1);
+      await target.sql.begin(async (locking) => {
+        await locking`lock t`;
+        await source.sql.unsafe(fill("t"));
+        await untilWaiting(source, 1);
+        await passes(source.sql`create index concurrently on t (id)`);
+        await passes(source.shutDown("smart"));
+        await source.restart();
+        const waiters = new Set<number>();
+        await until(async () => {
+          const waiting = await target
+            .sql`select pid from pg_locks where not granted`;
+          assert(waiting.length <= 1);
+          for (const { pid } of waiting) waiters.add(pid);
+          return waiters.size >= 4;
+        });
+      });
+      const { code, stdout, stderr } = await router.ctl("verify", "p");
+      assertEquals(code, 0, stdout + stderr);
+      assertEquals(await target.count("t"), manyRows + 1);
     },
   );
 }

@@ -52,7 +52,7 @@ export const mysqlBatchBytes = 4 * 1024 * 1024;
 export const mysqlScriptChars = 256 * 1024;
 /** Characters that all text columns of a new key share. A longer value becomes a dead letter. */
 export const mysqlKeyChars = 768;
-/** Time for which the sink waits for the lock of a table. Then it tries again later. */
+/** Time for which the sink waits for the lock of a table or a row. Then it tries again later. */
 export const mysqlLockTimeoutMs = 2_000;
 /** In a cluster, the server ends a sink's transaction after this idle time. */
 export const mysqlSharedIdleMs = 5_000;

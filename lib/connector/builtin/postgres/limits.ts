@@ -50,7 +50,7 @@ export const postgresLeaveMs = 3_000;
 export const postgresStatementTimeoutMs = 15_000;
 /** Time for which `apply` looks for rows that break checks. Then it warns of each check that it has not cleared. */
 export const postgresCheckSearchMs = 2_000;
-/** Time for which a source waits for the lock of a table. Then it tries again later. */
+/** Time for which a stage waits for the lock of a table or a row. Then it tries again later. */
 export const postgresLockTimeoutMs = 2_000;
 /** Time after a warning of text that is not UTF-8. Until then, more such text gets no warning. */
 export const postgresTextWarningMs = 600_000;

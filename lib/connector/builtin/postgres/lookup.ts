@@ -10,6 +10,7 @@ import { inHalves } from "../../sql/halves.ts";
 import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";
 import {
+  lockTimeoutOf,
   serverFault,
   type Sql,
   textParameter,
@@ -147,7 +148,10 @@ function isOfKey(error: unknown): boolean {
 }
 
 async function statementsOf(sql: Sql, query: string): Promise<Statements> {
-  const { types, columns } = await sql.unsafe(query).describe();
+  const { types, columns } = await sql.begin(async (sql) => {
+    await lockTimeoutOf(sql);
+    return await sql.unsafe(query).describe();
+  });
   requireDistinct(columns?.map(({ name }) => name) ?? []);
   const parameters = await sql`
     select format_type(t.oid, -1) as type, typcategory = 'S' as "isText"

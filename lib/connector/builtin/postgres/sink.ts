@@ -36,6 +36,7 @@ import {
 import {
   postgresCopyPauseBatches,
   postgresKeptBytesMax,
+  postgresLockTimeoutMs,
   postgresNewRowsMin,
   postgresPlainInsertRowsMin,
   postgresSetupTimeoutMs,
@@ -66,9 +67,9 @@ export function share(
   });
 }
 
-/** The timeouts make the server release the locks of a sink that has lost its connection. */
+/** The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection. */
 const openingSql = `
-  select set_config('statement_timeout', $1, true),
+  select set_config('statement_timeout', $1, true), set_config('lock_timeout', '${postgresLockTimeoutMs}', true),
     set_config('idle_in_transaction_session_timeout', $2, true),
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;

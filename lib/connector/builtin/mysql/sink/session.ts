@@ -11,7 +11,11 @@ import { TableChanged, TableKeeper } from "../../../sql/table_keeper.ts";
 import type { Connection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import { isServerError, isTemporary, serverOf, wordsOf } from "../faults.ts";
-import { mysqlScriptChars, mysqlSharedIdleMs } from "../limits.ts";
+import {
+  mysqlLockTimeoutMs,
+  mysqlScriptChars,
+  mysqlSharedIdleMs,
+} from "../limits.ts";
 import { CreatedTable } from "./created_table.ts";
 import { statementsOf } from "./statements.ts";
 import { type MySqlColumn, versionOf } from "./table.ts";
@@ -129,10 +133,10 @@ export class TableSession {
       timeoutMs,
       checkLease ? mysqlSharedIdleMs : Infinity,
     );
-    // The timeouts make the server release the locks of a sink that has lost its connection.
+    // The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection.
     let script = `set wait_timeout = ${
       Math.ceil(idleMs / 1_000)
-    }, innodb_lock_wait_timeout = ${Math.ceil(timeoutMs / 1_000)}; begin`;
+    }, innodb_lock_wait_timeout = ${mysqlLockTimeoutMs / 1_000}; begin`;
     try {
       for (const statement of statementsOf(rows, indexes, this.#packetBytes)) {
         if (script.length + statement.length > mysqlScriptChars) {

@@ -1,7 +1,7 @@
 /** Describes a table of the target. The description has qualified names, quoted for SQL. */
 import type postgres from "postgres";
 import type { TableName } from "../../../contract.ts";
-import type { Queries } from "../database.ts";
+import { lockTimeoutOf, type Queries } from "../database.ts";
 import type { TableState } from "./table_state.ts";
 
 export interface TargetTable {
@@ -83,7 +83,8 @@ export async function readCatalog<T extends readonly object[]>(
   sql: Queries,
   query: postgres.PendingQuery<T>,
 ): Promise<T> {
-  const [, rows] = await sql.batch([
+  const [, , rows] = await sql.batch([
+    lockTimeoutOf(sql),
     sql`select set_config('search_path', '', true), set_config('TimeZone', 'UTC', true),
       set_config('DateStyle', 'ISO', true), set_config('standard_conforming_strings', 'on', true),
       set_config('jit', 'off', true)`,
