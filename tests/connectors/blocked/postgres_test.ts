@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
@@ -207,6 +208,54 @@ if (isLong) {
       const { code, stdout, stderr } = await router.ctl("verify", "p");
       assertEquals(code, 0, stdout + stderr);
       assertEquals(await target.count("t"), manyRows + 1);
+    },
+  );
+
+  testOrSkip(
+    postgresMissing,
+    "a run of once that is blocked at its end holds no snapshot, and moves its slot",
+    async () => {
+      await using server = await PostgresServer.start({ version });
+      using folder = new OnceFolder();
+      const { sql, url } = server;
+      await sql.unsafe(
+        `create table t ${columns}; create table copy (id int unique)`,
+      );
+      const write = { url, table: "copy", columns: { id: "json.after.id" } };
+      folder.pipeline({
+        read: { connector: { postgres: { url, tables: ["t"], slot: "runs" } } },
+        write: { connector: { postgres: write } },
+      });
+      await folder.once("--data-dir data");
+      await sql`insert into t values (0, '')`;
+      let run!: Promise<unknown>, lsn!: string;
+      await sql.begin(async (locking) => {
+        await locking`insert into copy values (0)`;
+        run = folder.once("--data-dir data");
+        await until(async () =>
+          (await sql`select from pg_locks where not granted`).length > 0
+        );
+        await sql.unsafe(fill("t"));
+        [{ lsn }] = await sql<
+          [{ lsn: string }]
+        >`select confirmed_flush_lsn as lsn from pg_replication_slots`;
+        const [{ end }] = await sql<
+          [{ end: string }]
+        >`select pg_current_wal_lsn() as end`;
+        await until(async () =>
+          (await sql`select from pg_stat_replication where sent_lsn >= ${end} and backend_xmin is null`)
+            .length > 0
+        );
+        await locking`delete from copy`;
+      });
+      await run;
+      assertEquals(
+        (await sql`select from pg_replication_slots where confirmed_flush_lsn > ${lsn}`)
+          .length,
+        1,
+      );
+      await folder.once("--data-dir data");
+      assertEquals(await server.count("copy"), manyRows + 1);
     },
   );
 }
