@@ -43,6 +43,7 @@ export interface StageContext extends StageName {
   /** This field and the later ones are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   readonly gaps?: SinkGaps;
+  readonly targetKeys?: TargetKeys;
   readonly feed?: MirrorFeed;
   readonly types?: PipelineTypes;
   /** True if each sink behind this source is a mirror. */
@@ -65,6 +66,15 @@ export interface StageMemory {
   /** Sees every save that was answered. Undefined before the first. */
   load(name: string): Promise<string | undefined>;
   save(name: string, text: string): Promise<void>;
+}
+
+/** For a sink whose server knows better than the fact `replacesBy`. */
+export interface TargetKeys {
+  /**
+   * Says by which parts, such as `json.id`, a record replaces an earlier one. None if a late write does no harm. A sink
+   * with several targets names each. It calls this with each write, so that a failed save is repeated. Never rejects.
+   */
+  note(parts: readonly string[], target?: string): Promise<void>;
 }
 
 /** For a sink that finds that its target has lost data. */

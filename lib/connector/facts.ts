@@ -109,7 +109,7 @@ interface SinkFacts {
   readonly overwrites?: string | undefined;
   /**
    * The parts by which a record replaces an earlier one there, such as `json.id`. None if a late write does no harm,
-   * because the target appends or refuses it. Undefined if that is unknown, or only `noteTargetKey` can say it.
+   * because the target appends or refuses it. Undefined if that is unknown, or only the server can say it.
    */
   readonly replacesBy?: readonly string[] | undefined;
   /** True for a table that takes each record as a new row. */

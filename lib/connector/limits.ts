@@ -9,6 +9,8 @@ export const warnedNamesMax = 1_000;
 export const warnedNameCharsMax = 200;
 /** Time to load or save a cursor. After it the attempt fails. */
 export const cursorTimeoutMs = 5_000;
+/** Time that a write waits until the cluster has stored the key of its target. Then the write goes on. */
+export const targetKeyWaitMs = 250;
 
 /** Records from which `peek` finds the types. It reads no further ones. */
 export const peekRecordsMax = 1_000;

@@ -29,6 +29,7 @@ import type { Inspector } from "../inspection.ts";
 import type { Lag } from "../lag.ts";
 import type { Move } from "../move.ts";
 import { FolderFallback } from "../sink/folder_fallback.ts";
+import { TargetKeyNote } from "../sink/target_key.ts";
 import { KnownLease } from "./known_lease.ts";
 import { movedBytesMin } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
@@ -108,6 +109,7 @@ export class DriverHost implements DriverCalls {
           keep: (gap) => gaps.keep(0, gap),
           pass: (signal) => gaps.pass(0, signal),
         },
+        targetKeys: new TargetKeyNote(memory, log, setup.options),
         feed: {
           recopy: (wanted) => this.#router.call("recopyFeed", wanted),
           isDirect: () => this.#router.call("isFeedDirect", undefined),

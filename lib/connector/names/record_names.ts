@@ -1,6 +1,7 @@
 /** Gives each record the name of its table, file, topic or index, from a template. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
+import { fieldNamed } from "../../data/field.ts";
 import { nameValueCharsMax, rememberedNamesMax } from "./limits.ts";
 import { recordValue } from "./record_values.ts";
 import { templateOf } from "./template.ts";
@@ -24,6 +25,11 @@ export interface Naming {
 export function isRecordTemplate(text: string): boolean {
   const { names } = templateOf(text);
   return names.length > 0 && names.every(recordValue);
+}
+
+/** The placeholders that are parts of a record, such as `json.country`. */
+export function partsIn(template: string): readonly string[] {
+  return templateOf(template).names.filter(fieldNamed);
 }
 
 /** Any other text than a template of a record is the name of all records, as in earlier releases. */

@@ -1,22 +1,64 @@
 /** Lets a sink say what only its server knows: by which parts of a record the target replaces an earlier one. */
-import type { StageContext } from "../contract.ts";
+import type { Log } from "../../base/log.ts";
+import { inTime } from "../../base/pause.ts";
+import type { StageMemory, TargetKeys } from "../contract.ts";
+import { digest } from "../digest.ts";
+import { targetKeyWaitMs } from "../limits.ts";
 
 /** The name of the text in the memory of the stage. Each router reads it there. */
 export const targetKeyName = "target key";
 
-/**
- * `parts` are names such as `json.id`, and none if a late write replaces nothing. They take the place of the fact
- * `replacesBy`. It never rejects: without a majority, the cluster keeps what it knew.
- */
-export async function noteTargetKey(
-  { memory, log }: Pick<StageContext, "memory" | "log">,
-  parts: readonly string[],
-): Promise<void> {
-  const text = JSON.stringify(parts);
-  try {
-    if (await memory?.load(targetKeyName) === text) return;
-    await memory?.save(targetKeyName, text);
-  } catch (reason) {
-    log.debug("Cannot store the key of a target", { reason });
+/** The parts of a stored note. Undefined if it is about other options, which can name another target. */
+export function notedParts(
+  note: string | undefined,
+  options: string,
+): readonly string[] | undefined {
+  const { of, parts } = JSON.parse(note ?? "{}");
+  return of === digest([options]) ? parts : undefined;
+}
+
+export class TargetKeyNote implements TargetKeys {
+  readonly #memory: StageMemory;
+  readonly #log: Log;
+  readonly #of: string;
+  /** The targets that replace records. */
+  readonly #parts = new Map<string, readonly string[]>();
+  #wanted: string | undefined;
+  #stored: string | undefined;
+  #storing: Promise<void> | undefined;
+
+  /** `options` is the JSON of the stage, with references to secrets. */
+  constructor(memory: StageMemory, log: Log, options: string) {
+    this.#memory = memory;
+    this.#log = log;
+    this.#of = digest([options]);
+  }
+
+  async note(parts: readonly string[], target = ""): Promise<void> {
+    const before = this.#wanted;
+    if (!before || `${this.#parts.get(target) ?? []}` !== `${parts}`) {
+      if (parts.length > 0) this.#parts.set(target, parts);
+      else this.#parts.delete(target);
+      const all = new Set(this.#parts.values().flatMap((each) => each));
+      this.#wanted = JSON.stringify({ of: this.#of, parts: [...all].sort() });
+    }
+    if (this.#wanted === this.#stored) return;
+    this.#storing ??= this.#store().finally(() => this.#storing = undefined);
+    if (this.#wanted !== before) await inTime(targetKeyWaitMs, this.#storing);
+  }
+
+  async #store(): Promise<void> {
+    try {
+      while (this.#stored !== this.#wanted) {
+        const text = this.#wanted!;
+        if (await this.#memory.load(targetKeyName) !== text) {
+          await this.#memory.save(targetKeyName, text);
+        }
+        this.#stored = text;
+      }
+    } catch (reason) {
+      this.#stored = undefined;
+      this.#log.debug("Cannot store the key of a target", { reason });
+    }
   }
 }

@@ -1,7 +1,7 @@
 /** What the repair of late writes needs from the replicated state: cursors, the keys of targets, and gaps. */
 import { log } from "../../base/log.ts";
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
-import { targetKeyName } from "../../connector/sink/target_key.ts";
+import { notedParts, targetKeyName } from "../../connector/sink/target_key.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
@@ -43,8 +43,9 @@ export function targetKeyOf(
   { id: stageId, selector }: CompiledStage,
 ): readonly string[] | undefined {
   if (selector.hosted) {
+    if (selector.hosted.kind !== "connector") return undefined;
     const note = noteIn(state, { pipelineId, stageId }, targetKeyName);
-    return note === undefined ? undefined : JSON.parse(note);
+    return notedParts(note, selector.hosted.options);
   }
   const { serviceName: name, groupId } = selector;
   const services = state.select({ name, groupId, includeUnhealthy: true });

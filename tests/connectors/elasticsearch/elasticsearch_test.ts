@@ -16,6 +16,7 @@ import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";
 import { OpenSearch, openSearchMissing } from "../servers/opensearch.ts";
 import { tombstone } from "../sql/table_tombstones.ts";
+import { versionSteps } from "./version_steps.ts";
 
 testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
   await using server = await OpenSearch.start();
@@ -55,6 +56,8 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
       '{"id":2,"v":"new"}',
     ]);
   });
+
+  await versionSteps(step, server);
 
   await step("sink sends gzip", async () => {
     const given = options("packed", { compression: "gzip" });

@@ -21,6 +21,8 @@ interface ItemError {
 
 export interface Item {
   readonly _index?: string;
+  readonly _id?: string;
+  readonly _version?: number;
   readonly _seq_no?: number;
   readonly status: number;
   readonly error?: ItemError;
@@ -48,6 +50,8 @@ export interface BulkRequest {
   idOf(i: number): string;
   /** True if the record must come again without its id. */
   hadNeedlessId(i: number): boolean;
+  /** True if another writer has always been quicker with a version. `at` is the place in the request. */
+  isOutrun(at: number): boolean;
   onUnindexed(kind: Unindexed, reason?: string): void;
 }
 
@@ -70,6 +74,8 @@ export function bulkFailures(
     }
     const error = isKept && request.failureStore === "dead_letter"
       ? failureStoreError(answer, item)
+      : request.isOutrun(at)
+      ? outrunError(answer, item)
       : errorOf(item, action, answer);
     if (error === undefined) {
       const reason = action === "create" && item.error?.reason;
@@ -103,6 +109,10 @@ function failureStoreError(answer: Answer, { status }: Item): ConveyorError {
     Code.InvalidArgument,
     'the document is not indexed, but is in the failure store of the data stream. Search "NAME::failures" for the reason',
   );
+}
+
+function outrunError(answer: Answer, { status, error }: Item): ConveyorError {
+  return answerError({ ...answer, status }, Code.Unavailable, wordsOf(error!));
 }
 
 export function itemsOf(answer: Answer, count: number): readonly Item[] {

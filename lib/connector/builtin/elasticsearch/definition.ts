@@ -9,9 +9,11 @@ import {
   compressionField,
 } from "../../http/http_options.ts";
 import { nameOption, templateText } from "../../names/name_option.ts";
+import { partsIn } from "../../names/record_names.ts";
 import { hasPlaceholder } from "../../names/template.ts";
 import {
   choice,
+  flag,
   group,
   hostOf,
   optional,
@@ -43,6 +45,11 @@ const options = group({
     "What to do if the id exists. A data stream needs `nothing`.",
     { unset: "`replace` with `id`, else `nothing`" },
   ),
+  versions: optional(
+    flag,
+    "With `replace`, each write has an external version, so the server refuses a late one.",
+    { default: true, since: 5 },
+  ),
   pipeline: optional(text(), "An ingest pipeline."),
   tombstones: optional(
     choice("dead_letter", "delete"),
@@ -63,6 +70,7 @@ const options = group({
       on_conflict,
       pipeline,
       tombstones,
+      versions: !options.versions,
     });
   if (conflict || mirror) return conflict;
   if (index === "") return 'must have "index", or mirror: true';
@@ -82,19 +90,30 @@ export function actionOf(
   return on_conflict === "replace" ? "index" : "create";
 }
 
+/** They count until the server has shown that it compares versions. A tombstone has its id only in its key. */
+function replacedBy(options: ElasticsearchOptions): readonly string[] {
+  const { id, index, tombstones } = options;
+  if (!id || actionOf(options) === "create") return [];
+  const isInKey = tombstones === "delete" && id.jsonPath;
+  return [isInKey ? "key" : id.part!, ...partsIn(index)];
+}
+
 export const elasticsearchSink: Spec<ElasticsearchOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
-  facts: ({ url, id, index, mirror, on_conflict }) => ({
-    uses: { hosts: [hostOf(url)] },
-    needsJson: true,
-    overwrites: id && on_conflict !== "nothing"
-      ? 'replaces documents by "id", so a replayed record may overwrite a newer document'
-      : undefined,
-    replacesBy: !id || on_conflict === "nothing" ? [] : [id.part!],
-    keyScope: id || mirror ? undefined : `the index "${index}"`,
-  }),
+  facts: (options) => {
+    const { url, id, index, mirror, on_conflict } = options;
+    return {
+      uses: { hosts: [hostOf(url)] },
+      needsJson: true,
+      overwrites: id && on_conflict !== "nothing"
+        ? 'replaces documents by "id", so a replayed record may overwrite a newer document'
+        : undefined,
+      replacesBy: replacedBy(options),
+      keyScope: id || mirror ? undefined : `the index "${index}"`,
+    };
+  },
 };
 
 export const elasticsearch: Connector = {

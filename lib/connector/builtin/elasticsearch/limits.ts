@@ -10,3 +10,5 @@ export const inspectionScrollMinutes = 30;
 export const indexNameBytesMax = 255;
 /** For this many indexes, a sink remembers whether they make their own ids. It forgets the oldest. */
 export const knownIndexesMax = 10_000;
+/** Requests in one write that repeat documents whose versions were too low. Then these records wait for a retry. */
+export const versionRaisesMax = 3;

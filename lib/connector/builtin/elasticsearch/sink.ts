@@ -1,20 +1,28 @@
-/** Writes each batch with one `_bulk` request. Each document has an id, so a repeat adds nothing. */
+/** Writes each batch with a `_bulk` request. Each document has an id, so a repeat adds nothing. */
 import { Buffer } from "node:buffer";
 import { textIn } from "../../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { Log } from "../../../base/log.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import { fieldText, type RecordField } from "../../../data/field.ts";
 import { JsonParts } from "../../../data/json_scan.ts";
 import { isTombstone } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { objectLine, scanObject } from "../../../formats/row_writer.ts";
-import type { Failure, SinkDriver, WriteCall, Writer } from "../../contract.ts";
+import type {
+  Failure,
+  SinkDriver,
+  StageContext,
+  WriteCall,
+  Writer,
+} from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import type { Answer } from "../../http/http_answer.ts";
 import { HttpClient, urlBelow } from "../../http/http_client.ts";
 import { type NameOf, namesFor } from "../../names/record_names.ts";
 import { isRecordTime } from "../../names/record_values.ts";
 import { hasPlaceholder, templateOf } from "../../names/template.ts";
+import { isLevelOpen } from "../../sink/router_level.ts";
 import {
   type Encode,
   type Encoded,
@@ -30,12 +38,19 @@ import {
 import { actionOf, type ElasticsearchOptions } from "./definition.ts";
 import { checkIndex } from "./index_check.ts";
 import { indexNaming } from "./index_names.ts";
-import { documentIdBytesMax } from "./limits.ts";
+import { documentIdBytesMax, versionRaisesMax } from "./limits.ts";
 import { ServerIds } from "./server_ids.ts";
+import {
+  firstVersion,
+  higherVersion,
+  isKept,
+  raiseVersions,
+  type Sent,
+} from "./versions.ts";
 
 export const driver: SinkDriver<ElasticsearchOptions> = {
   check: checkIndex,
-  open: (options, { log }) => new BulkWriter(options, log),
+  open: (options, stage) => new BulkWriter(options, stage),
 };
 
 const unindexedWarnings: Readonly<Record<Unindexed, string>> = {
@@ -46,26 +61,42 @@ const unindexedWarnings: Readonly<Record<Unindexed, string>> = {
     'Document not indexed: it is in the failure store. Search "NAME::failures" for the reason',
 };
 
+/** Routers below this level write without versions, so their late writes would pass. */
+const versionsLevel = 5;
+
+/** What one call has encoded. */
+interface Documents {
+  readonly batch: BatchView;
+  readonly encode: Encode;
+  readonly withoutId: ReadonlySet<number>;
+  /** By the index of the record. Undefined if the documents have none. */
+  readonly versions: bigint[] | undefined;
+}
+
 class BulkWriter implements Writer {
   readonly #options: ElasticsearchOptions;
-  readonly #log: Log;
+  readonly #stage: StageContext;
   readonly #client: HttpClient;
   readonly #url: URL;
   readonly #indexOf: NameOf;
   /** Undefined with the option `id`, which the sink never leaves out. */
   readonly #serverIds: ServerIds | undefined;
   readonly #warned = new Set<Unindexed>();
+  readonly #wantsVersions: boolean;
+  #hasVersions = false;
   #isFirst = true;
 
-  constructor(options: ElasticsearchOptions, log: Log) {
+  constructor(options: ElasticsearchOptions, stage: StageContext) {
     const { url, index, id, pipeline } = options;
     this.#options = options;
-    this.#log = log;
+    this.#stage = stage;
+    this.#wantsVersions = options.versions && !!id &&
+      actionOf(options) === "index";
     this.#client = new HttpClient(options, options.compression);
     this.#indexOf = namesFor(index, indexNaming);
     this.#serverIds = id ? undefined : new ServerIds(this.#client, url);
     this.#url = urlBelow(url, "_bulk");
-    this.#url.searchParams.set("filter_path", `${itemFields},items.*._index`);
+    this.#url.searchParams.set("filter_path", `${this.#fields},items.*._index`);
     if (pipeline) this.#url.searchParams.set("pipeline", pipeline);
   }
 
@@ -74,16 +105,21 @@ class BulkWriter implements Writer {
     if (this.#isFirst && !hasPlaceholder(options.index)) {
       await serverIds?.ask(options.index, call);
     }
+    if (this.#wantsVersions && !this.#hasVersions) {
+      this.#hasVersions = await isLevelOpen(versionsLevel, this.#stage);
+    }
+    const versions: bigint[] | undefined = this.#hasVersions ? [] : undefined;
     // Another lane can learn about an index while this request is open.
     const withoutId = new Set<number>();
     const encode = documentEncoder(options, this.#indexOf, (index, i) => {
       if (!serverIds?.has(index)) return idOf(batch, i, options);
       withoutId.add(i);
-    });
+    }, versions && ((i) => versions[i] ??= firstVersion(batch, i)));
+    const documents = { batch, encode, withoutId, versions };
     return await writeEncoded(
       batch,
       encode,
-      (documents) => this.#send(batch, documents, withoutId, call),
+      (encoded) => this.#send(documents, encoded, call),
     );
   }
 
@@ -91,20 +127,54 @@ class BulkWriter implements Writer {
     this.#client.close();
   }
 
+  get #fields(): string {
+    return this.#wantsVersions
+      ? `${itemFields},items.*._id,items.*._version`
+      : itemFields;
+  }
+
+  #post(body: Uint8Array, call: WriteCall): Promise<Answer> {
+    return this.#client.send(this.#url, {
+      method: "POST",
+      headers: { "content-type": mediaTypes.jsonl },
+      body,
+      ...call,
+    });
+  }
+
+  /** Sends records again whose versions were too low. The client checks the lease after each conflict. */
+  async #passConflicts(
+    { batch, encode, versions }: Documents,
+    sent: readonly Sent[],
+    call: WriteCall,
+  ): Promise<void> {
+    for (let raises = 0, again = sent; raises < versionRaisesMax; raises++) {
+      again = raiseVersions(again);
+      if (again.length === 0) break;
+      const out = new ByteWriter();
+      for (const { i, version } of again) {
+        versions![i] = version;
+        encode(batch, i, out);
+      }
+      const items = itemsOf(await this.#post(out.written, call), again.length);
+      again.forEach((each, at) => each.item = items[at]!);
+    }
+    if (sent.some(isKept)) await this.#stage.targetKeys?.note([]);
+  }
+
   async #send(
-    batch: BatchView,
+    documents: Documents,
     { bytes, indexes }: Encoded,
-    withoutId: ReadonlySet<number>,
     call: WriteCall,
   ): Promise<readonly Failure[]> {
     const options = this.#options, serverIds = this.#serverIds;
-    const answer = await this.#client.send(this.#url, {
-      method: "POST",
-      headers: { "content-type": mediaTypes.jsonl },
-      body: bytes,
-      ...call,
-    });
-    const items = itemsOf(answer, indexes.length);
+    const { batch, withoutId, versions } = documents, { log } = this.#stage;
+    const answer = await this.#post(bytes, call);
+    const first = itemsOf(answer, indexes.length);
+    const sent = versions &&
+      indexes.map((i, at) => ({ i, version: versions[i]!, item: first[at]! }));
+    if (sent) await this.#passConflicts(documents, sent, call);
+    const items = sent?.map(({ item }) => item) ?? first;
     for (const [at, item] of items.entries()) {
       if (item.status !== 400 && item.failure_store !== "used") continue;
       await serverIds?.learn(this.#indexOf(batch, indexes[at]!), item, call);
@@ -117,21 +187,22 @@ class BulkWriter implements Writer {
       idOf: (i) => idOf(batch, i, options),
       hadNeedlessId: (i) =>
         !withoutId.has(i) && !!serverIds?.has(this.#indexOf(batch, i)),
+      isOutrun: (at) => !!sent && higherVersion(sent[at]!) !== undefined,
       onUnindexed: (kind, reason) => {
         if (this.#warned.has(kind)) return;
         this.#warned.add(kind);
         const fields = { index: options.index, ...reason && { reason } };
-        this.#log.warn(unindexedWarnings[kind], fields);
+        log.warn(unindexedWarnings[kind], fields);
       },
     });
     if (!this.#isFirst || failures.length > 0) return failures;
     this.#isFirst = false;
-    this.#url.searchParams.set("filter_path", itemFields);
+    this.#url.searchParams.set("filter_path", this.#fields);
     const stored = items[0]!._index;
     const warning = withoutId.size > 0
       ? "The index makes its own ids. A time series drops a document with the dimensions and the time of another, and other indexes store a repeated record twice"
       : repeatWarning(options, batch, indexes[0]!, stored);
-    if (warning) this.#log.warn(warning, { index: options.index, stored });
+    if (warning) log.warn(warning, { index: options.index, stored });
     return failures;
   }
 }
@@ -167,6 +238,7 @@ function documentEncoder(
   options: ElasticsearchOptions,
   indexOf: NameOf,
   idIn: (index: string, i: number) => string | undefined,
+  versionOf: ((i: number) => bigint) | undefined,
 ): Encode {
   const { id } = options, start = `{"${actionOf(options)}":{"_index":`;
   const document = id?.jsonPath?.join(".") === "_id"
@@ -180,6 +252,9 @@ function documentEncoder(
     out.text(isDelete ? '{"delete":{"_index":' : start);
     out.text(JSON.stringify(index));
     if (given !== undefined) out.text(',"_id":').text(JSON.stringify(given));
+    if (versionOf) {
+      out.text(`,"version":${versionOf(i)},"version_type":"external"`);
+    }
     out.text("}}\n");
     if (!isDelete) document(batch, i, out);
   };
