@@ -21,8 +21,8 @@ export class TargetKeyNote implements TargetKeys {
   readonly #memory: StageMemory;
   readonly #log: Log;
   readonly #of: string;
-  /** The targets that replace records. */
-  readonly #parts = new Map<string, readonly string[]>();
+  /** The targets that replace records, or may. */
+  readonly #parts = new Map<string, readonly string[] | undefined>();
   #wanted: string | undefined;
   #stored: string | undefined;
   #storing: Promise<void> | undefined;
@@ -34,13 +34,15 @@ export class TargetKeyNote implements TargetKeys {
     this.#of = digest([options]);
   }
 
-  async note(parts: readonly string[], target = ""): Promise<void> {
-    const before = this.#wanted;
-    if (!before || `${this.#parts.get(target) ?? []}` !== `${parts}`) {
-      if (parts.length > 0) this.#parts.set(target, parts);
-      else this.#parts.delete(target);
-      const all = new Set(this.#parts.values().flatMap((each) => each));
-      this.#wanted = JSON.stringify({ of: this.#of, parts: [...all].sort() });
+  async note(parts: readonly string[] | undefined, target = ""): Promise<void> {
+    const before = this.#wanted, known = this.#parts;
+    const earlier = known.has(target) ? known.get(target) : [];
+    if (!before || earlier?.join() !== parts?.join()) {
+      if (parts?.length === 0) known.delete(target);
+      else known.set(target, parts);
+      const all = [...new Set([...known.values()].flat())].sort();
+      const union = all.includes(undefined) ? undefined : all;
+      this.#wanted = JSON.stringify({ of: this.#of, parts: union });
     }
     if (this.#wanted === this.#stored) return;
     this.#storing ??= this.#store().finally(() => this.#storing = undefined);

@@ -45,6 +45,59 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     },
   );
 
+  await step("sink says by which parts its table replaces rows", async () => {
+    const byN = "ReplacingMergeTree ORDER BY n", plain = "MergeTree ORDER BY n";
+    const viewInto = (target: string) =>
+      `${plain}; CREATE MATERIALIZED VIEW view_# ${target} AS SELECT n FROM #`;
+    const cases: [engine: string, given: object, string[] | undefined][] = [
+      [plain, {}, []],
+      [byN, {}, ["json.n"]],
+      [byN, { columns: { n: "json.after.n" } }, ["json.after.n"]],
+      [byN, { columns: { v: "json.n" } }, undefined],
+      [byN, { id_column: "id" }, ["json.n"]],
+      ["ReplacingMergeTree ORDER BY (n, id)", { id_column: "id" }, []],
+      ["ReplacingMergeTree ORDER BY twice", {}, ["json.twice", "json.n"]],
+      ["ReplacingMergeTree(v) ORDER BY n", {}, []],
+      ["ReplacingMergeTree(v) ORDER BY n", { columns: { n: "json.n" } }, [
+        "json.n",
+      ]],
+      ["ReplacingMergeTree(at) ORDER BY n", {}, ["json.n"]],
+      ["SummingMergeTree ORDER BY n", {}, []],
+      ["Buffer(default, key_1, 1, 9, 9, 9, 9, 999, 999)", {}, ["json.n"]],
+      [viewInto("TO key_0"), {}, []],
+      [viewInto("TO key_1"), {}, undefined],
+      [viewInto(`ENGINE ${byN}`), {}, undefined],
+    ];
+    const noted = async (table: string, given = {}) => {
+      const notes: unknown[] = [];
+      const note = (parts: unknown) => Promise.resolve(void notes.push(parts));
+      const stage = { ...stageOf(), targetKeys: { note } };
+      await using sink = await openSink(driver, options(table, given), stage);
+      assertEquals(await sink.write(['{"n":1,"v":1}']), ["ok"]);
+      return notes;
+    };
+    for (const [at, [engine, given, parts]] of cases.entries()) {
+      const statements =
+        `CREATE TABLE # (id String, n UInt64, v UInt64, at DateTime DEFAULT now(), twice UInt64 MATERIALIZED n * 2) ENGINE ${engine}`;
+      for (const each of statements.replaceAll("#", `key_${at}`).split(";")) {
+        assertEquals(await sql(each), "");
+      }
+      assertEquals(await noted(`key_${at}`, given), [parts], engine);
+    }
+    assertEquals(await noted("key_{{json.v}}"), [["json.n", "json.v"]]);
+  });
+
+  await step("a repair passes a table that remembers tokens", async () => {
+    await sql(
+      "CREATE TABLE latest (n UInt64, v String) ENGINE ReplacingMergeTree ORDER BY n SETTINGS non_replicated_deduplication_window = 10",
+    );
+    await using sink = await openSink(driver, options("latest"));
+    for (const v of ["new", "late", "new"]) {
+      await sink.write([JSON.stringify({ n: 1, v })]);
+    }
+    assertEquals(await sql("SELECT v FROM latest FINAL"), "new");
+  });
+
   await step(
     "check tells a missing table or column, and an engine that keeps repeats",
     async () => {

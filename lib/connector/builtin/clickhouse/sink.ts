@@ -6,9 +6,11 @@ import type {
   Failure,
   SinkDriver,
   StageContext,
+  TargetKeys,
   WriteCall,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import { partsIn } from "../../names/record_names.ts";
 import { withTargets } from "../../names/target_writer.ts";
 import { interleaved } from "../../names/template.ts";
 import {
@@ -39,6 +41,7 @@ import {
   type Table,
   warningsOf,
 } from "./table.ts";
+import { targetKeyOf } from "./target_key.ts";
 import type { Dialect } from "./value_checks.ts";
 import { rehearsalsOf } from "./views.ts";
 
@@ -100,7 +103,23 @@ export const driver: SinkDriver<ClickHouseOptions> = {
     ...await namedTables.check!(options, ...rest),
     ...settingWarnings(options),
   ],
+  open(options, stage) {
+    const nameParts = partsIn(options.table);
+    const note: TargetKeys["note"] = async (parts, table) =>
+      await stage.targetKeys?.note(
+        parts?.length ? [...parts, ...nameParts] : parts,
+        table,
+      );
+    return namedTables.open(options, { ...stage, targetKeys: { note } });
+  },
 };
+
+/** What happens to the rows of an insert. */
+interface Behind {
+  /** The queries of views to try before an insert. */
+  readonly selects: readonly Rehearsal[];
+  readonly key: readonly string[] | undefined;
+}
 
 class Inserts {
   readonly #server: ClickHouse;
@@ -108,9 +127,12 @@ class Inserts {
   readonly #dialect: Dialect;
   readonly #warnings: ValueWarnings;
   readonly #doubts = new Doubts();
+  readonly #targetKeys: TargetKeys | undefined;
   #table!: Table;
-  /** The queries of views to try before an insert. Undefined until they are read for `#table`. */
-  #selects: readonly Rehearsal[] | undefined;
+  /** Undefined until it is read for `#table`. */
+  #behind: Behind | undefined;
+  /** Changes with each stored insert. */
+  #round = crypto.randomUUID();
   #describedMs = 0;
   /** Replaced only if the columns have changed. */
   #encode!: Encode;
@@ -123,6 +145,7 @@ class Inserts {
     stage: StageContext,
   ) {
     this.#warnings = new ValueWarnings(stage);
+    this.#targetKeys = stage.targetKeys;
     this.#dialect = dialect;
     this.#server = server;
     this.#options = options;
@@ -133,8 +156,8 @@ class Inserts {
     if (systemClock.monotonicMs() - this.#describedMs > clickHouseTableAgeMs) {
       await this.#describe();
     }
-    const selects = this.#selects ??=
-      (await rehearsalsOf(this.#server, this.#options, this.#table)).selects;
+    const { selects, key } = this.#behind ??= await this.#lookBehind();
+    await this.#targetKeys?.note(key, this.#table.name);
     const encode = this.#encode;
     this.#doubts.take(0);
     let sent: readonly number[] = [];
@@ -144,7 +167,7 @@ class Inserts {
       for (const select of selects) {
         await this.#server.rehearse(select, { ...call, body: rows.bytes });
       }
-      const refusals = await this.#insert(batch, rows, call);
+      const refusals = await this.#insert(batch, rows, !!key?.length, call);
       for (const doubt of refusals.length > 0 ? [] : doubts) {
         this.#warnings.add(...doubt, { table: this.#table.name });
       }
@@ -159,14 +182,24 @@ class Inserts {
     );
   }
 
+  async #lookBehind(): Promise<Behind> {
+    const about = [this.#server, this.#options, this.#table] as const;
+    const { selects } = await rehearsalsOf(...about);
+    return { selects, key: await targetKeyOf(...about) };
+  }
+
+  /** If the table `replaces`, only a retry has the token of an earlier insert. A repair can have its rows too. */
   async #insert(
     batch: BatchView,
     { bytes: body, indexes }: Encoded,
+    replaces: boolean,
     call: WriteCall,
   ): Promise<readonly Failure[]> {
     const keys = indexes.map((i) => batch.idempotencyKey(i));
     try {
-      await this.#server.insert(digest([...keys, body]), { ...call, body });
+      const token = digest([...keys, body, ...replaces ? [this.#round] : []]);
+      await this.#server.insert(token, { ...call, body });
+      this.#round = crypto.randomUUID();
       return [];
     } catch (error) {
       if (!(error instanceof ViewError)) throw error;
@@ -209,7 +242,7 @@ class Inserts {
       this.#warnings.clear();
     }
     this.#table = table;
-    this.#selects = undefined;
+    this.#behind = undefined;
     this.#describedMs = systemClock.monotonicMs();
   }
 }

@@ -17,9 +17,7 @@ export interface Rehearsals {
   readonly isChained: boolean;
 }
 
-interface View {
-  readonly database: string;
-  readonly name: string;
+export interface View extends TableName {
   readonly select: string;
   readonly creation: string;
 }
@@ -29,10 +27,13 @@ interface Target {
   readonly columns: readonly (readonly [name: string, type: string])[];
 }
 
-/** A table whose inserts run views. */
-interface Origin {
+export interface TableName {
   readonly database: string;
   readonly name: string;
+}
+
+/** A table whose inserts run views. */
+interface Origin extends TableName {
   /** A table expression with the rows that it gets. Undefined if they cannot be tried. */
   readonly rows: Rehearsal | undefined;
 }
@@ -66,9 +67,9 @@ export async function rehearsalsOf(
     : { selects, untried, isChained: seen.size > table.views.length };
 }
 
-function viewsOf(
+export function viewsOf(
   server: ClickHouse,
-  { database, name }: Origin,
+  { database, name }: TableName,
 ): Promise<readonly View[]> {
   return server.select<View>(
     "SELECT database, name, as_select AS select, create_table_query AS creation FROM system.tables WHERE (database, name) IN (" +
@@ -114,7 +115,7 @@ function onRows(
 }
 
 /** The table after `TO`. */
-function targetName({ creation }: View): Omit<Origin, "rows"> | undefined {
+export function targetName({ creation }: View): TableName | undefined {
   const [, database, name] =
     /^CREATE MATERIALIZED VIEW (?:\w+|`[^`]+`)\.(?:\w+|`[^`]+`) TO (\w+|`[^`]+`)\.(\w+|`[^`]+`)/
       .exec(creation) ?? [];
@@ -168,7 +169,7 @@ function bare(name: string): string {
   return name.replace(/^`|`$/g, "");
 }
 
-function quoted(text: string, mark: string): string {
+export function quoted(text: string, mark: string): string {
   return mark + text.replaceAll("\\", "\\\\").replaceAll(mark, `\\${mark}`) +
     mark;
 }
