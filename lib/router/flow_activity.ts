@@ -17,6 +17,7 @@ import type { CallsInFlight } from "./calls_in_flight.ts";
 export interface PullTroubles {
   /** Reasons by source id. */
   troubles(): ReadonlyMap<string, Failure>;
+  readonly leaseCounts: { readonly losses: number; readonly takeovers: number };
 }
 
 /** What the status shows besides the flow of this node. */
@@ -80,6 +81,14 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
       sums.set(stageId, (sums.get(stageId) ?? 0n) + BigInt(count));
     }
     return Object.fromEntries(sums);
+  }
+
+  leaseCounts(): { leasesLost: bigint; partitionsTakenOver: bigint } {
+    const { losses, takeovers } = this.#pulls.leaseCounts;
+    return {
+      leasesLost: BigInt(losses),
+      partitionsTakenOver: BigInt(takeovers),
+    };
   }
 
   pendingRecords(serviceId: string): bigint {

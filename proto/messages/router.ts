@@ -669,6 +669,16 @@ export interface PipelineStatus {
    * same.
    */
   excludedRouters: ExcludedRouter[];
+  /**
+   * Leases that the answering router has lost since its start. The same for all
+   * pipelines.
+   */
+  leasesLost: bigint;
+  /**
+   * Partitions of any pipeline that the answering router has taken from a
+   * router that had lost its lease.
+   */
+  partitionsTakenOver: bigint;
 }
 
 /** A router that does not run a stage. */
@@ -952,6 +962,11 @@ export interface StageStatus {
    * there is none.
    */
   oldestMs: bigint;
+  /**
+   * Records that the stage has sent again although its target may have them,
+   * since the start of the router.
+   */
+  recordsRepeated: bigint;
 }
 
 /** Requests all pipelines. */

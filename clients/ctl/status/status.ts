@@ -100,6 +100,12 @@ function endedColumns(forms: readonly Form[]): Column[] {
   if (some("records_filtered")) shown.push(["FILTERED", "records_filtered"]);
   if (someAreGone) shown.push(["FAILED", "records_dead_lettered"]);
   if (some("dead_letters")) shown.push(["DEAD LETTERS", "dead_letters"]);
+  if (some("records_repeated")) {
+    shown.push([
+      "REPEATED",
+      (form) => `${count(form, "records_repeated") || 0}`,
+    ]);
+  }
   return shown;
 }
 
@@ -116,6 +122,7 @@ export async function status(call: Call): Promise<void> {
   const mirrors = new Map<string, string>();
   const warnings = new Set<string>();
   const placeLines = new Set<string>();
+  const leaseLines: string[] = [];
   const isAlone = session.routers.length === 1;
   let includeSidecars = true;
   const answered = await onEachRouter(
@@ -136,6 +143,8 @@ export async function status(call: Call): Promise<void> {
       if (before) await pause(rateMs);
       const now = await look(admin, id, includeSidecars);
       includeSidecars = false;
+      const [first] = now.found.values();
+      if (first) leaseLines.push(...leaseTexts(router, first));
       for (const each of now.found.values()) {
         for (const text of each.status.lagWarnings) warnings.add(text);
         for (const text of placeTexts(each)) placeLines.add(text);
@@ -153,11 +162,7 @@ export async function status(call: Call): Promise<void> {
               enabled: each.status.enabled,
               stage_id: stage.id,
               stage_type: typeNameOf(stage.stageType),
-              ...writeForm(
-                stageType,
-                ownEntry(statuses, stage.id) ?? idleStatus,
-                true,
-              ) as object,
+              ...stageForm(ownEntry(statuses, stage.id) ?? idleStatus),
               ...router === "sidecars"
                 ? { dead_letters: 0n }
                 : ofRouter(each, stage.id),
@@ -192,7 +197,7 @@ export async function status(call: Call): Promise<void> {
         ...withRate ? [rateColumn] : [],
         ...columns.slice(-1),
       ], forms),
-    below: [...mirrors.values(), ...placeLines],
+    below: [...mirrors.values(), ...placeLines, ...leaseLines],
   });
   for (const text of warnings) call.note(text);
   await noteUnasked(call);
@@ -223,10 +228,31 @@ function placeTexts({ config, status }: PipelineDescription): string[] {
   ) => `${config.id}/${stageId} does not run on every router: ${reason}`);
 }
 
+function leaseTexts(router: string, { status }: PipelineDescription): string[] {
+  const { leasesLost: lost, partitionsTakenOver: taken } = status;
+  const counts = [
+    ...lost > 0 ? [`leases lost: ${lost}`] : [],
+    ...taken > 0 ? [`partitions taken over after a lost lease: ${taken}`] : [],
+  ];
+  return counts.length > 0 ? [`Router ${router}: ${counts.join(", ")}`] : [];
+}
+
+function stageForm(status: StageStatus): object {
+  const { records_repeated, ...form } = writeForm(
+    stageType,
+    status,
+    true,
+  ) as Record<string, Form>;
+  return status.recordsRepeated > 0 ? { ...form, records_repeated } : form;
+}
+
 function ofRouter({ status }: PipelineDescription, stageId: string): object {
   const lag = ownEntry(status.lags, stageId);
   return {
     dead_letters: ownEntry(status.deadLetters, stageId) ?? 0n,
+    ...status.leasesLost > 0 && { leases_lost: status.leasesLost },
+    ...status.partitionsTakenOver > 0 &&
+      { partitions_taken_over: status.partitionsTakenOver },
     ...lag && { lag: writeForm(lagType, lag, true) },
   };
 }

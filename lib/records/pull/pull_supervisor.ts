@@ -174,9 +174,17 @@ export class PullSupervisor {
     return troubles;
   }
 
+  get leaseCounts(): { losses: number; takeovers: number } {
+    return {
+      losses: this.#lease?.losses ?? 0,
+      takeovers: this.#tenures.takeovers,
+    };
+  }
+
   *metrics(): Iterable<Metric> {
+    const { losses, takeovers } = this.leaseCounts;
     yield* pullMetrics([...this.#pulls.values()]);
-    yield* leaseMetrics(this.#lease?.losses ?? 0, this.#tenures.takeovers);
+    yield* leaseMetrics(losses, takeovers);
   }
 
   #look(): void {

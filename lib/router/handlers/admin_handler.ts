@@ -48,6 +48,8 @@ export interface PipelineActivity {
   lags(signal: AbortSignal): Promise<ClusterLags>;
   /** The number of dead letters that this node stores, by stage id. */
   deadLetters(pipelineId: string): Record<string, bigint>;
+  /** The leases that this node has lost, and the partitions that it has taken over. */
+  leaseCounts?(): Pick<PipelineStatus, "leasesLost" | "partitionsTakenOver">;
   /** All metrics of the node by name. */
   metrics(): ReadonlyMap<string, number>;
 }
@@ -328,6 +330,7 @@ export class AdminHandler implements AdminHandlers {
       mirrors: mirrorStatuses(this.#replicated.state, pipelineId),
       gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
       deadLetters: this.#activity.deadLetters(pipelineId),
+      ...this.#activity.leaseCounts?.(),
       lags: Object.fromEntries(cluster?.lags.get(pipelineId) ?? []),
       lagWarnings: cluster?.warnings,
       ...includeSidecars && {

@@ -25,6 +25,7 @@ export function statusOf(stage: StageReport): StageStatus {
     recordsFiltered: BigInt(stage.filtered + stage.dropped),
     recordsDeadLettered: BigInt(stage.deadLettered),
     oldestMs: BigInt(Math.round(stage.oldestMs)),
+    recordsRepeated: BigInt(stage.repeated),
   };
 }
 
@@ -40,6 +41,7 @@ export const idleStatus: StageStatus = {
   recordsFiltered: 0n,
   recordsDeadLettered: 0n,
   oldestMs: 0n,
+  recordsRepeated: 0n,
 };
 
 /** Whether a stage has had no records and no problem. */

@@ -18,6 +18,10 @@ const stage = {
 
 /** The table that `status` prints for a pipeline. */
 async function tableOf(description: unknown): Promise<readonly string[][]> {
+  return (await findingsOf(description)).table() as readonly string[][];
+}
+
+async function findingsOf(description: unknown): Promise<Findings> {
   const shown: Findings[] = [];
   const call = {
     words: ["orders"],
@@ -35,7 +39,7 @@ async function tableOf(description: unknown): Promise<readonly string[][]> {
     },
   };
   await status(call as unknown as Call);
-  return shown[0]!.table() as readonly string[][];
+  return shown[0]!;
 }
 
 Deno.test("status shows the number of a stage type that only a newer router knows", async () => {
@@ -180,4 +184,35 @@ Deno.test("status shows the lag of a source, the age of the oldest records, and 
     (await rowsWith({ unit: "bytes", ended: "it is done" }))[0],
     "in|0 bytes|-|0|the source has ended: it is done",
   );
+});
+
+Deno.test("status shows repeats and lost leases only if there are any", async () => {
+  const shownWith = async (count: bigint) => {
+    const { table, forms, below } = await findingsOf({
+      config: pipelineConfig({ id: "orders" }),
+      status: {
+        enabled: true,
+        stageStatuses: { out: { ...stage, recordsRepeated: 7n * count } },
+        sidecarStatuses: {},
+        mirrors: {},
+        gaps: {},
+        lags: {},
+        lagWarnings: [],
+        excludedRouters: [],
+        deadLetters: {},
+        leasesLost: count,
+        partitionsTakenOver: 2n * count,
+      },
+    });
+    const [head, ...rows] = table(), at = head!.indexOf("REPEATED");
+    const fields = Object.entries(Object([forms].flat()[1]))
+      .filter(([name]) => /repeated|leases|taken/.test(name)).join(" ");
+    return [rows.map((row) => row[at]).join(), fields, below];
+  };
+  assertEquals(await shownWith(0n), [",", "", []]);
+  assertEquals(await shownWith(1n), [
+    "0,7",
+    "records_repeated,7 leases_lost,1 partitions_taken_over,2",
+    ["Router http://router:1: leases lost: 1, partitions taken over after a lost lease: 2"],
+  ]);
 });
