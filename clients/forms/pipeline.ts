@@ -305,6 +305,8 @@ export type PipelineConnector = {
     id?: string | undefined;
     /** What to do if the id exists. A data stream needs `nothing`. Default: `replace` with `id`, else `nothing`. */
     on_conflict?: "nothing" | "replace" | undefined;
+    /** With `replace`, each write has an external version, so the server refuses a late one. @default true */
+    versions?: boolean | undefined;
     /** An ingest pipeline. */
     pipeline?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`. @default "dead_letter" */
@@ -343,6 +345,8 @@ export type PipelineConnector = {
     id?: string | undefined;
     /** What to do if the id exists. A data stream needs `nothing`. Default: `replace` with `id`, else `nothing`. */
     on_conflict?: "nothing" | "replace" | undefined;
+    /** With `replace`, each write has an external version, so the server refuses a late one. @default true */
+    versions?: boolean | undefined;
     /** An ingest pipeline. */
     pipeline?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`. @default "dead_letter" */

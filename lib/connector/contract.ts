@@ -22,6 +22,7 @@ import type { BatchView } from "../data/batch_view.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
+import type { TargetKeys } from "./target_keys.ts";
 
 export type Role = "source" | "sink" | "lookup";
 
@@ -66,16 +67,6 @@ export interface StageMemory {
   /** Sees every save that was answered. Undefined before the first. */
   load(name: string): Promise<string | undefined>;
   save(name: string, text: string): Promise<void>;
-}
-
-/** For a sink whose server knows better than the fact `replacesBy`. */
-export interface TargetKeys {
-  /**
-   * Says by which parts, such as `json.id`, a record replaces an earlier one. None if a late write does no harm, and
-   * undefined if that is unknown. A sink with several targets names each. It calls this with each write, so that a
-   * failed save is repeated. Never rejects.
-   */
-  note(parts: readonly string[] | undefined, target?: string): Promise<void>;
 }
 
 /** For a sink that finds that its target has lost data. */
@@ -370,6 +361,8 @@ export interface ReadStart {
    * records too. If it has skipped something, it throws in place of `end`.
    */
   readonly until?: "now" | undefined;
+  /** True if the read repeats settled records for a repair. It has `until`, and its cursors are not stored. */
+  readonly isReread?: boolean;
   /** Aborts when the reader must end. */
   readonly signal: AbortSignal;
   /** The time of the last ack, by the monotonic clock. */

@@ -178,4 +178,20 @@ export const connectorMutants: readonly Mutant[] = [{
     from: 'if (action !== "create") retriedIds.add(idOf(i));',
     to: "",
   }],
+}, {
+  name: "elasticsearch lets a late write of the same version pass",
+  job: "connectors/elasticsearch/elasticsearch",
+  edits: [{
+    file: "lib/connector/builtin/elasticsearch/sink.ts",
+    from: '"version_type":"external"',
+    to: '"version_type":"external_gte"',
+  }],
+}, {
+  name: "clickhouse drops a repair by the token of an earlier insert",
+  job: "connectors/clickhouse/clickhouse",
+  edits: [{
+    file: "lib/connector/builtin/clickhouse/sink.ts",
+    from: "replaces ? [this.#round] : []",
+    to: "[]",
+  }],
 }];

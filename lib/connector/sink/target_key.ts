@@ -1,9 +1,10 @@
 /** Lets a sink say what only its server knows: by which parts of a record the target replaces an earlier one. */
 import type { Log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
-import type { StageMemory, TargetKeys } from "../contract.ts";
+import type { StageMemory } from "../contract.ts";
 import { digest } from "../digest.ts";
 import { targetKeyWaitMs } from "../limits.ts";
+import type { TargetKeys } from "../target_keys.ts";
 
 /** The name of the text in the memory of the stage. Each router reads it there. */
 export const targetKeyName = "target key";

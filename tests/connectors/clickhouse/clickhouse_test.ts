@@ -87,16 +87,48 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
     assertEquals(await noted("key_{{json.v}}"), [["json.n", "json.v"]]);
   });
 
-  await step("a repair passes a table that remembers tokens", async () => {
-    await sql(
-      "CREATE TABLE latest (n UInt64, v String) ENGINE ReplacingMergeTree ORDER BY n SETTINGS non_replicated_deduplication_window = 10",
-    );
-    await using sink = await openSink(driver, options("latest"));
-    for (const v of ["new", "late", "new"]) {
-      await sink.write([JSON.stringify({ n: 1, v })]);
-    }
-    assertEquals(await sql("SELECT v FROM latest FINAL"), "new");
-  });
+  await step(
+    "the router repairs a late insert by the table's key, despite its tokens",
+    async () => {
+      await sql(
+        "CREATE TABLE latest (id UInt64, n UInt64) ENGINE ReplacingMergeTree ORDER BY id SETTINGS non_replicated_deduplication_window = 10",
+      );
+      const inserted: number[] = [];
+      let late: (() => Promise<Response>) | undefined;
+      await using proxy = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+        async (request) => {
+          const body = await request.text(), { search } = new URL(request.url);
+          const n = body.startsWith("{") ? JSON.parse(body).n : undefined;
+          if (n === 1 && !late) {
+            late = () =>
+              fetch(url, {
+                method: "POST",
+                body: `INSERT INTO latest FORMAT JSONEachRow ${body}`,
+              });
+            return new Response(null, { status: 502 });
+          }
+          const answer = await fetch(url + search, { method: "POST", body });
+          if (n === 2 && !inserted.includes(n)) await (await late!()).text();
+          if (n) inserted.push(n);
+          return answer;
+        },
+      );
+      await using router = await HostedRouter.start();
+      await router.apply(`
+      id: late
+      enabled: true
+      stages:
+        - { id: read, connector: { generate: { count: 2, template: '{"id":7,"n":{{n}}}', rate: 100 } } }
+        - id: store
+          connector: { clickhouse: { url: "http://127.0.0.1:${proxy.addr.port}", table: latest } }
+          batch: { max_records: 1 }
+          retry: { attempt_timeout: 3s }
+      edges: [read -> store]`);
+      await until(() => inserted.length === 3);
+      assertEquals(await sql("SELECT n FROM latest FINAL"), "2");
+    },
+  );
 
   await step(
     "check tells a missing table or column, and an engine that keeps repeats",

@@ -12,6 +12,8 @@ import {
   optionsOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type { OpenSearch } from "../servers/opensearch.ts";
 import { tombstone } from "../sql/table_tombstones.ts";
 
@@ -43,7 +45,11 @@ function recorder(server: OpenSearch) {
         body = hooks.ingest(await request.text());
       const { pathname, search } = new URL(request.url);
       const send = () =>
-        fetch(server.url + pathname + search, { method, headers, body });
+        fetch(server.url + pathname + search, {
+          method,
+          headers,
+          body: body || null,
+        });
       requests.push(send);
       await hooks.before();
       return await send();
@@ -62,7 +68,7 @@ export async function versionSteps(
 ): Promise<void> {
   await using proxy = recorder(server);
   let level = 5;
-  const notes: (readonly string[])[] = [];
+  const notes: unknown[] = [];
   const open = (index: string, given = {}, call: Partial<WriteCall> = {}) =>
     openSink(
       {
@@ -130,11 +136,30 @@ export async function versionSteps(
       await using sink = await open(`to-${index}`);
       for (const [at, records] of writes.entries()) {
         assertEquals(await sink.write(records), records.map(() => "ok"));
-        for (const send of proxy.requests) await (await send()).text();
+        await Promise.all(
+          proxy.requests.map(async (send) => (await send()).text()),
+        );
         assertEquals(await values(index), wanted[at]);
       }
     }
     assertEquals(new Set(notes.splice(0).map(String)), new Set([""]));
+  });
+
+  await step("a router's numbers rise over a kill", async () => {
+    await using router = await HostedRouter.start();
+    proxy.requests.length = 0;
+    await router.apply(`
+      id: killed
+      enabled: true
+      stages:
+        - { id: read, connector: { generate: { rate: 10, count: 10, template: '{"id":1,"v":{{n}}}' } } }
+        - { id: store, connector: { opensearch: { url: "${proxy.url}", index: killed, id: json.id } } }
+      edges: [read -> store]`);
+    await until(async () => (await values("killed")).length > 0);
+    await router.restart();
+    await until(async () => (await values("killed"))[0] === 10);
+    for (const send of proxy.requests.toReversed()) await (await send()).text();
+    assertEquals(await values("killed"), [10]);
   });
 
   await step("a rising number needs one request", async () => {

@@ -6,7 +6,6 @@ import type {
   Failure,
   SinkDriver,
   StageContext,
-  TargetKeys,
   WriteCall,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
@@ -24,6 +23,7 @@ import {
   failureAt,
   writeEncoded,
 } from "../../sink/write_encoded.ts";
+import type { TargetKeys } from "../../target_keys.ts";
 import {
   type ClickHouseOptions,
   settingWarnings,
