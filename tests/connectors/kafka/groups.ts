@@ -76,6 +76,19 @@ export const groupSituations: Situations = {
     }
   },
 
+  "does not set the group back in a reread": async (server) => {
+    const topic = "reread", group = "reread";
+    await server.createTopic(topic);
+    await server.produce(topic, ["a"]);
+    await using reader = await readerOf(server, { topic, group });
+    const { cursor } = await readToEnd(reader);
+    await server.produce(topic, ["b"]);
+    await reader.stored!(0, (await readToEnd(reader, { cursor })).cursor!);
+    await until(async () => await server.committed(group, topic) === 2);
+    const { payloads } = await readToEnd(reader, { cursor, isReread: true });
+    assertEquals([payloads, await server.committed(group, topic)], [["b"], 2]);
+  },
+
   "warns if it starts at the offset of another source": async (server) => {
     const topic = "twice", group = "twice";
     const [own, other] = [stageOf("own"), stageOf("other")];

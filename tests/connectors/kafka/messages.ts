@@ -135,6 +135,22 @@ export const messageSituations: Situations = {
     assertMatch(stage.logged[0]!, /retention.ms.*"aged.a".*"1970-/s);
   },
 
+  "says by which key a compacted topic replaces messages": async (server) => {
+    await server.createTopic("kept.all");
+    await server.createTopic("kept.last", 1, { "cleanup.policy": "compact" });
+    const notes: unknown[] = [];
+    const note = (...given: unknown[]) =>
+      Promise.resolve(void notes.push(given));
+    const given = { topic: "kept.{{json.to}}", key: "json.id" };
+    const stage = { ...stageOf(), targetKeys: { note } };
+    await using sink = await sinkOf(server, given, stage);
+    await sink.write(["all", "last"].map((to) => `{"to":"${to}","id":1}`));
+    assertEquals(notes, [[[], "kept.all"], [
+      ["json.id", "json.to"],
+      "kept.last",
+    ]]);
+  },
+
   "leaves a topic that it may not write to the stage's inquiry": async (
     server,
   ) => {

@@ -31,6 +31,7 @@ import { chunkOf, inRequests, meaningOf } from "./produce_rules.ts";
 import { initProducerId } from "./requests.ts";
 import type { SinkTopics } from "./sink_topics.ts";
 import type { TopicClient } from "./topic_client.ts";
+import type { TopicKeys } from "./topic_keys.ts";
 import { ProtocolError, Silence, succeeded } from "./wire/errors.ts";
 
 /** Errors about the producer. The next producer does not have them. */
@@ -42,6 +43,7 @@ export class IdempotentProducer {
   #client!: TopicClient;
   readonly #topics: SinkTopics;
   readonly #expiry: ExpiryWarnings;
+  readonly #keys: TopicKeys;
   readonly #doubts: Doubts;
   /** The next sequence number of each partition. */
   readonly #sequences = new Map<string, number>();
@@ -53,11 +55,13 @@ export class IdempotentProducer {
     options: SinkOptions,
     topics: SinkTopics,
     expiry: ExpiryWarnings,
+    keys: TopicKeys,
     doubts: Doubts,
   ) {
     this.#options = options;
     this.#topics = topics;
     this.#expiry = expiry;
+    this.#keys = keys;
     this.#doubts = doubts;
   }
 
@@ -74,6 +78,7 @@ export class IdempotentProducer {
     this.#client = client;
     if (!this.#identity) this.#topics.forget();
     const targets = await this.#topics.targetsOf(batch, client, call);
+    for (const [{ name }] of targets) await this.#keys.note(client, name);
     this.#identity ??= await newIdentity(client, this.#options);
     const nowMs = systemClock.nowMs(), out = this.#buffer;
     out.length = 0;

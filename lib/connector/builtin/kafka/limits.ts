@@ -90,3 +90,5 @@ export const kafkaThrottleMsMax = 600_000;
 export const kafkaThrottleWarningMs = 1_000;
 /** Ends of leader epochs that a source remembers for all its partitions. Then it forgets the oldest. */
 export const kafkaEpochEndsMax = 20_000;
+/** Age of a topic's `cleanup.policy` as a sink knows it. Then the next write asks again. */
+export const kafkaPolicyAgeMs = 600_000;

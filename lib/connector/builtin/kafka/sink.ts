@@ -18,6 +18,7 @@ import { SinkTopics } from "./sink_topics.ts";
 import { Throttle } from "./throttle.ts";
 import { checkTopic } from "./topic_checks.ts";
 import { TopicClient } from "./topic_client.ts";
+import { TopicKeys } from "./topic_keys.ts";
 import { withTokens } from "./with_tokens.ts";
 
 const pools = new Shared<Pool<TopicClient>>();
@@ -29,10 +30,11 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     await newIdentity(client, options);
     return warnings;
   },
-  open: async (given, { log }) => {
+  open: async (given, { log, targetKeys }) => {
     await check(given);
     const throttle = new Throttle(log), options = { ...given, throttle };
     const topics = new SinkTopics(options), expiry = new ExpiryWarnings(log);
+    const keys = new TopicKeys(options, targetKeys);
     const { brokers, tls, sasl, oauth, oauth_extensions, msk_iam } = options;
     const { verify_hostname: verifiesName } = options, doubts = new Doubts();
     const server = `Kafka at ${brokers.join(", ")}`;
@@ -49,7 +51,7 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     const sessionOn = (client: TopicClient): Pick<Session, "write"> => ({
       async write(batch, call) {
         const producer = idle.pop() ??
-          new IdempotentProducer(options, topics, expiry, doubts);
+          new IdempotentProducer(options, topics, expiry, keys, doubts);
         await producer.write(client, batch, call);
         // A producer that has failed is not used again.
         idle.push(producer);

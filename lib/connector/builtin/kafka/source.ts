@@ -96,6 +96,8 @@ function open(options: SourceOptions, stage: StageContext): Reader {
     read: (start) => {
       const Read = options.topics ? PatternRead : PartitionRead;
       const events = new Read(parts, start).events();
+      // The offsets of the group must not go back.
+      if (start.isReread) return events;
       group?.watch(start);
       return group && start.until ? thenCommitted(events, group) : events;
     },
