@@ -13,7 +13,9 @@ export async function* rereadEvents(
 ): AsyncGenerator<ReadEvent> {
   try {
     for await (
-      const event of start.cursor === stored ? [] : reader.read(start)
+      const event of start.cursor === stored
+        ? []
+        : reader.read({ ...start, isReread: true })
     ) {
       if (event.kind === "gap") throw new Error(event.what);
       const isLast = passes(event, stored);

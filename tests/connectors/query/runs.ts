@@ -19,6 +19,7 @@ export class Runs implements AsyncDisposable {
     "read",
   );
   cursor: string | undefined;
+  isReread = false;
   /** The records of the latest run. */
   records: Omit<CursorRecord, "cursor">[] = [];
   readonly #place: Pick<Place, "connector" | "options">;
@@ -40,7 +41,8 @@ export class Runs implements AsyncDisposable {
     const { driver, options } = await this.#load();
     this.#reader ??= await driver.open(options, this.stage) as Reader;
     const { signal } = new AbortController();
-    const start = { partition: 0, cursor: this.cursor, signal };
+    const { cursor, isReread } = this;
+    const start = { partition: 0, cursor, isReread, signal };
     this.records = [];
     for await (const event of this.#reader.read({ ...start, until: "now" })) {
       if (event.kind === "progress") this.cursor = event.cursor;

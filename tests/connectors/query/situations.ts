@@ -70,6 +70,17 @@ const situations: Record<string, (place: Place) => Promise<void>> = {
     assertMatch(runs.stage.logged.join(), /result changed meanwhile/);
   },
 
+  async "a reread of a changed result does not stop the source"(place) {
+    await place.run(fill(1, 5));
+    await using runs = new Runs(place, { query: `${query} order by id` });
+    await runs.run(3);
+    await place.run(`delete from t where id = 1; ${fill(0, 0)}`);
+    runs.isReread = true;
+    await runs.run();
+    runs.isReread = false;
+    assertEquals(await runs.ids(), [0, 2, 3, 4, 5]);
+  },
+
   async "a late row and a changed row of the overlap arrive once"(place) {
     await place.run(
       insert({ 1: "07:00:00", 2: "08:00:00.000002", 3: "07:59:00" }),

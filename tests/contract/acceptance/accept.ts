@@ -15,6 +15,7 @@ import { lookupSituations } from "./lookup_situations.ts";
 import { Mirror } from "./mirror.ts";
 import { mirrorSituations } from "./mirror_situations.ts";
 import type { SourceServer } from "./mirror_subject.ts";
+import { assertReread } from "./reread.ts";
 import { sinkSituations } from "./sink_situations.ts";
 import { sourceSituations } from "./source_situations.ts";
 import type { Part, Subject } from "./subject.ts";
@@ -76,17 +77,17 @@ function* stepsOf<Server>(
   { source, files, sink, faults, table, created, lookup }: Subject<Server>,
   server: Server,
 ): Generator<Step> {
-  yield* steps(
-    "source",
-    source,
-    sourceSituations,
-    (situation, trial) =>
-      situation(trial, async (plan) => {
-        const origin = await source!.open(trial, server, plan);
-        if (origin.rowsIn) trial.receiver.rowsIn = origin.rowsIn;
-        return origin;
-      }),
-  );
+  const atSource = (situation: typeof assertReread, trial: Trial) =>
+    situation(trial, async (plan) => {
+      const origin = await source!.open(trial, server, plan);
+      if (origin.rowsIn) trial.receiver.rowsIn = origin.rowsIn;
+      return origin;
+    });
+  yield* steps("source", source, sourceSituations, atSource);
+  // It waits for seconds, so it runs only on request.
+  if (Deno.args.includes("reread")) {
+    yield* steps("source", source, { reread: assertReread }, atSource);
+  }
   const opened = <Place>(
     role: Role,
     part: Part<Server, Place> | undefined,

@@ -16,6 +16,8 @@ const source: Spec<PollOptions> = {
   facts: ({ network: { hosts } }) => ({
     uses: { hosts },
     keysFrom: "stage and content",
+    // A poll can confirm or remove what it returns, and a reread would give new records to one stage only.
+    forgetsSettled: true,
   }),
   // The function's own cursor can hold a secret.
   words: wordsBy([/^function:(\d+):/, (count) => `after page ${count}`]),

@@ -101,7 +101,7 @@ export class QueryReader implements Reader {
     start: ReadStart,
     everyMs: number,
   ): Events {
-    const { signal, until } = start;
+    const { signal, until, isReread } = start;
     using _ = await this.#dialect.turn?.(signal);
     await using session = this.#open(signal);
     const from = await this.#positionIn(session, stored);
@@ -114,7 +114,7 @@ export class QueryReader implements Reader {
     if (isEarly && !until) return from;
     const rows = this.#options.cursor
       ? this.#newRows(session, from)
-      : this.#allRows(session, from, until !== undefined);
+      : this.#allRows(session, from, until !== undefined && !isReread);
     const end = yield* whileHeld(
       rows,
       start,
