@@ -1,19 +1,17 @@
 /**
- * Goal: a write that its target applies after newer ones is not silent. Its router has died, the write has timed out,
+ * Goal: a write that its target applies after newer ones is repaired, at its stage only. Its router has died, the write has timed out,
  * or its connection was cut.
- * Method: three routers send numbers to HTTP servers. Each server applies one request only after the last number.
+ * Method: three routers send numbers with one key to HTTP servers. Each server applies one request only after the last number.
  */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { assertEquals } from "@std/assert";
-import { AdminClient } from "@conveyor/grpc";
+import { ReplacingApi } from "../fixtures/mocks/replacing_api.ts";
 import { onLoopback } from "../fixtures/routers/hosted_router.ts";
-import {
-  RouterCluster,
-  type RouterNode,
-} from "../fixtures/routers/router_cluster.ts";
+import { readersOf } from "../fixtures/routers/readers.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const delayed = 30, count = delayed + 1;
@@ -63,7 +61,7 @@ class LateTarget implements AsyncDisposable {
       id: ${id}
       enabled: true
       stages:
-        - { id: read, connector: { generate: { rate: 20, count: ${count} } } }
+        - { id: read, connector: { generate: { rate: 20, count: ${count}, key: same } } }
         - id: store
           connector: { http: { url: "${url}" } }
           batch: { max_records: 4, linger: ${linger} }
@@ -78,76 +76,117 @@ class LateTarget implements AsyncDisposable {
   }
 }
 
-/** `judge` gets each target after its late write, with the log lines of its pipeline. */
-async function withLateWrites(
-  flags: readonly string[],
-  judge: (
-    target: LateTarget,
-    logged: (text: string) => boolean,
-  ) => Promise<void>,
-): Promise<void> {
-  await using cluster = await RouterCluster.start(3, { deno: onLoopback }, [
+const start = (...flags: string[]) =>
+  RouterCluster.start(3, { deno: onLoopback }, [
     "--connector-hosts=*",
     ...flags,
   ]);
-  const judged = async (target: LateTarget, id: string): Promise<void> => {
-    await until(() => target.ending.includes(delayed));
-    await judge(
-      target,
-      (text) =>
-        cluster.nodes.some(({ runs, process }) =>
-          runs &&
-          process.lines.some((line) =>
-            line.includes(text) && line.includes(`source=${id}/read`)
-          )
-        ),
-    );
-  };
-  await using slow = await LateTarget.start(),
-    killed = await LateTarget.start();
-  await using cut = await LateTarget.start({ cuts: true });
-  await cluster.apply(slow.pipeline("slow", "3s", "1s"));
-  // Its calls pass from one router to another.
-  await cluster.apply(
-    cut.pipeline("cut", "3s").replace("id: read,", "$& routers: [1],").replace(
-      /( +)batch:/,
-      "$1routers: [2]\n$&",
-    ),
-  );
-  await judged(slow, "slow");
-  await judged(cut, "cut");
-  await cluster.ctl("disable", "cut");
-  await cluster.ctl("disable", "slow");
-  await until(async () => (await readersOf(cluster)).length === 0);
 
-  await cluster.apply(killed.pipeline("killed", "4s"));
-  await until(() => killed.hasDelayed);
-  const [reader] = await readersOf(cluster);
-  await reader!.kill();
-  await judged(killed, "killed");
+function hasLogged(
+  { nodes }: RouterCluster,
+  id: string,
+  text: string,
+): boolean {
+  return nodes.some(({ runs, process }) =>
+    runs &&
+    process.lines.some((line) =>
+      line.includes(text) && line.includes(`source=${id}/read`)
+    )
+  );
+}
+
+async function disable(
+  cluster: RouterCluster,
+  ...ids: string[]
+): Promise<void> {
+  for (const id of ids) await cluster.ctl("disable", id);
+  await until(async () => (await readersOf(cluster)).length === 0);
+}
+
+/** Adds a sink that may replace by key too. */
+function withBystander(pipeline: string, { url }: ReplacingApi): string {
+  return pipeline.replace(
+    /( +)edges: \[/,
+    `$1  - { id: other, connector: { http: { url: "${url}" } } }\n$&read -> other, `,
+  );
+}
+
+async function assertNoGap(cluster: RouterCluster): Promise<void> {
   const { stdout } = await cluster.ctl("gaps", "-o", "json");
   assertEquals(JSON.parse(stdout), []);
 }
 
-async function readersOf({ nodes }: RouterCluster): Promise<RouterNode[]> {
-  const pulls = await Promise.all(nodes.map(async ({ url }) => {
-    await using admin = await AdminClient.connect(url);
-    return Object.entries(await admin.metrics())
-      .some(([name, value]) => /^conveyor_pulls\b/.test(name) && value > 0);
-  }));
-  return nodes.filter((_, at) => pulls[at]);
-}
+Deno.test("the newest record is last after a late write", async ({ step }) => {
+  await using cluster = await start();
+  const repaired = async (target: LateTarget): Promise<void> => {
+    await until(() => target.ending.length >= 3);
+    assertEquals(target.ending, [count, delayed, count]);
+  };
 
-Deno.test("a partition is read again after a late write, so the newest record is last", () =>
-  withLateWrites([], async (target, logged) => {
-    await until(() => logged("Reading records again"));
-    await until(() => target.ending.lastIndexOf(count) > 0);
-    assertEquals(target.ending.slice(0, 2), [count, delayed]);
-    assertEquals(target.ending.slice(-2), [delayed, count]);
-  }));
+  await step("after a timeout or a cut, one sink gets one record", async () => {
+    await using slow = await LateTarget.start();
+    await using cut = await LateTarget.start({ cuts: true });
+    await using other = new ReplacingApi();
+    await cluster.apply(
+      withBystander(slow.pipeline("slow", "3s", "1s"), other),
+    );
+    // Its calls pass from one router to another.
+    await cluster.apply(
+      cut.pipeline("cut", "3s").replace("id: read,", "$& routers: [1],")
+        .replace(/( +)batch:/, "$1routers: [2]\n$&"),
+    );
+    await repaired(slow);
+    await repaired(cut);
+    await disable(cluster, "cut", "slow");
+    assertEquals(other.applied.length, count);
+  });
 
-Deno.test("with --on-late-write log, the owner warns of a late write and reads nothing again", () =>
-  withLateWrites(["--on-late-write", "log"], async (target, logged) => {
-    await until(() => logged("A write may have arrived after newer ones"));
-    assertEquals(target.ending, [count, delayed]);
-  }));
+  await step("after a kill, the next owner repairs", async () => {
+    await using target = await LateTarget.start();
+    await cluster.apply(target.pipeline("killed", "4s"));
+    await until(() => target.hasDelayed);
+    const [reader] = await readersOf(cluster);
+    await reader!.kill();
+    await repaired(target);
+    assertEquals(hasLogged(cluster, "killed", "Reading records again"), false);
+    await cluster.restart([reader!], { deno: onLoopback });
+    await disable(cluster, "killed");
+  });
+
+  await step("after a second fault, the source is read again", async () => {
+    await using api = new ReplacingApi(), other = new ReplacingApi();
+    const numbers = () => api.applied.map(Number);
+    api.loseOne((body) => body === `${delayed}`);
+    await cluster.apply(withBystander(
+      `
+      id: twice
+      enabled: true
+      stages:
+        - { id: read, connector: { generate: { rate: 20, count: ${count}, key: same, template: "{{n}}" } } }
+        - { id: store, connector: { http: { url: "${api.url}" } }, retry: { attempt_timeout: 3s } }
+      edges: [read -> store]`,
+      other,
+    ));
+    await until(() => hasLogged(cluster, "twice", "Writing records again"));
+    await (await readersOf(cluster))[0]!.kill();
+    api.applyLate();
+    api.takeAll();
+    await until(() => numbers().lastIndexOf(count) > count);
+    assertEquals(numbers().slice(-2), [delayed, count]);
+    assertEquals(hasLogged(cluster, "twice", "Reading records again"), true);
+    assertEquals(other.applied.length, count);
+  });
+  await assertNoGap(cluster);
+});
+
+Deno.test("with --on-late-write log, the owner warns of a late write and repeats nothing", async () => {
+  await using cluster = await start("--on-late-write", "log");
+  await using target = await LateTarget.start({ cuts: true });
+  await cluster.apply(target.pipeline("cut", "3s"));
+  await until(() =>
+    hasLogged(cluster, "cut", "A write may have arrived after newer ones")
+  );
+  await disable(cluster, "cut");
+  assertEquals(target.ending, [count, delayed]);
+  await assertNoGap(cluster);
+});
