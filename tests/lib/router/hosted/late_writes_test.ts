@@ -1,7 +1,7 @@
 /** What the repair of late writes reads from a pipeline and from the replicated state. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { log, onWarning } from "../../../../lib/base/log.ts";
-import { noteTargetKey } from "../../../../lib/connector/sink/target_key.ts";
+import { TargetKeyNote } from "../../../../lib/connector/sink/target_key.ts";
 import { runnable } from "../../../../lib/plan/compile.ts";
 import type { Plan } from "../../../../lib/plan/plan.ts";
 import { rereadCursorBytesMax } from "../../../../lib/records/limits.ts";
@@ -135,7 +135,11 @@ Deno.test("each router knows the key that a driver has noted, and that services 
     pipelineId: "p",
     stageId: "a",
   });
-  await noteTargetKey({ memory, log }, ["json.id"]);
+  await new TargetKeyNote(memory, log, "other options").note([]);
+  assertEquals(keys(), [undefined, undefined]);
+  const { hosted } = stagesOf(plan)[1]!.selector;
+  assert(hosted?.kind === "connector");
+  await new TargetKeyNote(memory, log, hosted.options).note(["json.id"]);
   const identity = {
     serviceId: "store",
     name: "store",
