@@ -11,4 +11,4 @@ export const quickSecondsMax = 80;
 export const gateSecondsMax = 19 * 60;
 export const allSecondsMax = 115 * 60;
 /** The part of the gate for the jobs that take turns. With more such jobs, each runs less often. */
-export const turnSeconds = 150;
+export const turnSeconds = 2 * 60;
