@@ -64,6 +64,8 @@ interface SourceFacts {
   readonly readsPart?: string | undefined;
   /** True if it sends a row again when that row, or a row near it, has changed. */
   readonly sendsRowsAgain?: boolean;
+  /** True if a second read from a cursor can give the newer record of a key in place of the first one. */
+  readonly readsLatest?: boolean;
   /** True if its server keeps unread data without a limit. Its one partition is then also measured while it is disabled. */
   readonly holdsLog?: boolean;
   /** True if it misses what its server gets before its first read. The driver's `kept` is then called. */

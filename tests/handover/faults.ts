@@ -232,6 +232,83 @@ export const allFaults: Readonly<Record<string, Fault>> = {
   ...deepFaults,
 };
 
+/** Faults of many steps. They need a cluster that has had no other fault. */
+export const rareFaults = {
+  "a pause while a second tenure waits for the first": async (cluster) => {
+    const { world, routers } = cluster;
+    const { owner, victim } = await standIn(cluster);
+    await holdWrite(cluster, victim);
+    cluster.restart(owner);
+    await world.pass(1_000);
+    await routers[owner.id - 1]!.stop();
+    await world.pass(500);
+    await paused(cluster, victim, newerMs);
+    cluster.restart(owner);
+  },
+
+  "a kill in a reread whose lease has reported no late write": async (
+    cluster,
+    victim,
+  ) => {
+    const { world } = cluster;
+    await world.until("no call", () => victim.flow.inFlight.records === 0);
+    victim.process.pause();
+    const second = await movedFrom(cluster, victim);
+    await world.pass(2 * newerMs);
+    second.kill();
+    const third = await movedFrom(cluster, second);
+    await world.until("a reread", () => third.source.isRereading);
+    victim.process.resume();
+    await world.pass(200);
+    third.kill();
+    await movedFrom(cluster, third);
+    cluster.restart(second);
+    cluster.restart(third);
+  },
+
+  "a kill after a 502 before a reread, and one in it": async (
+    cluster,
+    victim,
+  ) => {
+    const { world } = cluster;
+    victim.kill();
+    const second = await movedFrom(cluster, victim);
+    await world.pass(2 * newerMs);
+    cluster.restart(victim);
+    await second.stop();
+    const third = await movedFrom(cluster, second);
+    await world.pass(timeoutMs - newerMs);
+    await failWrite(cluster, third);
+    third.toStore.drop();
+    await world.until("a reread", () => third.source.isRereading);
+    third.toStore.failsNext = true;
+    await world.pass(2 * newerMs);
+    third.toStore.release();
+    third.kill();
+    cluster.restart(second);
+    await movedFrom(cluster, third);
+    cluster.restart(third);
+  },
+
+  "a kill after a 502 in a repair": async (cluster, victim) => {
+    const { world, topic } = cluster;
+    await failWrite(cluster, victim);
+    victim.toStore.drop();
+    await world.pass(newerMs);
+    topic.end();
+    await world.pass(1_000);
+    victim.toStore.failsNext = true;
+    await world.until("the repair", () => victim.toStore.hasHeld);
+    await world.pass(2_000);
+    victim.kill();
+    await movedFrom(cluster, victim);
+    topic.changeAllKeys();
+    await world.pass(newerMs);
+    victim.toStore.release();
+    cluster.restart(victim);
+  },
+} satisfies Record<string, Fault>;
+
 /** Holds a write whose key will change again. */
 async function holdWrite(cluster: Cluster, router: Router): Promise<void> {
   await cluster.world.until("a new key", () => cluster.topic.length % 3 === 0);

@@ -8,11 +8,13 @@ import { configureLog } from "../../lib/base/log.ts";
 import { testSeed } from "../fixtures/test_seed.ts";
 import { Chance } from "../simulation/chance.ts";
 import { Cluster, type Setup } from "./cluster.ts";
-import { allFaults, deepFaults, faults } from "./faults.ts";
+import { allFaults, deepFaults, faults, rareFaults } from "./faults.ts";
 import { recordMs } from "./source.ts";
 
 /** The records of two seconds. */
 const inFlight = 2_000 / recordMs;
+
+const named: typeof allFaults = { ...allFaults, ...rareFaults };
 
 /** Runs the faults in this order, and waits until nothing is left to do. */
 async function simulate(
@@ -25,7 +27,7 @@ async function simulate(
   for (const name of names) {
     await world.pass(chance.below(2_000));
     await world.until("a holder", () => cluster.holder !== undefined);
-    await allFaults[name]!(cluster, cluster.holder!, chance);
+    await named[name]!(cluster, cluster.holder!, chance);
   }
   await world.pass(1_000);
   topic.end();
@@ -134,6 +136,14 @@ for (const name of Object.keys(deepFaults)) {
     const keyless = await run("slot", "keyless");
     assertEquals(keyless.gaps, []);
     assertAtMost(keyless.store.repeats, inFlight, "repeats without keys");
+  });
+}
+
+for (const name of Object.keys(rareFaults)) {
+  test(`no key is stale after ${name}`, async () => {
+    const setup = { seed: testSeed, load: "changes", source: "topic" } as const;
+    const cluster = await simulate(setup, [name]);
+    assertEquals([cluster.staleKeys, cluster.gaps], [[], []]);
   });
 }
 

@@ -30,20 +30,32 @@ export class Topic {
   readonly #world: World;
   readonly #startMs: number;
   #endMs = Infinity;
+  /** The keys of the records behind the end. */
+  #lastKeys: readonly string[] = [];
 
   constructor(world: World, load: keyof typeof loads) {
-    this.keyOf = loads[load];
+    this.keyOf = (n) => this.#lastKeys[n - this.#steady] ?? loads[load](n);
     this.#world = world;
     this.#startMs = world.nowMs;
   }
 
   get length(): number {
+    return this.#steady + this.#lastKeys.length;
+  }
+
+  get #steady(): number {
     const ms = Math.min(this.#world.nowMs, this.#endMs) - this.#startMs;
     return Math.floor(ms / recordMs);
   }
 
   end(): void {
     this.#endMs = Math.min(this.#endMs, this.#world.nowMs);
+  }
+
+  /** Adds one record for each key, after the end. */
+  changeAllKeys(): void {
+    const keys = Array.from({ length: this.length }, (_, n) => this.keyOf(n));
+    this.#lastKeys = [...new Set(keys)];
   }
 }
 

@@ -1,6 +1,7 @@
-/** Bugs in the move of a partition, and in the repair of late writes. The simulation of the handover finds each. */
+/** Bugs in the move of a partition, and in the repair of late writes. */
 import type { Mutant } from "./mutant.ts";
 
+/** The simulation of the handover finds each of these. */
 const bugs: readonly [name: string, file: string, from: string, to: string][] =
   [
     [
@@ -132,8 +133,8 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     [
       "doubts a call of a reread from the stored cursor on",
       "lib/records/pull/doubts.ts",
-      "this.rereadFrom ?? ",
-      "",
+      "this.rereadFrom ?? placeOf",
+      "placeOf",
     ],
     [
       "counts the wait while the target is down",
@@ -156,8 +157,32 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     [
       "repairs keys that have not changed",
       "lib/records/flow/acks/watch.ts",
-      "this.#take(watchedKeyBytes + key.length);\n    } else if (first !== identity) {",
-      "this.#take(watchedKeyBytes + key.length);\n    }\n    if (!this.isFull) {",
+      "(first ?? identity) !== identity",
+      "!this.hasGivenUp",
+    ],
+    [
+      "takes back the doubt of its lease in a tenure that has not read",
+      "lib/records/pull/tenure.ts",
+      "#isReleased = true;",
+      "#isReleased = false;",
+    ],
+    [
+      "lets a lost holder take back the doubt of a running reread",
+      "lib/records/pull/repairs.ts",
+      "!watch && isOfLease(doubt)",
+      "false",
+    ],
+    [
+      "adds a call of a reread to a doubt with a later place",
+      "lib/records/pull/doubts.ts",
+      "(this.rereadFrom ?? last.from) === last.from",
+      "true",
+    ],
+    [
+      "stores no doubt about the writes of a repair",
+      "lib/records/flow/admission/repairer.ts",
+      "fence.recordsEnded(count);",
+      "fence.records -= count;",
     ],
     [
       "forgets the cursor that a stall has kept from the cluster",
@@ -179,10 +204,48 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     ],
   ];
 
-export const handoverMutants: readonly Mutant[] = bugs.map((
-  [name, file, from, to],
-) => ({
-  name: `handover ${name}`,
-  edits: [{ file, from, to }],
-  job: "handover/handover",
-}));
+/** The test of the file finds each of these. */
+const unitBugs: typeof bugs = [
+  [
+    "takes the first row of a query for the one that was in flight",
+    "lib/records/flow/acks/watch.ts",
+    "this.#suspicion?.mayBeNewer || ",
+    "",
+  ],
+  [
+    "keeps old records after a stage has got another key",
+    "lib/records/flow/acks/watch.ts",
+    "stage.writer.keyParts.join() !== writer.keyParts.join()",
+    "false",
+  ],
+  [
+    "repairs from memory after a flush that has failed",
+    "lib/records/flow/acks/fence.ts",
+    "if (call.isOvertaken) watch.giveUp();",
+    "",
+  ],
+  [
+    "trusts a fresh doubt that an earlier release has passed on",
+    "lib/records/pull/share_record.ts",
+    "tracksFresh ? doubt : { ...doubt, isFresh: false }",
+    "doubt",
+  ],
+  [
+    "takes a reader that stops for the end of a reread",
+    "lib/connector/host/reread_events.ts",
+    "    }\n  } catch",
+    '    }\n    yield { kind: "end" };\n  } catch',
+  ],
+];
+
+function mutantOf(
+  [name, file, from, to]: typeof bugs[number],
+  job = file.replace(/\.ts$/, ""),
+): Mutant {
+  return { name: `handover ${name}`, edits: [{ file, from, to }], job };
+}
+
+export const handoverMutants: readonly Mutant[] = [
+  ...bugs.map((bug) => mutantOf(bug, "handover/handover")),
+  ...unitBugs.map((bug) => mutantOf(bug)),
+];

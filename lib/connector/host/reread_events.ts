@@ -1,33 +1,30 @@
 /** The events of a read that repeats settled records for a repair. */
-import { Code, ConveyorError, hasCode, messageOf } from "../../base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { isTransient } from "../../base/retry.ts";
 import type { Reader, ReadEvent, ReadStart } from "../contract.ts";
 
 /**
  * Ends at the `stored` cursor, or at the present end of the source if that cursor does not come again. Throws DataLoss
- * if the source no longer has the records.
+ * if the source no longer has the records. If its reader stops early, no `end` comes.
  */
 export async function* rereadEvents(
   reader: Reader,
   start: ReadStart,
   stored: string | undefined,
 ): AsyncGenerator<ReadEvent> {
+  if (start.cursor === stored) return yield { kind: "end" };
   try {
-    for await (
-      const event of start.cursor === stored
-        ? []
-        : reader.read({ ...start, isReread: true })
-    ) {
+    for await (const event of reader.read({ ...start, isReread: true })) {
       if (event.kind === "gap") throw new Error(event.what);
       const isLast = passes(event, stored);
       yield event;
       if (event.kind === "end") return;
-      if (isLast) break;
+      if (isLast) return yield { kind: "end" };
     }
   } catch (error) {
-    if (hasCode(error, Code.Unavailable)) throw error;
-    throw new ConveyorError(Code.DataLoss, messageOf(error));
+    const { code, message } = asConveyorError(error);
+    throw isTransient(code) ? error : new ConveyorError(Code.DataLoss, message);
   }
-  yield { kind: "end" };
 }
 
 function passes(event: ReadEvent, cursor: string | undefined): boolean {

@@ -23,6 +23,8 @@ export interface DoubtsParts {
   readonly room: WatchRoom;
   /** The stored cursor, as this router knows it. */
   readonly placeOf: (share: Share) => Place;
+  /** True if a second read can give a newer record of a key in place of the first one. */
+  readonly readsLatest: (share: Share) => boolean;
 }
 
 /** Stores what `change` makes of the share's record. False if that has failed. */
@@ -70,7 +72,7 @@ export class Doubts {
   }
 
   get hasMemory(): boolean {
-    return this.#settled.some(({ isFull }) => !isFull);
+    return this.#settled.some(({ hasGivenUp }) => !hasGivenUp);
   }
 
   get #settled(): Watch[] {
@@ -89,7 +91,10 @@ export class Doubts {
   watchFresh(record: ShareRecord | undefined): void {
     for (const { leaseId, isFresh } of record?.doubts ?? []) {
       if (!isFresh) continue;
-      const watch = new Watch(leaseId, this.#parts.room, suspectRecordsMax);
+      const watch = new Watch(leaseId, this.#parts.room, {
+        firstRecords: suspectRecordsMax,
+        mayBeNewer: this.#parts.readsLatest(this.#share),
+      });
       this.fence.watches.add(watch);
     }
   }
@@ -144,12 +149,16 @@ export class Doubts {
     for (const watch of this.fence.watches) watch.forget();
   }
 
-  /** A call joins the latest watch for one wait. Under constant faults, the repairs would otherwise never be due. */
+  /**
+   * A call joins the latest watch for one wait, unless its records are before the place of that watch. Under constant
+   * faults, a watch without that limit would never be due.
+   */
   #watchFor(waitMs: number): Watch {
     const { clock, room, placeOf } = this.#parts, nowMs = clock.monotonicMs();
     const last = this.#own.at(-1);
     if (
-      last && (!last.watch.hasSettled || nowMs - last.sinceMs < last.waitMs)
+      last && (this.rereadFrom ?? last.from) === last.from &&
+      (!last.watch.hasSettled || nowMs - last.sinceMs < last.waitMs)
     ) {
       last.waitMs = Math.max(last.waitMs, waitMs);
       return last.watch;

@@ -32,7 +32,10 @@ import type { Share } from "./stored_share.ts";
 import type { TenureParts } from "./tenure.ts";
 import { Tenures } from "./tenures.ts";
 
-export type LateWrites = Pick<TenureParts, "mayRepair" | "placeOf" | "report">;
+export type LateWrites = Pick<
+  TenureParts,
+  "mayRepair" | "placeOf" | "readsLatest" | "report"
+>;
 
 export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly replicated: ReplicatedState;

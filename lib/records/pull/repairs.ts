@@ -16,9 +16,12 @@ import { DoubtTimes } from "./doubt_times.ts";
 import type { Doubts, StoreChange } from "./doubts.ts";
 import {
   type Doubt,
+  isOfLease,
   type Place,
   repaired,
+  rereadOf,
   type ShareRecord,
+  withReread,
 } from "./share_record.ts";
 import type { Share } from "./stored_share.ts";
 
@@ -36,7 +39,7 @@ export interface RepairsParts {
   readonly placeOf: (share: Share) => Place;
   /** False if the operator wants only a report. */
   readonly mayRepair: boolean;
-  /** Rejects with Unavailable if it may succeed later. */
+  /** Rejects with DataLoss if it cannot succeed later. */
   readonly reread: (share: Share, read: Reread) => Promise<void>;
   /** Says that these targets can have old values. A second report with the same id stores no second gap. */
   readonly report: (
@@ -101,7 +104,11 @@ export class Repairs {
   /** False if the doubt must be tried again. */
   async #settle(doubt: Doubt): Promise<boolean> {
     const watch = this.#doubts.fence.watches.values()
-      .find(({ id, isFull }) => id === doubt.leaseId && !isFull);
+      .find(({ id, hasGivenUp }) => id === doubt.leaseId && !hasGivenUp);
+    if (!watch && isOfLease(doubt) && doubt.from.cursor !== undefined) {
+      return await this.#tenure.store((record) => withReread(record, doubt)) &&
+        await this.#settle(rereadOf(doubt));
+    }
     const repair = { stages: doubt.stages };
     const isDone = watch
       ? await this.#fromMemory(doubt, repair, watch)

@@ -15,7 +15,7 @@ export interface Place {
 
 /** Writes that may arrive after newer ones. */
 export interface Doubt {
-  /** A lease that was lost. With a slash, it is no lease, but names calls that got no answer. */
+  /** A lease that was lost. With a slash, it is no lease, but names calls that got no answer, or a reread. */
   readonly leaseId: string;
   /** Before all records of these writes. */
   readonly from: Place;
@@ -34,6 +34,8 @@ export interface ShareRecord {
   readonly holder?: string | undefined;
   /** In the order of their places. No place is after the present cursor, so a reread skips nothing. */
   readonly doubts: readonly Doubt[];
+  /** A router of ad00571 drops this field with its claim. It settles records, and leaves `isFresh` as it is. */
+  readonly tracksFresh?: true;
 }
 
 export const freeShare: ShareRecord = { doubts: [] };
@@ -56,11 +58,14 @@ export function claimed(
   leaseId: string,
   lost: Pick<Doubt, "from" | "waitMs">,
 ): ShareRecord {
-  const { holder } = record, isFresh = lost.waitMs !== undefined;
-  const { doubts } = holder === undefined
-    ? record
-    : withDoubt(record, { leaseId: holder, ...lost, isFresh });
-  return { holder: leaseId, doubts };
+  const { holder, tracksFresh } = record, isFresh = lost.waitMs !== undefined;
+  const doubts = record.doubts.map((doubt) =>
+    tracksFresh ? doubt : { ...doubt, isFresh: false }
+  );
+  const next: ShareRecord = { holder: leaseId, doubts, tracksFresh: true };
+  return holder === undefined
+    ? next
+    : withDoubt(next, { leaseId: holder, ...lost, isFresh });
 }
 
 /** Adds a doubt, or replaces the one with its id. */
@@ -79,19 +84,39 @@ export function withoutLease(
   record: ShareRecord,
   leaseId: string,
 ): ShareRecord {
-  const { holder, doubts } = record;
-  if (holder === leaseId) return { doubts };
+  const { holder, ...free } = record, { doubts } = record;
+  if (holder === leaseId) return free;
   const others = doubts.filter((doubt) => doubt.leaseId !== leaseId);
-  return others.length === doubts.length ? record : { holder, doubts: others };
+  return others.length === doubts.length
+    ? record
+    : { ...record, doubts: others };
 }
 
 /** The record after a repair. A doubt that has changed meanwhile needs another one. */
 export function repaired(record: ShareRecord, done: Doubt): ShareRecord {
   const { leaseId, from } = done, stored = doubtIn(record, leaseId);
   if (!stored || waitKey(stored) !== waitKey(done)) return record;
-  return leaseId.includes("/")
-    ? withoutLease(record, leaseId)
-    : withDoubt(record, { leaseId, from });
+  return isOfLease(done)
+    ? withDoubt(record, { leaseId, from })
+    : withoutLease(record, leaseId);
+}
+
+/** True if the router of a lost lease can still take the doubt back. */
+export function isOfLease({ leaseId }: Doubt): boolean {
+  return !leaseId.includes("/");
+}
+
+/** The doubt for a reread. That writes old values, so it must end even if no write of the lease was late. */
+export function rereadOf({ leaseId, from, waitMs, stages }: Doubt): Doubt {
+  return { leaseId: `${leaseId}/reread`, from, waitMs, stages };
+}
+
+/** The record before a reread. The doubt for it takes over from that of a lease. */
+export function withReread(record: ShareRecord, doubt: Doubt): ShareRecord {
+  const reread = rereadOf(doubt), { leaseId } = reread;
+  const { doubts } = withoutLease(repaired(record, doubt), leaseId);
+  const at = doubts.findIndex((it) => it.leaseId === doubt.leaseId);
+  return { ...record, doubts: bounded(doubts.toSpliced(at + 1, 0, reread)) };
 }
 
 /** At the limit, a doubt without a repair goes. If there is none, one reread covers the two oldest. */

@@ -46,7 +46,7 @@ export interface TenureParts extends DoubtsParts, RepairsParts {
 /** The command level of the first release with fences. */
 const fenceLevel = 4;
 
-type Pull = Pick<SourcePull, "ended" | "drain" | "close">;
+type Pull = Pick<SourcePull, "ended" | "isEnding" | "drain" | "close">;
 
 export class Tenure {
   readonly share: Share;
@@ -65,7 +65,8 @@ export class Tenure {
   #earlier: Tenure | undefined;
   #isWriting = false;
   #isRereading = false;
-  #isReleased = false;
+  /** A tenure that has neither claimed nor read must not speak for its lease. */
+  #isReleased = true;
   #cancelLook: (() => void) | undefined;
 
   /** `earlier` is the last tenure of the share on this router. */
@@ -139,6 +140,7 @@ export class Tenure {
       isOwner: isAlone(replicated) || owns(this.share),
       hasEarlier: this.#earlier !== undefined,
       hasPulls: this.#pulls.size > 0 || this.#isRereading,
+      isPulled: this.#pulls.values().some(({ isEnding }) => !isEnding),
       hasRecords: fence.records > 0,
       hasOpenCalls: fence.hasOpenCalls,
       isFenceClosed: fence.isClosed,
@@ -159,6 +161,7 @@ export class Tenure {
   #enter(phase: Phase, left: Phase): void {
     const { beforeRead, changed, stopping } = this.#parts, { fence } = this;
     if (phase === "reading" && left === "waiting") {
+      this.#isReleased = false;
       this.#warnOfUnfenced();
       this.doubts.watchFresh(this.#stored.record);
       this.#ready.resolve(beforeRead?.(this.share.sourceId));
@@ -197,6 +200,7 @@ export class Tenure {
   /** Changes nothing if another router was faster. */
   async #claim(): Promise<boolean> {
     let lost: string | undefined;
+    this.#isReleased = false;
     const isDone = await this.#update((record) => {
       const isFree = this.#holderOf(record) === "nobody" &&
         !this.fence.isClosed;

@@ -31,6 +31,8 @@ export interface TenureFacts {
   /** True until the earlier tenure of the share on this router has ended. */
   readonly hasEarlier: boolean;
   readonly hasPulls: boolean;
+  /** False if all pulls are ending. Their pipeline can be gone, so a repair would find no stage. */
+  readonly isPulled: boolean;
   readonly hasRecords: boolean;
   readonly hasOpenCalls: boolean;
   readonly isFenceClosed: boolean;
@@ -40,7 +42,7 @@ export interface TenureFacts {
   readonly hasUnstoredDoubt: boolean;
   /** True if a watch has seen records that the next owner would not read. */
   readonly hasMemory: boolean;
-  /** True once the release is stored, or the router has given that up. */
+  /** True if the release is stored or needless, or the router has given it up. */
   readonly isReleased: boolean;
 }
 
@@ -95,7 +97,7 @@ export function workOf(
     case "draining":
       if (mayClaim) return "claim";
       if (facts.hasUnstoredDoubt) return "store doubts";
-      return phase === "draining" ? undefined : "repair";
+      return phase === "draining" || !facts.isPulled ? undefined : "repair";
     case "releasing":
       return facts.isReleased || facts.hasEarlier ? undefined : "release";
     default:

@@ -1,6 +1,7 @@
 /** What the repair of late writes needs from the replicated state: cursors, the keys of targets, and gaps. */
 import { log } from "../../base/log.ts";
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
+import type { Facts } from "../../connector/facts.ts";
 import { notedParts, targetKeyName } from "../../connector/sink/target_key.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -30,6 +31,8 @@ export function lateWritesOf(parts: LateWriteParts): LateWrites {
   return {
     mayRepair: parts.onLateWrite === "reread",
     placeOf: (share) => placeOf(parts.replicated.state, share),
+    readsLatest: ({ sourceId }) =>
+      factsOf(parts.replicated.state, sourceId)?.readsLatest ?? false,
     report: async (share, id, writers) => {
       for (const writer of writers) await report(parts, share, id, writer);
     },
@@ -65,13 +68,18 @@ function placeOf(state: State, { sourceId, partition }: Share): Place {
 
 /** True for a connector whose reads change nothing but their cursor. */
 function canReread(state: State, sourceId: string): boolean {
+  const facts = factsOf(state, sourceId);
+  return facts !== undefined && !facts.forgetsSettled && !facts.feedsMirror;
+}
+
+/** Undefined unless the source is a connector. */
+function factsOf(state: State, sourceId: string): Facts | undefined {
   const pipelineId = sourceId.slice(0, sourceId.lastIndexOf("/"));
   const pipeline = state.pipelines.get(pipelineId);
-  const { facts } = pipeline &&
-      storedPlan(pipeline).running.stages.find(({ id, spec }) =>
-        spec && hostedName(pipelineId, id) === sourceId
-      ) || {};
-  return facts !== undefined && !facts.forgetsSettled && !facts.feedsMirror;
+  return pipeline &&
+    storedPlan(pipeline).running.stages.find(({ id, spec }) =>
+      spec && hostedName(pipelineId, id) === sourceId
+    )?.facts;
 }
 
 /** Only a target that is known to replace records gets a gap. */

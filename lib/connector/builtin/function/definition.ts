@@ -18,6 +18,7 @@ const source: Spec<PollOptions> = {
     keysFrom: "stage and content",
     // A poll can confirm or remove what it returns, and a reread would give new records to one stage only.
     forgetsSettled: true,
+    readsLatest: true,
   }),
   // The function's own cursor can hold a secret.
   words: wordsBy([/^function:(\d+):/, (count) => `after page ${count}`]),

@@ -109,7 +109,8 @@ export function queryConflict(
 }
 
 export function queryFacts({ cursor, every }: GivenOptions): Facts {
-  return { gives: "data", sendsRowsAgain: (cursor ?? every) !== undefined };
+  const sendsRowsAgain = (cursor ?? every) !== undefined;
+  return { gives: "data", sendsRowsAgain, readsLatest: true };
 }
 
 const rowsOf = (count: string): string => plural(Number(count), "row");

@@ -18,7 +18,9 @@ export interface FencedCall {
   /** Undefined if no record of this fence has a key at the target. */
   readonly writesOf: (fence: Fence) => Writes | undefined;
   /** Ends a call that could wait forever. */
-  readonly cancel: (() => void) | undefined;
+  readonly cancel?: (() => void) | undefined;
+  /** True if the stage writes newer records while this call is open. No watch has seen them. */
+  readonly isOvertaken?: boolean;
 }
 
 /** After `unanswered`, such as a timeout, the target can still apply the call. */
@@ -73,8 +75,9 @@ export class Fence {
     const writes = call.writesOf(this);
     if (writes === undefined) return;
     const { writer, records } = writes;
-    this.#owner.watchFor(how === "answered" ? 0 : writer.waitMs)
-      .suspect(writer, records);
+    const watch = this.#owner.watchFor(how === "answered" ? 0 : writer.waitMs);
+    watch.suspect(writer, records);
+    if (call.isOvertaken) watch.giveUp();
   }
 
   /** For a router that stops, and will get no answer. */

@@ -47,6 +47,14 @@ export interface WatchedStage {
   seen: number;
 }
 
+/** What a new owner assumes about the writes of the one before it. */
+export interface Suspicion {
+  /** The keys of this many first records of each stage are suspects. */
+  readonly firstRecords: number;
+  /** True if such a record can be newer than the one that was in flight, as the row of a query can. */
+  readonly mayBeNewer?: boolean;
+}
+
 export class Watch {
   /** The id of its doubt. */
   readonly id: string;
@@ -57,17 +65,16 @@ export class Watch {
   storedRevision = 0;
   /** True once a record was settled under a suspicion. The next owner would not read all that this watch has seen. */
   hasSettled = false;
-  /** True if it has run out of room, and has forgotten its records. */
-  isFull = false;
-  readonly #firstRecords: number;
+  /** True if it cannot know the newest records, as when it has run out of room. */
+  hasGivenUp = false;
+  readonly #suspicion: Suspicion | undefined;
   readonly #room: WatchRoom;
   #bytes = 0;
 
-  /** The keys of the `firstRecords` of each stage are suspects. */
-  constructor(id: string, room: WatchRoom, firstRecords = 0) {
+  constructor(id: string, room: WatchRoom, suspicion?: Suspicion) {
     this.id = id;
     this.#room = room;
-    this.#firstRecords = firstRecords;
+    this.#suspicion = suspicion;
   }
 
   get isUnstored(): boolean {
@@ -83,12 +90,19 @@ export class Watch {
 
   /** Notes records that a stage is about to write. */
   taken(writer: Writer, records: readonly KeyedRecord[]): void {
-    if (this.#firstRecords === 0 && !this.stages.has(writer.name)) return;
+    const { firstRecords = 0 } = this.#suspicion ?? {};
+    if (firstRecords === 0 && !this.stages.has(writer.name)) return;
     this.revision ||= 1;
     const stage = this.#stageOf(writer);
     for (const record of records) {
-      this.#note(stage, record, stage.seen++ < this.#firstRecords);
+      this.#note(stage, record, stage.seen++ < firstRecords);
     }
+  }
+
+  /** Leaves the repair to the source. */
+  giveUp(): void {
+    this.hasGivenUp = true;
+    this.forget();
   }
 
   /** Frees its memory. */
@@ -101,10 +115,13 @@ export class Watch {
   }
 
   #stageOf(writer: Writer): WatchedStage {
-    return this.stages.getOrInsertComputed(
+    const stage = this.stages.getOrInsertComputed(
       writer.name,
       () => ({ writer, suspects: new Map(), kept: new Map(), seen: 0 }),
     );
+    // Newer records would not replace the kept ones, and the repair would write old values.
+    if (stage.writer.keyParts.join() !== writer.keyParts.join()) this.giveUp();
+    return stage;
   }
 
   #note(
@@ -113,13 +130,14 @@ export class Watch {
     isSuspect: boolean,
   ): void {
     const first = suspects.get(key);
-    if (this.isFull || first === undefined && !isSuspect) return;
+    if (this.hasGivenUp || first === undefined && !isSuspect) return;
     const { view } = buffer, lineage = buffer.lineageOf(index);
     const identity = `${view.ids.sequence(index)} ${lineage}`;
     if (first === undefined) {
       suspects.set(key, identity);
       this.#take(watchedKeyBytes + key.length);
-    } else if (first !== identity) {
+    }
+    if (this.#suspicion?.mayBeNewer || (first ?? identity) !== identity) {
       const entry = `${key}\n${view.recordTypes[index]}`;
       const bytes = view.record(index), older = kept.get(entry);
       kept.delete(entry);
@@ -128,9 +146,7 @@ export class Watch {
         bytes.length - (older?.bytes.length ?? -watchedKeyBytes - entry.length),
       );
     }
-    if (this.#room.bytes >= 0) return;
-    this.isFull = true;
-    this.forget();
+    if (this.#room.bytes < 0) this.giveUp();
   }
 
   #take(bytes: number): void {

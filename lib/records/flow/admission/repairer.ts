@@ -39,8 +39,10 @@ export function repair(
       // The queue can have newer records of these keys, which the watch has not seen yet.
       isFirst: true,
       done: (batch) => {
-        fence.records -= count;
-        resolve(batch?.outcomes.includes(Outcome.Rejected) === false);
+        const isDone = batch?.outcomes.includes(Outcome.Rejected) === false;
+        fence.recordsEnded(count);
+        // These writes can be late too, and the next owner would not read their records.
+        fence.whenStored(() => resolve(isDone));
       },
     })
   );

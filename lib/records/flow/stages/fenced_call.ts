@@ -29,7 +29,7 @@ export function fencedCall(
   const cancel = untimed && (() => untimed.abort());
   if (signal.aborted) cancel?.();
   if (cancel) signal.addEventListener("abort", cancel);
-  const end = beginCall(stage, { fences, held }, cancel);
+  const end = beginCall(stage, { fences, held }, { cancel });
   const startMs = clock.monotonicMs();
   let isLost = false;
   const ended = (how: CallEnd): void => {
@@ -80,11 +80,11 @@ export function mayStillRun(error: unknown): boolean {
 export function beginCall(
   stage: StageScope,
   { fences, held }: CallRecords,
-  cancel?: () => void,
+  more: Omit<FencedCall, "writesOf">,
 ): (how: CallEnd) => void {
   const call: FencedCall = {
     writesOf: (fence) => writesOf(stage, held(), fence),
-    cancel,
+    ...more,
   };
   for (const fence of fences) fence.callBegan(call);
   return (how) => fences.forEach((fence) => fence.callEnded(call, how));

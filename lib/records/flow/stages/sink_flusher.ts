@@ -99,7 +99,9 @@ export class SinkFlusher {
         Array.from(indexes, (index) => [buffer, index] as const)
       );
     if (fences.length > 0) {
-      group.ends.push(beginCall(this.#stage, { fences, held }));
+      group.ends.push(
+        beginCall(this.#stage, { fences, held }, { isOvertaken: true }),
+      );
     }
     const { length } = positions;
     for (let from = 0; from < length;) {

@@ -55,7 +55,7 @@ Deno.test("StoredShare gives a share to one of two routers that claim it at the 
       )
     ),
   );
-  assertEquals(share.record, { holder: "a", doubts: [] });
+  assertEquals(share.record, claimed({ doubts: [] }, "a", lost));
   const saveCheckpoint = {
     serviceId: keyOf(0),
     checkpointId: "x",

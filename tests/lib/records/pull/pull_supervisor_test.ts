@@ -45,6 +45,7 @@ async function pulling(
     channels,
     lateWrites: {
       placeOf: () => ({ epoch: 0 }),
+      readsLatest: () => false,
       mayRepair: true,
       report: () => Promise.resolve(),
     },

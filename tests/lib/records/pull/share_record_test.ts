@@ -5,6 +5,7 @@ import {
   type Doubt,
   freeShare,
   repaired,
+  type ShareRecord,
   withDoubt,
   withoutLease,
 } from "../../../../lib/records/pull/share_record.ts";
@@ -17,9 +18,20 @@ Deno.test("a takeover leaves a fresh doubt, until the lost holder says that no w
   assertEquals(taken, {
     holder: "b",
     doubts: [{ leaseId: "a", from: at("5"), waitMs: 30, isFresh: true }],
+    tracksFresh: true,
   });
-  assertEquals(withoutLease(taken, "a"), { holder: "b", doubts: [] });
-  assertEquals(withoutLease(held, "a"), freeShare);
+  assertEquals(withoutLease(taken, "a"), { ...taken, doubts: [] });
+  assertEquals(withoutLease(held, "a"), { doubts: [], tracksFresh: true });
+});
+
+Deno.test("a doubt is no longer fresh after a router of ad00571 has had the share", () => {
+  const taken = claimed(held, "b", { from: at("5"), waitMs: 30 });
+  const isFresh = (record: ShareRecord) =>
+    claimed(record, "c", { from: at("9") }).doubts[0]!.isFresh;
+  assertEquals(isFresh(withoutLease(taken, "b")), true);
+  // These are the fields that its claim and its release keep.
+  assertEquals(isFresh({ holder: "old", doubts: taken.doubts }), false);
+  assertEquals(isFresh({ doubts: taken.doubts }), false);
 });
 
 Deno.test("a repair ends a doubt about calls, and keeps the place of a lost lease", () => {

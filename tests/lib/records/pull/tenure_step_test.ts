@@ -15,6 +15,7 @@ const steady: TenureFacts = {
   isOwner: true,
   hasEarlier: false,
   hasPulls: true,
+  isPulled: true,
   hasRecords: true,
   hasOpenCalls: false,
   isFenceClosed: false,
@@ -68,10 +69,10 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
     hasRecords: false,
   }, "withdrawing"],
   [
-    "but only after its records",
+    "but only after its records, and repairs nothing meanwhile",
     "reading",
-    { hasPulls: false },
-    "reading repair",
+    { hasPulls: false, isPulled: false },
+    "reading",
   ],
   [
     "the release does not wait for queued records",

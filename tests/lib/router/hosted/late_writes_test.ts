@@ -173,6 +173,18 @@ Deno.test("a place has a cursor only if the source can go back to it", async () 
   }
 });
 
+Deno.test("a query reads the latest row of a key, and a log reads the same records again", async () => {
+  for (
+    const [source, expected] of [
+      [postgres('query: "select * from a", cursor: changed, key: [id]'), true],
+      [postgres("tables: [a]"), false],
+    ] as const
+  ) {
+    await using cluster = await stored(planFrom({ in: source, out: topic }));
+    assertEquals(cluster.lateWrites.readsLatest(share), expected, source);
+  }
+});
+
 Deno.test("a write without a repair is one gap at a target that is known to replace, and else a warning", async () => {
   for (
     const [isKnown, onLateWrite, gaps] of [

@@ -22,19 +22,21 @@ import { orders } from "../../../../fixtures/flow/world_source.ts";
 /** A stream whose lease ends after `leaseMs`. `doubts` gets the wait of each call that may be late. */
 function fenced(world: FlowWorld, leaseMs = Infinity) {
   const untilMs = world.time.monotonicMs() + leaseMs, doubts: number[] = [];
+  const watch = new Watch("calls", { bytes: Infinity });
   const fence = new Fence({
     id: "a",
     leftMs: () => untilMs - world.time.monotonicMs(),
   }, {
     watchFor: (waitMs) => {
       doubts.push(waitMs);
-      return new Watch("calls", { bytes: Infinity });
+      return watch;
     },
     acksWait: () => {},
   });
   return {
     fence,
     doubts,
+    watch,
     source: world.source({ sourceId: "orders", batchRecords: 100, fence }),
   };
 }
@@ -176,7 +178,7 @@ Deno.test("Fence has an open call until a sink has flushed its pending records",
     { flushes: [false] },
   );
   world.flow.setPipeline(replacing(straight()));
-  const { fence, source, doubts } = fenced(world);
+  const { fence, source, doubts, watch } = fenced(world);
   source.push(orders(1, 1));
   assert(world.time.runUntil(() => world.flushCalls === 1, 1_000));
   fence.close();
@@ -188,6 +190,7 @@ Deno.test("Fence has an open call until a sink has flushed its pending records",
     [30_000],
   ]);
   assertEquals(world.sequencesOf("archive"), [[1]]);
+  assert(watch.hasGivenUp, "The watch has missed the writes before the flush");
   await world.flow.close();
 });
 
