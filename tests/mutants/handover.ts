@@ -182,7 +182,7 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
       "stores no doubt about the writes of a repair",
       "lib/records/flow/admission/repairer.ts",
       "fence.recordsEnded(count);",
-      "fence.records -= count;",
+      "fence.records -= count;\n        resolve(isDone);",
     ],
     [
       "forgets the cursor that a stall has kept from the cluster",
