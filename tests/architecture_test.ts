@@ -21,6 +21,7 @@ const layers: readonly (readonly string[])[] = [
     "lib/sidecar/main.ts",
     // These exports take a pipeline in the form of a file, and load the code of the commands for it.
     "clients/admin_client.ts",
+    "clients/mod.ts",
     "clients/run_once.ts",
     "lib/router/router_server.ts",
   ],
@@ -82,11 +83,12 @@ const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
 ];
 const reExporters = [
   "mod.ts",
+  "clients/mod.ts",
   "lib/net/runtime/grpc.ts",
   "lib/connector/connector.ts",
 ];
 const generated =
-  /^proto\/(messages\/|descriptor_set\.ts$)|^clients\/(forms\/pipeline|ctl\/init\/templates)\.ts$/;
+  /^proto\/(messages\/|descriptor_set\.ts$)|^clients\/(forms\/pipeline|ctl\/(init\/templates|late_modules))\.ts$/;
 const linesMax = 400;
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */
@@ -156,7 +158,7 @@ Deno.test("architecture only the list of connectors is imported from their folde
     faults(({ path, imports }) =>
       imports.filter(({ target }) =>
         target.startsWith(builtinFolder) && !path.startsWith(builtinFolder) &&
-        target !== `${builtinFolder}connectors.ts`
+        !generated.test(path) && target !== `${builtinFolder}connectors.ts`
       ).map(({ target }) => `imports ${target}`)
     ),
     [],

@@ -7,7 +7,8 @@ import { posix } from "node:path";
 import manifest from "../deno.json" with { type: "json" };
 import { builtins } from "../lib/connector/builtin/connectors.ts";
 import { rolesOf } from "../lib/connector/definition.ts";
-import { lateModules } from "../lib/pack/package_files.ts";
+import { lateList, lateListText } from "../lib/pack/late_modules.ts";
+import { lateModules, readSource } from "../lib/pack/package_files.ts";
 import packageJson from "../package.json" with { type: "json" };
 
 const root = new URL("../", import.meta.url);
@@ -17,6 +18,8 @@ interface Dependency {
   readonly specifier: string;
   /** The `type` of the import's attributes. */
   readonly assertionType?: string;
+  /** Absent for an import of types. */
+  readonly code?: object;
 }
 
 interface Module {
@@ -56,7 +59,41 @@ async function modulesOf(
   );
 }
 
-const modules = await modulesOf([...exported, ...lateModules()]);
+const modules = await modulesOf(exported);
+
+/** The paths and packages that these files import, without the types and what `lateList` adds. */
+function reachedFrom(files: readonly string[], withLate = false): Set<string> {
+  const reached = new Set(files.map(posix.normalize));
+  for (const path of reached) {
+    if (path === lateList && !withLate) continue;
+    for (const { specifier, code } of modules.get(path)?.dependencies ?? []) {
+      const isFile = specifier.startsWith(".");
+      if (code) {
+        reached.add(isFile ? posix.join(path, "..", specifier) : specifier);
+      }
+    }
+  }
+  return reached;
+}
+
+Deno.test("publish: the library and the server each have every driver and Worker in their module graph", () => {
+  assertEquals(readSource(lateList), lateListText(), "run: deno task options");
+  for (const entry of ["mod.ts", "server.ts"]) {
+    const reached = reachedFrom([entry], true);
+    assertEquals(lateModules().filter((path) => !reached.has(path)), []);
+    assert(!reached.has("clients/ctl/load.ts"), `${entry} hides an import`);
+  }
+});
+
+Deno.test("publish: the export of the clients reaches no router, no driver and no library of a connector", () => {
+  const reached = reachedFrom(["clients/mod.ts"], true);
+  const libraries = builtins.flatMap(({ libraries = [] }) => libraries);
+  assertEquals(
+    [lateList, "lib/router/router_server.ts", ...lateModules(), ...libraries]
+      .filter((each) => reached.has(each)),
+    [],
+  );
+});
 
 Deno.test("publish: every import is one that JSR and npm's tools read", () => {
   assert(modules.size > 200, `only ${modules.size} modules were found`);
@@ -103,20 +140,20 @@ Deno.test("publish: package.json has the version and the exports of deno.json", 
   );
 });
 
-Deno.test("publish: users get the dependencies of package.json, and a connector's library only if they use it", async () => {
+Deno.test("publish: users get the dependencies of package.json, and a connector's library only if they use it", () => {
   const imports: Record<string, string> = manifest.imports;
-  const always = await modulesOf([
+  const always = reachedFrom([
     ...exported,
     "lib/connector/host/thread_parent.ts",
     "lib/connector/host/worker.ts",
     // The name of a file chooses this format, so no option could ask for its small libraries.
     "lib/formats/zip/format.ts",
+    "lib/formats/excel/workbook.ts",
     // A registry can answer with a schema of this format.
     "lib/formats/protobuf/messages.ts",
   ]);
-  const imported = [...always.values()]
-    .flatMap(({ dependencies = [] }) => dependencies)
-    .flatMap(({ specifier }) =>
+  const imported = [...always]
+    .flatMap((specifier) =>
       /^npm:(.+@[\d.]+)/.exec(imports[specifier] ?? specifier)?.[1] ?? []
     );
   // Only the compiled package imports core-js.
@@ -131,7 +168,8 @@ Deno.test("publish: users get the dependencies of package.json, and a connector'
 
 Deno.test("publish: a Worker may read all of its modules with the permissions of -P", async () => {
   const { read } = manifest.permissions.default;
-  const paths = [...(await modulesOf(lateModules())).keys()];
+  const ofWorkers = lateModules().filter((path) => path.startsWith("lib/"));
+  const paths = [...(await modulesOf(ofWorkers)).keys()];
   assertEquals(
     paths.filter((path) => !read.some((each) => `./${path}`.startsWith(each))),
     [],

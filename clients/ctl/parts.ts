@@ -29,7 +29,6 @@ export const parts = {
   "./connectors/connectors": () => import("./connectors/connectors.ts"),
   "./files": () => import("./files.ts"),
   "./init/init": () => import("./init/init.ts"),
-  "./letters/letter_mender": () => import("./letters/letter_mender.ts"),
   "./letters/letters": () => import("./letters/letters.ts"),
   "./letters/local_commands": () => import("./letters/local_commands.ts"),
   "./mirrors/cutover": () => import("./mirrors/cutover.ts"),
@@ -37,7 +36,6 @@ export const parts = {
   "./mirrors/verify": () => import("./mirrors/verify.ts"),
   "./once/once": () => import("./once/once.ts"),
   "./once/once_command": () => import("./once/once_command.ts"),
-  "./once/once_replay": () => import("./once/once_replay.ts"),
   "./peek/peek": () => import("./peek/peek.ts"),
   "./pipeline_file/chosen_pipeline": () =>
     import("./pipeline_file/chosen_pipeline.ts"),

@@ -78,8 +78,9 @@ export interface BufferOptions {
 }
 
 /**
- * Makes a `load`. Deno reads and downloads all that it finds behind a literal `import()`, so every
- * user would get every library. `lib/pack/` finds the module by its `new URL`.
+ * Makes a `load`. Deno reads all that it finds behind a literal `import()`, so each command and each
+ * Worker would start later. `deno task options` finds the module by its `new URL`, and lists it for the
+ * module graph of the library.
  */
 export function driverAt<Module>(module: URL): () => Promise<Module> {
   return () => import(module.href);

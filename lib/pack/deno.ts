@@ -5,11 +5,11 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import manifest from "../../deno.json" with { type: "json" };
+import { lateList } from "./late_modules.ts";
 import {
   checkout,
   copyFiles,
   filesAt,
-  lateModules,
   program,
   sourceFiles,
   writeFile,
@@ -35,18 +35,14 @@ function argumentsFor(stage: string): readonly string[] {
         "--allow-all",
         "--no-check",
         "--exclude-unused-npm",
-        ...[...lateModules(), "clients/ctl/parts.ts"].map((path) =>
-          `--include=${path}`
-        ),
+        // The command has these outside of its module graph, so that it starts sooner.
+        `--include=${lateList}`,
+        "--include=clients/ctl/parts.ts",
         ...flags,
         program,
       ];
     case "cache":
-      return [
-        ...flags,
-        ...Object.values(manifest.exports),
-        ...lateModules(),
-      ];
+      return [...flags, ...Object.values(manifest.exports)];
     case "publish":
       copyFiles([
         "README.md",

@@ -14,10 +14,13 @@ import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
 import { joined } from "../../../lib/table/widening.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
 import { letterFileLinesAtOnce, lettersSampled } from "../../limits.ts";
-import { load } from "../load.ts";
 import { type FiledLetter, lettersIn, saveLetters } from "./letter_file.ts";
 import type { Letter, LetterMender } from "./letter_mender.ts";
 import { typesOf } from "./source_types.ts";
+
+/** Only a replay needs it. */
+const menderModule = new URL("./letter_mender.ts", import.meta.url);
+type Mender = typeof import("./letter_mender.ts");
 
 interface LoadedFile {
   readonly loaded: number;
@@ -117,7 +120,7 @@ export class LocalLetters {
 
   /** It needs the readers of all text formats, so only a replay loads it. */
   async #newMender(): Promise<LetterMender> {
-    const { LetterMender } = await load("./letters/letter_mender");
+    const { LetterMender } = await import(menderModule.href) as Mender;
     return new LetterMender(this.#plan);
   }
 

@@ -18,11 +18,14 @@ import { ReplacedTables } from "../../../lib/router/local/replaced_tables.ts";
 import { AdminClient } from "../../admin_client.ts";
 import type { RunOnceOptions } from "../../run_once.ts";
 import { LocalLetters } from "../letters/local_letters.ts";
-import { load } from "../load.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import { RunWarnings } from "./run_warnings.ts";
+
+/** It brings all services of a router, which a plain run does not load. */
+const replayModule = new URL("./once_replay.ts", import.meta.url);
+type Replay = typeof import("./once_replay.ts");
 
 export interface Job
   extends
@@ -99,7 +102,7 @@ export async function runJob(
   }
   const working = file
     ? run.watch(
-      load("./once/once_replay").then(({ replay }) =>
+      (import(replayModule.href) as Promise<Replay>).then(({ replay }) =>
         replay(fromSource, router, config.id, sinceMs, warnings)
       ),
     )

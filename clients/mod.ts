@@ -1,0 +1,237 @@
+/**
+ * Only the clients, and their messages. A program that imports this module gets no router, no driver
+ * and none of their libraries. `@conveyor/grpc` exports all of it too.
+ *
+ * @module
+ */
+export { Code, ConveyorError } from "../lib/base/errors.ts";
+export type {
+  CallMetadata,
+  ConveyorErrorOptions,
+  FieldViolation,
+} from "../lib/base/errors.ts";
+export type { RetryPolicy } from "../lib/base/retry.ts";
+export type {
+  ClientTlsOptions,
+  ConnectOptions,
+} from "../lib/net/channel_options.ts";
+export type { Answer, CallOptions, Transport } from "../lib/net/transport.ts";
+export type { Client } from "./client.ts";
+export { TransformClient } from "./transform_client.ts";
+export type {
+  ProcessStreamOptions,
+  TransformConfig,
+} from "./transform_client.ts";
+export type { Records } from "./record_stream.ts";
+export { SinkClient } from "./sink_client.ts";
+export type { WriteStreamOptions } from "./sink_client.ts";
+export { LookupClient } from "./lookup_client.ts";
+export { SourceClient } from "./source_client.ts";
+export type {
+  PushAllOptions,
+  PushSummary,
+  SidecarConnectOptions,
+  SidecarPushOptions,
+} from "./source_client.ts";
+export type { RecordOutcome } from "./push_ledger.ts";
+export { AckStatus } from "../proto/messages/source.ts";
+export { AdminClient } from "./admin_client.ts";
+export type {
+  GetPipelineOptions,
+  PipelineDescription,
+} from "./admin_client.ts";
+export type {
+  Applied,
+  ChangePipelineOptions,
+  PipelineInit,
+} from "./pipeline_init.ts";
+export type {
+  Pipeline,
+  PipelineCondition,
+  PipelineConnector,
+  PipelineStage,
+} from "./forms/pipeline.ts";
+export { RegistryClient } from "./registry_client.ts";
+export type { DeregisterOptions } from "./registry_client.ts";
+export { CoordinatorClient } from "./coordinator_client.ts";
+export { CheckpointClient } from "./checkpoint_client.ts";
+export type {
+  CommittedPosition,
+  PartitionOptions,
+  Positions,
+  RefusedRange,
+} from "./checkpoint_client.ts";
+export { DeadLetterClient } from "./dead_letter_client.ts";
+export type {
+  GetLetterOptions,
+  ListLettersOptions,
+  ReplayOptions,
+} from "./dead_letter_client.ts";
+export { ReplayStatus } from "../proto/messages/dead_letters.ts";
+export type {
+  DeadLetter,
+  DeadLetterCount,
+  DeadLetterFilter,
+  DeadLetterStats,
+  ExpiringDeadLetters,
+  LetterHolder,
+  MovedDeadLetters,
+  ReplayResult,
+} from "../proto/messages/dead_letters.ts";
+export { RecordState } from "../proto/messages/trace.ts";
+export type { RecordPlace, RecordTrace } from "../proto/messages/trace.ts";
+export { BackupClient } from "./backup_client.ts";
+export type { DownloadOptions } from "./backup_client.ts";
+export { CompressionType } from "../proto/messages/backup.ts";
+export type {
+  CreateSnapshotResponse,
+  RestoreSnapshotResponse,
+  SnapshotInfo,
+  StateMetadata,
+} from "../proto/messages/backup.ts";
+export { ClusterClient } from "./cluster_client.ts";
+export type { RemoveNodeOptions } from "./cluster_client.ts";
+export {
+  EventType as AssignmentEventType,
+  ServiceType as LocalServiceType,
+} from "../proto/messages/sidecar.ts";
+export type {
+  DeregisterSidecarRequest,
+  DeregisterSidecarResponse,
+  DrainCommand as SidecarDrainCommand,
+  HeartbeatResponse as SidecarHeartbeatResponse,
+  KnownAssignments,
+  LocalService,
+  LocalServiceHealth,
+  PipelineAssignment,
+  PipelineAssignmentEvent,
+  PipelineRevocation,
+  RegisterSidecarRequest,
+  RegisterSidecarResponse,
+  RemoteSidecar,
+  SidecarCommand,
+  SidecarHeartbeatRequest,
+  SidecarLoad,
+  StageAssignment,
+  WatchAssignmentsRequest,
+} from "../proto/messages/sidecar.ts";
+export { EventType as ServiceEventType } from "../proto/messages/registry.ts";
+export type {
+  AssignPartitions,
+  ComponentHealth,
+  ConfigUpdate,
+  DrainCommand,
+  EndpointInfo,
+  GetServiceEndpointsRequest,
+  HeartbeatRequest,
+  HeartbeatResponse,
+  JoinGroupRequest,
+  JoinGroupResponse,
+  ListServicesRequest,
+  RegisteredService,
+  RegisterRequest,
+  RegisterResponse,
+  ResumeCommand,
+  RevokePartitions,
+  RouterCommand,
+  ServiceEvent,
+  ServiceHealth,
+  ServiceLoad,
+  ServiceMetadata,
+  WatchServicesRequest,
+} from "../proto/messages/registry.ts";
+export { HealthStatus, ServiceType } from "../proto/messages/common.ts";
+export type {
+  CommitGroupOffsetRequest,
+  GetCheckpointResponse,
+  GetPipelineCheckpointsResponse,
+  GetWatermarkResponse,
+  PartitionOffsets,
+  SaveCheckpointRequest,
+  SaveCheckpointResponse,
+  ServiceCheckpoint,
+  WatermarkResponse,
+} from "../proto/messages/checkpoint.ts";
+export {
+  NodeRole as RaftRole,
+  NodeSuffrage,
+  ReplicationState,
+} from "../proto/messages/cluster.ts";
+export type {
+  AddNodeRequest,
+  ClusterNode,
+  LeaderHint,
+  ListNodesResponse,
+  NodeProgress,
+  StatusResponse,
+} from "../proto/messages/cluster.ts";
+export {
+  ClusterHealth,
+  LoadBalanceStrategy,
+  LookupMissPolicy,
+  NodeRole,
+  StageType,
+  UnavailablePolicy,
+  UnroutedPolicy,
+} from "../proto/messages/router.ts";
+export type {
+  AndCondition,
+  BatchPolicy,
+  Condition,
+  ConnectorConfig,
+  DeadLetterPolicy,
+  DedupeConfig,
+  Edge,
+  ExcludedRouter,
+  FunctionConfig,
+  Gap,
+  GetClusterStatusResponse,
+  LookupConfig,
+  MetadataMatch,
+  MirrorStatus,
+  NodeStatus,
+  NotCondition,
+  OrCondition,
+  PendingRecords,
+  PipelineConfig,
+  PipelineStatus,
+  RetryPolicy as StageRetryPolicy,
+  RoutingRule,
+  ServiceSelector,
+  SourceLag,
+  Stage,
+  StageGaps,
+  StageStatus,
+  TableStatus,
+} from "../proto/messages/router.ts";
+export type { Codec, MessageInit } from "../proto/codec.ts";
+export type { Method, MethodKind } from "../proto/service.ts";
+export type {
+  Endpoint,
+  Record,
+  RecordBatch,
+  RecordId,
+  Watermark,
+} from "../proto/messages/common.ts";
+export type { Duration, Timestamp } from "../proto/messages/google.ts";
+export type {
+  Capabilities as TransformCapabilities,
+  ProcessBatchResponse,
+  TransformResult,
+} from "../proto/messages/transform.ts";
+export { TransformStatus } from "../proto/messages/transform.ts";
+export type {
+  CapacityResponse,
+  FlushResponse,
+  RecordWriteResult,
+  WriteBatchResponse,
+  WriteOptions,
+} from "../proto/messages/sink.ts";
+export { DeliveryGuarantee, WriteStatus } from "../proto/messages/sink.ts";
+export type {
+  BatchLookupResponse,
+  BatchStats,
+  Capabilities as LookupCapabilities,
+  LookupResponse,
+} from "../proto/messages/lookup.ts";
+export { LookupStatus } from "../proto/messages/lookup.ts";
