@@ -5,6 +5,7 @@ import { numbersBelow } from "../servers/mysql.ts";
 import { BlockedSink, manyRows, passes, rowBytes } from "./blocked_sink.ts";
 
 const columns = "(id int primary key, note text)";
+/** For `client`, because `query` has a timeout. */
 const fill = (table: string) =>
   `insert into ${table} select n + 1, repeat('x', ${rowBytes}) from ${
     numbersBelow(manyRows)
@@ -24,9 +25,8 @@ testOnBoth("the application works beside blocked sources", async (server) => {
     ...["changed", "copied", "queried"].map((name) =>
       `create table ${name} ${columns}`
     ),
-    fill("copied"),
-    fill("queried"),
   );
+  await server.client(`${fill("copied")}; ${fill("queried")}`);
   const query = { url, query: "select id, note from queried" };
   await sink.add("altered", { mysql: query });
   await untilWaiting(1);
@@ -37,7 +37,7 @@ testOnBoth("the application works beside blocked sources", async (server) => {
     mysql: { url, tables: ["copied"], existing_rows: true },
   });
   await sink.add("cursor", { mysql: { ...query, cursor: "id", key: ["id"] } });
-  await server.query(fill("changed"));
+  await server.client(fill("changed"));
   await sink.reached();
   await untilWaiting(3);
   await server.query(
@@ -59,7 +59,7 @@ testOnBoth("a blocked source keeps no shutdown waiting", async (server) => {
   const { url } = server;
   await server.query(`create table t ${columns}`);
   await sink.add("changes", { mysql: { url, tables: ["t"] } });
-  await server.query(fill("t"));
+  await server.client(fill("t"));
   await sink.add("query", { mysql: { url, query: "select * from t" } });
   await sink.reached();
   await passes(server.shutDown());
@@ -73,7 +73,7 @@ testOnBoth(
     await using sink = await BlockedSink.start();
     await server.query(`create table t ${columns}`);
     await sink.add("changes", { mysql: { url: server.url, tables: ["t"] } });
-    await server.query(fill("t"));
+    await server.client(fill("t"));
     await sink.reached();
     await server.purge();
     sink.isOpen = true;
