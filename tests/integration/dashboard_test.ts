@@ -57,6 +57,7 @@ testOrSkip(
       await seesDeadSink(page, shop, [one, other]);
       await fitsPhone(page);
       await fitsTablet(page);
+      await seesPauseInTrouble(page, admin);
     }
     await page.keyboard.press("4");
     await shows(page, "tr", /leaderup/);
@@ -303,6 +304,14 @@ async function seesDeadSink(
     })`,
   );
   assertEquals(await page.locator(".stage.bad").count(), 1);
+}
+
+async function seesPauseInTrouble(
+  page: Page,
+  admin: AdminClient,
+): Promise<void> {
+  await admin.disablePipeline("orders");
+  await shows(page, ".bar", /in trouble\s*paused/);
 }
 
 async function fitsPhone(page: Page): Promise<void> {

@@ -217,9 +217,10 @@ function lettersLink(letters: number, pipeline: string, stage = ""): Child {
 
 function stateOf(
   { isTroubled, enabled, rate, waiting, oldestMs }: PipelineRow,
-): Element {
-  if (isTroubled) return badge("bad", "in trouble");
-  if (!enabled) return badge("calm", "disabled");
+): Child {
+  const trouble = isTroubled && badge("bad", "in trouble");
+  if (!enabled) return [trouble, " ", badge("calm", "paused")];
+  if (trouble) return trouble;
   if (oldestMs >= lateMs) return badge("warn", "behind");
   if (rate > 0) return badge("good", "flowing");
   return waiting > 0 ? badge("warn", "waiting") : badge("calm", "idle");
