@@ -27,8 +27,6 @@ testOrSkip(
           !/^(\.git|dist|node_modules)$/.test(path.slice(root.length)),
       });
       for (const name of names) addConnector(copy, name);
-      // This step of `deno task options` lists their limits.
-      await runDeno(copy, "run", "tests/fixtures/manual/reference_pages.ts");
 
       await t.step("keeps the rules of the tree", async () => {
         await runDeno(
