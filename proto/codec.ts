@@ -5,7 +5,7 @@
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import type { Type } from "./declarations.ts";
-import { messageDepthMax } from "./limits.ts";
+import { messageDepthMax } from "./wire.ts";
 import {
   type FieldCodec,
   fieldCodec,

@@ -5,10 +5,14 @@
  * the next one with the same hash replaces it. So a peer that sends new names all the time costs
  * time, but no memory.
  */
-import { cachedTextBytesMax, cachedTextsMax } from "./limits.ts";
 import type { FieldReader } from "./field_reader.ts";
 import { decodeUtf8 } from "./utf8.ts";
 import { WireError } from "./wire.ts";
+
+/** Number of cached texts, a power of 2. A new one replaces the one with its hash. */
+const cachedTextsMax = 2_048;
+/** Longer texts are decoded each time they are read. */
+const cachedTextBytesMax = 128;
 
 const keys: (Uint8Array | undefined)[] = Array(cachedTextsMax).fill(undefined);
 const texts: string[] = Array(cachedTextsMax).fill("");

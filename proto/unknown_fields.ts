@@ -4,7 +4,7 @@
  */
 import { invalidArgument } from "../lib/base/errors.ts";
 import { Type } from "./declarations.ts";
-import { messageDepthMax } from "./limits.ts";
+import { messageDepthMax } from "./wire.ts";
 import { nearest } from "../lib/base/nearest.ts";
 
 /**

@@ -4,8 +4,10 @@
  * a `WireError`: the bytes of a peer can never cause a RangeError, an endless loop or a read past
  * the end.
  */
-import { messageDepthMax } from "./limits.ts";
 import { decodeUtf8 } from "./utf8.ts";
+
+/** Depth of nested messages. Deeper input is malformed. */
+export const messageDepthMax = 100;
 
 /** The kinds of malformed input. */
 export type WireErrorKind =

@@ -29,8 +29,6 @@ export const pooledBuffersMax = 64;
 export const pooledBytesMax = 4 * 1024 * 1024;
 /** A reused buffer is larger than its message by at most this share. */
 export const pooledSlackShare = 0.25;
-/** Longest pause that an HTTP server can ask for. A longer one is cut. */
-export const retryAfterMsMax = 10 * 60_000;
 /** Bytes that the decoder of Zstandard yields at a time. */
 export const zstdChunkBytes = 64 * 1024;
 

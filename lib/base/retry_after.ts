@@ -1,5 +1,7 @@
 /** Reads the header `Retry-After` of an HTTP answer. */
-import { retryAfterMsMax } from "./limits.ts";
+
+/** Longest pause that an HTTP server can ask for. A longer one is cut. */
+export const retryAfterMsMax = 10 * 60_000;
 
 /** The pause that `Retry-After` asks for, as seconds or as a date. 0 if there is none. */
 export function retryAfterMs(value: string | null, nowMs: number): number {

@@ -9,7 +9,10 @@ import { grown } from "../../proto/record_ids.ts";
 import { varintSize } from "../../proto/field_reader.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { ByteWriter, copyRange, viewOf } from "./byte_writer.ts";
-import { spareBatchBytesMax, spareBatchesMax } from "./limits.ts";
+
+/** Released batches whose memory is kept for the next ones, and the bytes of each. More is freed. */
+const spareBatchesMax = 4;
+export const spareBatchBytesMax = 4 * 1024 * 1024;
 
 /** The id of the first of some records. The others have the next numbers. */
 export interface FirstId {

@@ -1,11 +1,7 @@
 /**
- * The limits of `lib/data/`. Each name contains the unit, and each comment says what happens at the
- * limit.
+ * The limits of the reader and the writer of JSON. The bundles of the sandbox contain this file, so it has nothing
+ * else. Each comment says what happens at the limit.
  */
-
-/** Released batches whose memory is kept for the next ones, and the bytes of each. More is freed. */
-export const spareBatchesMax = 4;
-export const spareBatchBytesMax = 4 * 1024 * 1024;
 
 /** Levels of the JSON that a function returns. With more, the record fails. */
 export const jsonDepthMax = 2_000;

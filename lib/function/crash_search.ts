@@ -10,7 +10,8 @@ import {
   readAnswer,
 } from "../data/function_answer.ts";
 import type { FunctionProcess } from "./function_process.ts";
-import { functionBatchBytesMax, functionSearchMsMax } from "./limits.ts";
+import { functionSearchMsMax } from "./limits.ts";
+import { functionBatchBytesMax } from "./sandbox/limits.ts";
 
 /** Resolves with a process that has loaded the function. After a crash it is a new one. */
 type Running = () => Promise<FunctionProcess>;

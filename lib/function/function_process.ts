@@ -8,11 +8,11 @@ import { processPermits } from "../base/permissions.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { secretHider } from "../base/secret_hider.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
+import { functionSilenceMsMax } from "./limits.ts";
 import {
   functionLoadTimeoutMs,
   functionResultBytesMax,
-  functionSilenceMsMax,
-} from "./limits.ts";
+} from "./sandbox/limits.ts";
 import type { FunctionConsole } from "./function_console.ts";
 import { type FunctionSecrets, LimitExit } from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";

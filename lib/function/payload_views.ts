@@ -11,7 +11,7 @@ import { JsonDocument } from "../data/json_document.ts";
 import { syntaxFault } from "../data/json_reader.ts";
 import type { JsonSource } from "../data/json_scan.ts";
 import { writeJson } from "../data/json_writer.ts";
-import { functionSpareBytesMax } from "./limits.ts";
+import { functionSpareBytesMax } from "./sandbox/limits.ts";
 
 /** Three views of a payload. A view that a function changes becomes the payload. */
 export interface PayloadViews {

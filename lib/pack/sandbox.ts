@@ -10,8 +10,8 @@ const watch = "lib/function/sandbox/watch.ts";
 const worker = "lib/function/sandbox/worker.ts";
 const network = "lib/function/sandbox/network/worker.ts";
 
-/** The SHA-256 of all bundled files in hex. It shows whether the bundle is outdated. */
-export async function sandboxDigest(): Promise<string> {
+/** The paths of all files in the bundles. */
+export function sandboxFiles(): string[] {
   const paths = new Set([watch, worker, network]);
   for (const path of paths) {
     const imports = readSource(path).matchAll(
@@ -19,7 +19,13 @@ export async function sandboxDigest(): Promise<string> {
     );
     for (const [, to] of imports) paths.add(posix.join(path, "..", to!));
   }
-  const bytes = new TextEncoder().encode([...paths].map(readSource).join("\0"));
+  return [...paths];
+}
+
+/** The SHA-256 of all bundled files in hex. It shows whether the bundle is outdated. */
+export async function sandboxDigest(): Promise<string> {
+  const text = sandboxFiles().map(readSource).join("\0");
+  const bytes = new TextEncoder().encode(text);
   return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).toHex();
 }
 

@@ -9,7 +9,7 @@ import { hasReference } from "../../../lib/connector/references/secret_reference
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { codecOf, type MessageInit } from "../../../proto/codec.ts";
 import { Enum, type Field, Type } from "../../../proto/declarations.ts";
-import { messageDepthMax } from "../../../proto/limits.ts";
+import { messageDepthMax } from "../../../proto/wire.ts";
 import {
   durationRule,
   readDuration,

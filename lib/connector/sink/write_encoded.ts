@@ -2,7 +2,7 @@
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
-import { spareBatchBytesMax } from "../../data/limits.ts";
+import { spareBatchBytesMax } from "../../data/batch_builder.ts";
 import { EncodeAgain } from "../../formats/binary_format.ts";
 import type { Failure } from "../contract.ts";
 

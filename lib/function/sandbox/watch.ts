@@ -2,7 +2,7 @@
  * The main thread of a function's process. It starts the Worker that runs the function, and can end
  * the process even while the function is in an endless loop.
  */
-import { functionIdleWatchMs, functionWatchMs } from "../limits.ts";
+import { functionIdleWatchMs, functionWatchMs } from "./limits.ts";
 import { LimitExit, readFrame, Shared } from "./protocol.ts";
 
 const router = Deno.ppid;

@@ -13,7 +13,7 @@ import {
   functionLoadTimeoutMs,
   functionResultBytesMax,
   functionSpareBytesMax,
-} from "../limits.ts";
+} from "./limits.ts";
 import { outputsOf, type ViewedRecord } from "../payload_views.ts";
 import {
   describeError,

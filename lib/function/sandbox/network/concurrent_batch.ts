@@ -17,7 +17,7 @@ import {
   functionBatchBytesMax,
   functionBatchMsMax,
   functionKeptBytesMax,
-} from "../../limits.ts";
+} from "../limits.ts";
 import type { Reply } from "../../network_protocol.ts";
 import { describeError, type LoadedFunction } from "../load_function.ts";
 import { configOf, RecordCodec } from "../record_codec.ts";

@@ -1,6 +1,6 @@
 /** Serializes what a function has returned for a record, or the records of a page. */
 import type { ByteWriter } from "../../../data/byte_writer.ts";
-import { functionResultBytesMax } from "../../limits.ts";
+import { functionResultBytesMax } from "../limits.ts";
 import { outputsOf, type ViewedRecord } from "../../payload_views.ts";
 import type { RecordCodec } from "../record_codec.ts";
 

@@ -3,7 +3,7 @@ import { messageOf, quote } from "../../../base/errors.ts";
 import { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { writeJson } from "../../../data/json_writer.ts";
-import { functionCursorBytesMax } from "../../limits.ts";
+import { functionCursorBytesMax } from "../limits.ts";
 import type { PageRequest, Reply } from "../../network_protocol.ts";
 import { isPlainObject } from "../../payload_views.ts";
 import { describeError } from "../load_function.ts";

@@ -5,7 +5,7 @@
 import { systemClock } from "../../../base/clock.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { JsonDigits } from "../../../data/json_digits.ts";
-import { functionLoadTimeoutMs, functionWatchMs } from "../../limits.ts";
+import { functionLoadTimeoutMs, functionWatchMs } from "../limits.ts";
 import type { NetworkSetup, Reply } from "../../network_protocol.ts";
 import {
   describeError,

@@ -1,0 +1,27 @@
+/**
+ * The limits inside a function's process. The bundles contain this file, so it has nothing else. Each comment
+ * says what happens at the limit.
+ */
+
+/** Time for a function's module to load. After it, the code is refused. */
+export const functionLoadTimeoutMs = 5_000;
+/** Time between two checks of a function's time and memory. */
+export const functionWatchMs = 20;
+/** Time and output of one call of a function. The remaining records go into the next call. */
+export const functionBatchMsMax = 1_000;
+export const functionBatchBytesMax = 4 * 1024 * 1024;
+/** Output of a function for one record. With more, the record fails. */
+export const functionResultBytesMax = 60 * 1024 * 1024;
+/** Time between two checks while a function has no records. A thread of its own could still run. */
+export const functionIdleWatchMs = 250;
+/** A buffer for output that has grown beyond this size is freed after its use. */
+export const functionSpareBytesMax = 2 * 1024 * 1024;
+/**
+ * After requests of this many bytes, a process collects its garbage between two batches, when little is
+ * alive. By itself V8 would keep 32 MiB of old requests.
+ */
+export const functionGarbageBytesMax = 512 * 1024;
+/** Results that wait for an earlier record of their batch. With more, the oldest records run again. */
+export const functionKeptBytesMax = 8 * 1024 * 1024;
+/** The cursor of a source's page, as JSON. With more, the poll fails. */
+export const functionCursorBytesMax = 64 * 1024;
