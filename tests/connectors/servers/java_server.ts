@@ -52,6 +52,15 @@ export class JavaServer {
     });
   }
 
+  /** The process stops, and its connections stay open. */
+  freeze(): void {
+    signalled(this.#process, "SIGSTOP");
+  }
+
+  thaw(): void {
+    signalled(this.#process, "SIGCONT");
+  }
+
   async kill(signal: Deno.Signal = "SIGKILL"): Promise<void> {
     signalled(this.#process, signal);
     await this.#ended;

@@ -90,6 +90,14 @@ export class KafkaBroker implements AsyncDisposable {
     this.#process = undefined;
   }
 
+  /** The broker is silent during `work`, as behind a broken network. It does not count as running. */
+  async whileFrozen(work: () => Promise<unknown>): Promise<void> {
+    const process = this.#process!;
+    process.freeze();
+    this.#process = undefined;
+    await work().finally(() => (this.#process = process).thaw());
+  }
+
   /** Kills the broker if it runs, and starts it with the same data and ports. */
   async restart(): Promise<void> {
     await this.kill();
