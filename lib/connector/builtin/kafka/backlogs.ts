@@ -8,7 +8,7 @@ import type { OutgoingMessages } from "./outgoing_messages.ts";
 import { partitionKey } from "./produce_request.ts";
 import { chunkOf, type Sized } from "./produce_rules.ts";
 import type { Target } from "./sink_topics.ts";
-import type { Topic } from "./topic_client.ts";
+import type { Leader, Topic } from "./topic_client.ts";
 
 /** The messages of a batch that one partition has not confirmed. */
 export interface Backlog {
@@ -22,8 +22,8 @@ export interface Backlog {
   failure?: unknown;
   /** True if the broker may have stored that chunk anyway. */
   isInDoubt?: boolean;
-  /** True if a request with the first chunk may still be on its way. */
-  isUnanswered?: boolean;
+  /** The leader that may still get and store a request with the first chunk. */
+  unansweredBy?: Leader | undefined;
   /** Times in a row that the broker closed the connection at the chunk. */
   cuts?: number;
   /** Ends the write, once the answers for the other partitions are noted. */

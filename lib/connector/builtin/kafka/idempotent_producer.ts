@@ -14,14 +14,15 @@ import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { SessionCall } from "../../connection/session_writer.ts";
 import { unknownFault } from "../../sink/unknown_fault.ts";
 import { type Backlog, backlogsOf } from "./backlogs.ts";
-import { brokerFault, wordsOf } from "./broker_errors.ts";
+import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { type Doubts, fingerprint } from "./doubts.ts";
 import type { ExpiryWarnings } from "./expiry_warnings.ts";
-import { produceWhileLeading } from "./leader_watch.ts";
+import { produceWhileLeading, replaces } from "./leader_watch.ts";
 import {
   kafkaCutsMax,
   kafkaFreshMs,
+  kafkaProduceShare,
   kafkaRetryMs,
   kafkaSpareBytesMax,
 } from "./limits.ts";
@@ -50,6 +51,8 @@ export class IdempotentProducer {
   /** The memory for the messages of a batch. */
   readonly #buffer = new ByteWriter();
   #identity: Identity | undefined;
+  /** The present write gives up before its timeout, so that it has the broker's reason, and no request stays open. */
+  #lastTryMs = 0;
 
   constructor(
     options: SinkOptions,
@@ -71,9 +74,10 @@ export class IdempotentProducer {
     batch: BatchView,
     call: SessionCall,
   ): Promise<void> {
-    // Giving up before the timeout lets the stage report the broker's reason.
-    const lastTryMs = systemClock.monotonicMs() + call.timeoutMs -
-      2 * kafkaRetryMs;
+    this.#lastTryMs = systemClock.monotonicMs() + Math.min(
+      kafkaProduceShare * call.timeoutMs,
+      call.timeoutMs - 2 * kafkaRetryMs,
+    );
     client.serve(this.#options);
     this.#client = client;
     if (!this.#identity) this.#topics.forget();
@@ -95,11 +99,11 @@ export class IdempotentProducer {
       while (backlogs.length > 0) {
         await this.#sendToLeaders(backlogs, messages, call);
         backlogs = backlogs.filter(hasChunks);
-        if (backlogs.length > 0) await this.#recover(backlogs, call, lastTryMs);
+        if (backlogs.length > 0) await this.#recover(backlogs, call);
       }
     } catch (error) {
       // Only this producer's numbers keep a broker from appending a late chunk.
-      if (backlogs.some(({ isUnanswered }) => isUnanswered)) {
+      if (backlogs.some(({ unansweredBy }) => unansweredBy)) {
         call.lostAnswer?.();
       }
       for (const backlog of backlogs) this.#keepDoubt(backlog, batch, messages);
@@ -133,7 +137,7 @@ export class IdempotentProducer {
     if (!chunk || !this.#options.idempotent) return;
     if (chunk.doubt) {
       if (fatal) this.#doubts.delete(chunk.doubt);
-      else if (backlog.isUnanswered) chunk.doubt.retries++;
+      else if (backlog.unansweredBy) chunk.doubt.retries++;
     } else if (isInDoubt && !fatal) {
       const { records, partition, identity, firstSequence } = this.#firstChunk(
         backlog,
@@ -165,13 +169,12 @@ export class IdempotentProducer {
   async #recover(
     backlogs: readonly Backlog[],
     call: SessionCall,
-    lastTryMs: number,
   ): Promise<void> {
     const fatal = backlogs.find(({ fatal }) => fatal)?.fatal;
     if (fatal) throw fatal;
     const failed = backlogs.find(({ failure }) => failure);
     if (!failed) return;
-    if (this.#client.isClosed || systemClock.monotonicMs() > lastTryMs) {
+    if (this.#client.isClosed || systemClock.monotonicMs() > this.#lastTryMs) {
       throw this.#fault(failed, failed.failure);
     }
     await call.checkLease?.();
@@ -194,6 +197,10 @@ export class IdempotentProducer {
         throw this.#fault(backlog, new Error("it was created again"));
       }
       backlog.topic = topic;
+      const former = backlog.unansweredBy;
+      if (former && replaces(topic.leaders[backlog.partition], former)) {
+        backlog.unansweredBy = undefined;
+      }
     }
   }
 
@@ -210,8 +217,6 @@ export class IdempotentProducer {
     const [{ topic, partition }] = backlogs as [Backlog];
     const leader = topic.leaders[partition], address = leader?.address;
     const chunks = backlogs.map((backlog) => this.#firstChunk(backlog));
-    const { timeoutMs } = call;
-    const request = { options: this.#options, timeoutMs, messages, chunks };
     let errors: readonly (ProtocolError | null)[];
     let isSent = false;
     try {
@@ -220,6 +225,11 @@ export class IdempotentProducer {
         await this.#client.connectionTo(address);
       if (connection.isMuted) await connection.unmuted();
       if (call.checkLease) await call.checkLease();
+      const waitMs = Math.max(
+        kafkaRetryMs,
+        this.#lastTryMs - systemClock.monotonicMs(),
+      );
+      const request = { options: this.#options, waitMs, messages, chunks };
       isSent = true;
       errors = await produceWhileLeading(
         this.#client,
@@ -232,7 +242,9 @@ export class IdempotentProducer {
       for (const backlog of backlogs) {
         backlog.failure = error;
         backlog.isInDoubt ||= isSent;
-        backlog.isUnanswered ||= isSent;
+        if (isSent) {
+          backlog.unansweredBy = backlog.topic.leaders[backlog.partition];
+        }
         const isCut = isSent && error instanceof Silence &&
           error.how === "closed";
         backlog.cuts = isCut ? (backlog.cuts ?? 0) + 1 : 0;
@@ -242,11 +254,32 @@ export class IdempotentProducer {
           `The Kafka broker at ${address} closes the connection at a request of ${error.requestBytes} bytes: its limit is "socket.request.max.bytes"`,
         );
       }
+      if (!await this.#hasEnded(address, error)) return;
+      for (const each of backlogs) {
+        if (each.unansweredBy?.address === address) {
+          each.unansweredBy = undefined;
+        }
+      }
       return;
     }
     backlogs.forEach((backlog, n) =>
       this.#apply(errors[n]!, backlog, messages, call)
     );
+  }
+
+  /** True if the broker's process has ended, and its requests with it. At the next round it may run again. */
+  async #hasEnded(
+    address: string | undefined,
+    error: unknown,
+  ): Promise<boolean> {
+    if (address && silenceOf(error) === "closed") {
+      await pause(kafkaRetryMs, this.#client.closing);
+      error = await this.#client.connectionTo(address).then(
+        () => "",
+        (error) => error,
+      );
+    }
+    return wordsOf(error).includes("ECONNREFUSED");
   }
 
   #apply(
@@ -262,7 +295,8 @@ export class IdempotentProducer {
       const next = (this.#sequences.get(backlog.key) ?? 0) + records.length;
       if (doubt) this.#doubts.delete(doubt);
       else this.#sequences.set(backlog.key, next % 2 ** 31);
-      backlog.isInDoubt = backlog.isUnanswered = false;
+      backlog.isInDoubt = false;
+      backlog.unansweredBy = undefined;
       return written(records);
     }
     const meaning = meaningOf(error);

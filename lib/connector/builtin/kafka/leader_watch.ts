@@ -16,12 +16,17 @@ export async function produceWhileLeading(
   const answer = produce(connection, request);
   let errors = await inTime(kafkaLeaderCheckMs, answer);
   while (!errors) {
-    const isReplaced = client.preferNewer(topic, ({ leaders }) => {
-      const { epoch, address } = leaders[partition] ?? leader;
-      return epoch > leader.epoch && address !== leader.address;
-    });
+    const isReplaced = client.preferNewer(
+      topic,
+      ({ leaders }) => replaces(leaders[partition], leader),
+    );
     void isReplaced.then((is) => is && !errors && connection.close("late"));
     errors = await inTime(kafkaLeaderCheckMs, answer);
   }
   return errors;
+}
+
+export function replaces(leader: Leader | undefined, former: Leader): boolean {
+  return leader !== undefined && leader.epoch > former.epoch &&
+    leader.address !== former.address;
 }

@@ -70,9 +70,11 @@ export const kafkaCutsMax = 3;
 export const kafkaRetryMs = 200;
 /** Bytes of a request with messages, before compression. Event Hubs allows 1,046,528. A larger message goes alone. */
 export const kafkaRequestBytes = 1_000_000;
-/** Least time that a broker gets to store messages. It gets the whole time of a longer write. */
-export const kafkaProduceWaitMs = 30_000;
-/** Time without that answer after which the other brokers are asked for a new leader. If there is one, it gets the messages. */
+/** The part of a sink's write that a broker gets to store messages. Then it answers that it has not. */
+export const kafkaProduceShare = 0.9;
+/** Least time that a broker gets to store the messages of a mirror. Then they are sent again. */
+export const kafkaMirrorWaitMs = 30_000;
+/** Time without an answer to messages after which the other brokers are asked for a new leader. If there is one, it gets the messages. */
 export const kafkaLeaderCheckMs = 2_000;
 /** Time for which a sink remembers unconfirmed messages of a failed write. After it, their retry can repeat them. */
 export const kafkaDoubtAgeMs = 3_600_000;

@@ -4,7 +4,6 @@ import { crc32c } from "../../../base/crc32c.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import type { SinkOptions } from "./definition.ts";
-import { kafkaProduceWaitMs } from "./limits.ts";
 import { batchAt, batchVersion, setInt64 } from "./message_format.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
 import { codecs, compressions } from "./wire/compression.ts";
@@ -13,8 +12,8 @@ import { type FieldReader, versionsOf } from "./wire/fields.ts";
 
 export interface ProduceRequest {
   readonly options: Pick<SinkOptions, "compression">;
-  /** The time of the write. */
-  readonly timeoutMs: number;
+  /** After this time, the broker answers REQUEST_TIMED_OUT. */
+  readonly waitMs: number;
   readonly messages: Messages;
   readonly chunks: readonly Chunk[];
 }
@@ -60,7 +59,7 @@ export async function produce(
   const fields = connection.begin(api), { out } = fields;
   const { compression } = request.options;
   const topics = Map.groupBy(request.chunks, topicOf);
-  const waitMs = Math.max(kafkaProduceWaitMs, Math.ceil(request.timeoutMs));
+  const waitMs = Math.ceil(request.waitMs);
   fields.text(null) // No transaction.
     .int16(allReplicas).int32(waitMs).size(topics.size);
   for (const chunks of topics.values()) {

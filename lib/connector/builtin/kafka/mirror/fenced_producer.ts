@@ -21,6 +21,7 @@ import {
 import { produceWhileLeading } from "../leader_watch.ts";
 import {
   kafkaMirrorHeldBytesMax,
+  kafkaMirrorWaitMs,
   kafkaRequestBytes,
   kafkaRequestTimeoutMs,
   kafkaRetryMs,
@@ -204,7 +205,8 @@ export class FencedProducer {
     parts: readonly (Sized & { queue: Queue })[],
     messages: Messages,
   ): Promise<void> {
-    const { client, options } = this.#mirror, { timeoutMs } = this.changes;
+    const { client, options } = this.#mirror;
+    const waitMs = Math.max(kafkaMirrorWaitMs, this.changes.timeoutMs);
     const { leader } = parts[0]!.queue.place;
     const chunks = parts.map(({ queue: { place, sequence }, records }) => ({
       topic: place.topic,
@@ -219,7 +221,7 @@ export class FencedProducer {
       isSent = true;
       const errors = await produceWhileLeading(client, connection, leader, {
         options,
-        timeoutMs,
+        waitMs,
         messages,
         chunks,
       });

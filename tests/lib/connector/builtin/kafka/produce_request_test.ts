@@ -20,7 +20,7 @@ Deno.test("produce() asks for the acks of all in-sync replicas, in each version"
     };
     await produce(connection as unknown as BrokerConnection, {
       options: { compression: "none" },
-      timeoutMs: 0,
+      waitMs: 0,
       messages: {} as Messages,
       chunks: [],
     });

@@ -1,12 +1,19 @@
 /** The sink at the error codes and the habits of real clusters. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
+import { kafkaSink } from "../../../../../lib/connector/builtin/kafka/definition.ts";
+import { driver } from "../../../../../lib/connector/builtin/kafka/sink.ts";
 import { rejection } from "../../../../fixtures/assertions/rejection.ts";
+import {
+  openSink,
+  optionsOf,
+} from "../../../../fixtures/drivers/direct_stage.ts";
 import {
   type ApiName,
   type Fault,
   MockKafka,
 } from "../../../../fixtures/mocks/kafka/cluster.ts";
+import { until } from "../../../../fixtures/time/until.ts";
 import { sinkOn } from "./mock_stages.ts";
 
 const { Aborted, DeadlineExceeded, Unavailable, FailedPrecondition } = Code;
@@ -103,12 +110,12 @@ Deno.test("kafka sink keeps the limits of Event Hubs for a request", async () =>
   const logs = cluster.create("t", 2);
   await using sink = await sinkOn(cluster, { keyless: "spread" });
   const values = Array.from({ length: 300 }, (_, n) => `${n}`.padEnd(9_000));
-  await sink.write(values, 10_000);
+  await sink.write(values, 24_000);
   const numbers = logs.map((log) => log.values.map(Number));
   for (const each of numbers) {
     assertEquals(each, Array.from({ length: 150 }, (_, n) => each[0]! + 2 * n));
   }
-  assert(cluster.produceWaitsMs.every((ms) => ms > 20_000));
+  assert(cluster.produceWaitsMs.every((ms) => ms > 20_000 && ms < 24_000));
 });
 
 Deno.test("kafka sink gets its producer id from a broker that has one", async () => {
@@ -139,4 +146,37 @@ Deno.test("kafka sink advises idempotent: false if a cluster gives no producer i
     for (const value of "ab") await sink.write([value]);
     assertEquals(log.values, ["a", "b"]);
   }
+});
+
+Deno.test("kafka sink reports a lost answer only if a leader can still store the request", async () => {
+  const cut: Fault = { ending: "close" },
+    refusal: Fault = { error: "NOT_ENOUGH_REPLICAS" };
+  const outages: [first: (cluster: MockKafka) => Fault, isLost: boolean][] = [
+    [() => silence, true],
+    [() => cut, true],
+    [() => ({ errorAfter: "REQUEST_TIMED_OUT" }), false],
+    [(cluster) => (cluster.stopListening(0), cut), false],
+    [(cluster) => (cluster.topics.get("t")![0]!.moveTo(1), cut), false],
+  ];
+  await Promise.all(outages.map(async ([first, isLost], n) => {
+    await using cluster = new MockKafka();
+    cluster.create("t");
+    let hasLost = false, requests = 0;
+    await using sink = await openSink({
+      async open(options, stage) {
+        const writer = await driver.open(options, stage);
+        const lostAnswer = () => void (hasLost = true);
+        return {
+          ...writer,
+          write: (batch, call) => writer.write(batch, { ...call, lostAnswer }),
+        };
+      },
+    }, optionsOf(kafkaSink, { brokers: cluster.brokers, topic: "t" }));
+    await sink.write(["first"]);
+    cluster.fault = (api) =>
+      api === "Produce" && (requests++ === 0 ? first(cluster) : refusal);
+    await rejection(sink.write(["a"], 2_000), Unavailable);
+    await until(() => !isLost || hasLost);
+    assertEquals(hasLost, isLost, `outage ${n}`);
+  }));
 });
