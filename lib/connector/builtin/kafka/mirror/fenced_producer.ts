@@ -62,8 +62,9 @@ interface Queue {
 }
 
 export class FencedProducer {
-  /** Those of the present write. */
+  /** Those of the present write, and the indexes of its records whose messages a partition has confirmed. */
   changes!: ChangeCursor;
+  readonly confirmed: (readonly [PartitionPlace, readonly number[]])[] = [];
   readonly #mirror: KafkaTarget;
   readonly #identity: Identity;
   readonly #queues = new Map<PartitionPlace, Queue>();
@@ -254,11 +255,10 @@ export class FencedProducer {
     if (!error) {
       queue.sequence = (queue.sequence + records.length) % 2 ** 31;
       queue.waiting.splice(0, records.length);
-      const { batch, index } = this.changes, [next = -1] = queue.waiting;
-      const record = this.#records[records.at(-1)!]!;
-      if (record < index && record !== this.#records[next]) {
-        this.#mirror.reports.lastRecords.note(queue.place, batch, record);
-      }
+      const [next = -1] = queue.waiting, { index } = this.changes;
+      const whole = records.map((message) => this.#records[message]!)
+        .filter((record) => record < index && record !== this.#records[next]);
+      this.confirmed.push([queue.place, whole]);
     } else if (meaning !== "refused" || isInDoubt) {
       queue.failure = this.#fault(queue, error);
     } else if (records.length > 1) queue.chunkBytes = size >> 1;

@@ -9,7 +9,7 @@ import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { Throttle } from "../throttle.ts";
 import { withTokens } from "../with_tokens.ts";
-import { LastRecords } from "./last_records.ts";
+import { StoredRecords } from "./stored_records.ts";
 import { KafkaTarget, type Reports } from "./target.ts";
 
 /** Imported by URL, so that a mirror of JSON does not load them. */
@@ -65,6 +65,6 @@ function reportsOf(stage: StageContext): Reports {
   return {
     warnings: new ValueWarnings(stage),
     slowTopics: new Set(),
-    lastRecords: new LastRecords(),
+    stored: new StoredRecords(),
   };
 }

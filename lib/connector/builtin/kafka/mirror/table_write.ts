@@ -297,7 +297,7 @@ export class TableWrite implements TableWriter {
     if (origin !== this.#origin || position < this.#position) return false;
     const { batch, index } = this.#changes;
     return position > this.#position ||
-      this.#target.reports.lastRecords.isLast(log.place, batch, index);
+      this.#target.reports.stored.has(log.place, batch, index);
   }
 
   #occasion(op: DebeziumOp): Occasion {

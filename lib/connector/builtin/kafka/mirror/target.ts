@@ -30,9 +30,9 @@ import {
   FencedProducer,
   RefusedMessage,
 } from "./fenced_producer.ts";
-import type { LastRecords } from "./last_records.ts";
 import { outdatesMessages } from "./migration.ts";
 import { checksumOf } from "./stamp.ts";
+import type { StoredRecords } from "./stored_records.ts";
 import { TableWrite } from "./table_write.ts";
 import {
   createTopic,
@@ -50,7 +50,7 @@ export interface Reports {
   readonly warnings: ValueWarnings;
   /** The topics for which the log has said that omitted values are read back. */
   readonly slowTopics: Set<string>;
-  readonly lastRecords: LastRecords;
+  readonly stored: StoredRecords;
 }
 
 export class KafkaTarget implements MirrorTarget, Mirror {
@@ -111,8 +111,18 @@ export class KafkaTarget implements MirrorTarget, Mirror {
       this.#renewalMs = nowMs + kafkaMirrorProducerAgeMs;
       this.producer = await FencedProducer.start(this);
     }
-    this.producer.changes = changes;
-    await apply().catch((error) => {
+    const { producer, reports: { stored } } = this;
+    producer.changes = changes;
+    const end = (hasFailed: boolean): void => {
+      const isSlow = systemClock.monotonicMs() - nowMs > changes.timeoutMs / 2;
+      stored.endWrite(
+        changes.batch,
+        producer.confirmed.splice(0),
+        hasFailed || isSlow,
+      );
+    };
+    await apply().then(() => end(false), (error) => {
+      end(true);
       if (error instanceof RefusedMessage) {
         throw changes.moveTo(error.record).refusal(error.message);
       }

@@ -140,6 +140,23 @@ Deno.test("kafka mirror stores each record that a function has made of one chang
   const first = changes.put({ id: 1 });
   const second = { ...changes.put({ id: 2 }), metadata: first.metadata! };
   await mirror.write([first]);
-  await mirror.write([first, second]);
+  await mirror.write([second]);
   assertEquals(idsIn(log), [1, 2]);
+});
+
+Deno.test("kafka mirror repeats no row of a copy if a later step of its batch fails", async () => {
+  await using cluster = new MockKafka();
+  const [log] = cluster.create("t"), { copy } = copyOf([1, 2, 3]);
+  // The rows of a copy share their position.
+  for (const at of [3, 4]) {
+    copy[at] = { ...copy[at], metadata: copy[2]!.metadata! };
+  }
+  await using mirror = await mirrorOn(cluster);
+  cluster.fault = (api) => api === "Fetch" && { error: "KAFKA_STORAGE_ERROR" };
+  await rejection(mirror.write(copy), Unavailable);
+  assertEquals(idsIn(log), [1, 2, 3]);
+  await rejection(mirror.write(copy), Unavailable);
+  cluster.fault = () => false;
+  await mirror.write(copy);
+  assertEquals(idsIn(log), [1, 2, 3]);
 });
