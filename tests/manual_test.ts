@@ -35,16 +35,7 @@ Deno.test("the manual names the libraries of deno.json, its tarball, and the Den
       assertEquals(version, manifest.version, page);
     }
   }
-  assert(
-    named.isSupersetOf(
-      new Set([
-        "deno",
-        "postgres",
-        "mysql2",
-        "vega-datasets",
-      ]),
-    ),
-  );
+  assert(named.isSupersetOf(new Set(["deno", "vega-datasets"])));
 });
 
 Deno.test("the manual has at most 45,000 words", () => {

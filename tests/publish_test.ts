@@ -140,30 +140,17 @@ Deno.test("publish: package.json has the version and the exports of deno.json", 
   );
 });
 
-Deno.test("publish: users get the dependencies of package.json, and a connector's library only if they use it", () => {
+Deno.test("publish: one install brings each library that the package imports", () => {
   const imports: Record<string, string> = manifest.imports;
-  const always = reachedFrom([
-    ...exported,
-    "lib/connector/host/thread_parent.ts",
-    "lib/connector/host/worker.ts",
-    // The name of a file chooses this format, so no option could ask for its small libraries.
-    "lib/formats/zip/format.ts",
-    "lib/formats/excel/workbook.ts",
-    // A registry can answer with a schema of this format.
-    "lib/formats/protobuf/messages.ts",
-  ]);
-  const imported = [...always]
+  const imported = [...reachedFrom(exported, true)]
     .flatMap((specifier) =>
       /^npm:(.+@[\d.]+)/.exec(imports[specifier] ?? specifier)?.[1] ?? []
     );
   // Only the compiled package imports core-js.
   const declared = Object.entries(packageJson.dependencies)
     .filter(([name]) => name !== "core-js").map((entry) => entry.join("@"));
-  assertEquals(
-    [...new Set(imported)].sort(),
-    declared,
-    "add a package to package.json, or load its driver with driverAt()",
-  );
+  // npm leaves an optional dependency out in silence if it asks for a newer Node.js.
+  assertEquals([...new Set(imported)].sort(), declared.sort());
 });
 
 Deno.test("publish: a Worker may read all of its modules with the permissions of -P", async () => {
@@ -177,6 +164,12 @@ Deno.test("publish: a Worker may read all of its modules with the permissions of
 });
 
 Deno.test("publish: each connector has its drivers, and names the libraries that they import", () => {
+  const shared = reachedFrom([
+    ...exported,
+    "lib/formats/zip/format.ts",
+    "lib/formats/excel/workbook.ts",
+    "lib/formats/protobuf/messages.ts",
+  ]);
   for (const connector of builtins) {
     const { name, libraries = [] } = connector;
     const paths = new Set(
@@ -190,16 +183,13 @@ Deno.test("publish: each connector has its drivers, and names the libraries that
       for (const { specifier } of modules.get(path)!.dependencies ?? []) {
         if (specifier.startsWith(".")) {
           paths.add(posix.join(path, "..", specifier));
-        } else if (!/^(node:|@std\/)/.test(specifier)) {
+        } else if (
+          !/^(node:|@std\/)/.test(specifier) && !shared.has(specifier)
+        ) {
           imported.add(/^(@[^/]+\/)?[^/]+/.exec(specifier)![0]);
         }
       }
     }
-    assertEquals(
-      [...imported].filter((each) => !(each in packageJson.dependencies))
-        .sort(),
-      libraries.toSorted(),
-      name,
-    );
+    assertEquals([...imported].sort(), libraries.toSorted(), name);
   }
 });

@@ -3,7 +3,7 @@
  * HOME. With the argument `git`, it is installed from the last commit instead. These tests need
  * npm's registry.
  */
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
@@ -186,28 +186,6 @@ END
       ${ctl} once book.yaml`),
     "TACK",
   );
-
-  // The connector dials its server as soon as its library is there.
-  using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  await apply(
-    "streamed",
-    `{ redis: { url: "redis://127.0.0.1:${server.addr.port}", stream: ticks } }`,
-  );
-  const advice = /npm install ioredis@[\d.]+/;
-  await until(() => advice.test(router.output()));
-  // Nobody installs a library during a run, so `once` does not wait for it.
-  const once = await user.run(
-    `sed 's/template: tick/count: 1/' streamed.yaml > one.yaml
-    ${ctl} once one.yaml --wait 1h`,
-  );
-  assertEquals(once.code, 78);
-  assertMatch(
-    once.stderr,
-    /Stage "out" cannot work: .* is not ready: .*npm install ioredis/,
-  );
-  await user.output(advice.exec(router.output())![0]);
-  (await server.accept()).close();
-  await user.output(`${ctl} delete --force streamed`);
 }
 
 async function useLibrary(user: Shell, node: string): Promise<void> {

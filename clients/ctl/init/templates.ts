@@ -17,7 +17,7 @@ export const templates: readonly Template[] = [
   {
     "name": "nightly",
     "title": "Load a nightly CSV",
-    "steps": "npm install -g postgres@4.3.0\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor once load.yaml --data-dir state\nprintf 'id,status\\n007,paid\\n' > inbox/tuesday.csv\nconveyor once load.yaml --data-dir state",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor once load.yaml --data-dir state\nprintf 'id,status\\n007,paid\\n' > inbox/tuesday.csv\nconveyor once load.yaml --data-dir state",
     "files": {
       "inbox/monday.csv": "id,status\n007,new\n008,new\n",
       "load.test.yaml": "cases:\n  - name: sends each row to both tables\n    input: inbox/monday.csv\n    sinks:\n      local:\n        - json.id: \"007\"\n        - json.id: \"008\"\n      shared:\n        - json.id: \"007\"\n        - json.id: \"008\"\n",
@@ -27,7 +27,7 @@ export const templates: readonly Template[] = [
   {
     "name": "query",
     "title": "Copy what is new from a query",
-    "steps": "npm install -g postgres@4.3.0\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor once sync.yaml --data-dir state",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor once sync.yaml --data-dir state",
     "files": {
       "sync.test.yaml": "cases:\n  - name: copies a row unchanged\n    input:\n      - json: { id: 1, total: 9.5 }\n    sinks:\n      copy:\n        - json: { id: 1, total: 9.5 }\n",
       "sync.yaml": "id: sync\nstages:\n  - id: read\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        query: select id, total, updated_at from orders\n        cursor: updated_at\n        key: [id]\n  - id: copy\n    connector:\n      sqlite:\n        path: shop.db\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> copy]\n"
@@ -66,7 +66,7 @@ export const templates: readonly Template[] = [
   {
     "name": "lookup",
     "title": "Enrich from a table",
-    "steps": "npm install -g postgres@4.3.0\nexport PG_URL=postgres://ada@localhost/shop\nconveyor once customers.yaml",
+    "steps": "export PG_URL=postgres://ada@localhost/shop\nconveyor once customers.yaml",
     "files": {
       "customers.test.yaml": "cases:\n  - name: adds the name of a known customer\n    input: orders.csv\n    lookups:\n      customer:\n        - { when: { json.customer: \"7\" }, found: { name: Ann } }\n    sinks:\n      store:\n        - metadata.customer.name: Ann\n        - json.id: \"2\"\n",
       "customers.yaml": "id: customers\nstages:\n  - id: orders\n    connector: { file: { path: orders.csv } }\n  - id: customer\n    connector:\n      postgres:\n        url: \"${env:PG_URL}\"\n        query: select name, zip from customers where id = $1\n    lookup:\n      key_fields: [json.customer]\n      output_prefix: \"customer.\"\n      on_miss: pass_through\n      cache_ttl: 1m\n      cache_entries: 10000\n  - id: store\n    connector:\n      sqlite:\n        path: orders.db\n        table: orders\n        create: true\n        columns:\n          id: json.id\n          name: metadata.customer.name\n          zip: metadata.customer.zip\nedges: [orders -> customer -> store]\n",
@@ -105,7 +105,7 @@ export const templates: readonly Template[] = [
   {
     "name": "avro",
     "title": "From an Avro topic to PostgreSQL",
-    "steps": "npm install -g postgres@4.3.0\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve orders.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve orders.yaml --listen-addr 127.0.0.1:50051 &",
     "files": {
       "orders.test.yaml": "cases:\n  - name: drops unpaid orders\n    input:\n      - json: { id: 1, total: 9.5 }\n      - json: { id: 2, total: 0 }\n    sinks:\n      store:\n        - json: { id: 1, total: 9.5 }\n",
       "orders.yaml": "id: orders\nenabled: true\nstages:\n  - id: shop\n    connector:\n      kafka:\n        brokers: [\"kafka.example.com:9092\"]\n        topic: orders\n        registry: { url: \"https://registry.example.com\" }\n  - id: paid\n    function: |\n      export default (record) => record.json.total > 0 ? record : null;\n  - id: store\n    connector:\n      postgres: {\n        url: \"${env:DATABASE_URL}\",\n        table: orders,\n        on_conflict: nothing,\n      }\nedges: [shop -> paid -> store]\n"
@@ -114,7 +114,7 @@ export const templates: readonly Template[] = [
   {
     "name": "lake",
     "title": "From a topic to Parquet in S3",
-    "steps": "npm install -g aws4fetch@1.0.20\nconveyor serve lake.yaml --listen-addr 127.0.0.1:50051 &",
+    "steps": "conveyor serve lake.yaml --listen-addr 127.0.0.1:50051 &",
     "files": {
       "lake.test.yaml": "cases:\n  - name: stores an order unchanged\n    input:\n      - json: { id: 1, cents: 950, at: \"2026-01-31T08:00:00Z\" }\n    sinks:\n      store:\n        - json: { id: 1, cents: 950, at: \"2026-01-31T08:00:00Z\" }\n",
       "lake.yaml": "id: lake\nenabled: true\nstages:\n  - id: shop\n    connector:\n      kafka: { brokers: [\"kafka.example.com:9092\"], topic: orders }\n  - id: store\n    connector:\n      s3:\n        endpoint: https://minio.example.com\n        access_key_id: ${env:S3_KEY_ID}\n        secret_access_key: ${env:S3_SECRET}\n        bucket: lake\n        prefix: orders/\n        format: parquet\n        partition_by: [date(json.at)]\n        merge: { after: 15m }\nedges: [shop -> store]\n"

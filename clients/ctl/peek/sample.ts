@@ -16,7 +16,6 @@ import { peekBytesMax, peekRecordsMax } from "../../../lib/connector/limits.ts";
 import type { BatchBuilder } from "../../../lib/data/batch_builder.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { Grants } from "../../../lib/router/hosted/grants.ts";
-import { nameMissingLibrary } from "../../../lib/router/hosted/missing_library.ts";
 import { resolveConnector } from "../../../lib/router/hosted/secrets.ts";
 import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
 import { joined } from "../../../lib/table/widening.ts";
@@ -45,8 +44,7 @@ export class Sample implements PipelineTypes {
       const driver = await loadDriver(specOf(stage)!, {
         ...stage,
         ...stageName,
-      }, options)
-        .catch(nameMissingLibrary);
+      }, options);
       const context = {
         ...stageName,
         nodeId: 1,

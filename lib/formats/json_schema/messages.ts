@@ -1,9 +1,8 @@
 /** JSON Schema for messages. A message is JSON already. Only a writer checks it against the schema. */
-import { messageOf } from "../../base/errors.ts";
 import { brokenJsonRule } from "../../data/field.ts";
 import { scanJson } from "../../data/json_scan.ts";
 import type { MessageFormat } from "../message_codec.ts";
-import { InvalidSchema, Misfit } from "../misfit.ts";
+import { Misfit } from "../misfit.ts";
 import { jsonSchemaColumns } from "./columns.ts";
 
 const validator = new URL("./validator.ts", import.meta.url);
@@ -18,13 +17,7 @@ export const format: MessageFormat = {
   },
   columns: ({ text }) => jsonSchemaColumns(text),
   async encoder(schema) {
-    const { validatorOf } = await import(validator.href).catch((error) => {
-      throw new InvalidSchema(
-        `JSON Schema needs a library: run "npm install ajv@8" where Conveyor is installed (${
-          messageOf(error)
-        })`,
-      );
-    });
+    const { validatorOf } = await import(validator.href);
     const validate: (json: Uint8Array) => void = validatorOf(schema);
     return (json, out) => {
       validate(json);

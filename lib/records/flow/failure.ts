@@ -15,7 +15,6 @@ export interface Failure {
 export type Obstacle =
   /** `what` is the message without its advice. */
   | { readonly kind: "full of dead letters"; readonly what: string }
-  | { readonly kind: "missing library" }
   | { readonly kind: "gap" };
 
 export class ObstacleError extends ConveyorError {

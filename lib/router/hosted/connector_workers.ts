@@ -25,7 +25,6 @@ import type {
   DriverName,
   WorkerCalls,
 } from "../../connector/host/worker_calls.ts";
-import type { Obstacle } from "../../records/flow/failure.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
 import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
@@ -36,7 +35,6 @@ export interface Crash {
   readonly group: string;
   /** True if another stage can be the cause. */
   readonly isShared: boolean;
-  readonly obstacle?: Obstacle | undefined;
 }
 
 /** A stage in a Worker. */

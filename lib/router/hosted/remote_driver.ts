@@ -33,11 +33,6 @@ import type { Secrets } from "../../connector/references/secret_references.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { reportName, waitsName } from "../../mirror/copy_report.ts";
-import {
-  failureOf,
-  type Obstacle,
-  ObstacleError,
-} from "../../records/flow/failure.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
 import type {
   LocalRead,
@@ -54,11 +49,13 @@ import {
   type Tenant,
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
-import { loadFailure, nameMissingLibrary } from "./missing_library.ts";
 import { explained } from "./plain_errors.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { SourceAcks } from "./source_acks.ts";
 import type { ValueCounts } from "./value_counts.ts";
+
+/** Begins the reason of a connector whose import has failed. */
+export const loadFailure = "cannot load it";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
@@ -129,11 +126,7 @@ export class RemoteDriver implements Tenant {
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
-      const what = crash.obstacle ? "is not ready" : "crashed";
-      onCrash(
-        this.#end(`${who} ${what}: ${crash.reason}`, crash.obstacle),
-        crash,
-      );
+      onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
     };
     // After a crash `group` splits the stages, which these must not be.
     const { startsProcesses } = stage;
@@ -212,13 +205,12 @@ export class RemoteDriver implements Tenant {
     this.#loaded = this.#link.call("load", setup)
       .then(() => {
         this.#isLoaded = this.#worker.hasLoaded = true;
-      }, nameMissingLibrary)
+      })
       .catch((error) => {
         // A Worker remembers a failed import, so only a new one can try again.
         this.#worker.retire();
         const reason = `${loadFailure}: ${hide(error.message)}`;
-        const { obstacle } = failureOf(asConveyorError(error));
-        this.crashed({ reason, group, isShared: false, obstacle });
+        this.crashed({ reason, group, isShared: false });
       });
   }
 
@@ -285,10 +277,8 @@ export class RemoteDriver implements Tenant {
     this.#end("The connector was stopped");
   }
 
-  #end(reason: string, obstacle?: Obstacle): ConveyorError {
-    this.#endedBy ??= obstacle
-      ? new ObstacleError(Code.Unavailable, reason, obstacle)
-      : new ConveyorError(Code.Unavailable, reason);
+  #end(reason: string): ConveyorError {
+    this.#endedBy ??= new ConveyorError(Code.Unavailable, reason);
     this.#link.close(this.#endedBy);
     this.#acks.release();
     this.#worker.remove(this);
@@ -296,8 +286,6 @@ export class RemoteDriver implements Tenant {
   }
 
   #hidden(thrown: unknown): ConveyorError {
-    // The reason of a crash is hidden already.
-    if (thrown instanceof ObstacleError) return thrown;
     const { code, message, retryDelayMs } = asConveyorError(thrown);
     return new ConveyorError(code, this.#explain(message), {
       retryDelayMs,

@@ -18,7 +18,6 @@ import {
 import { mirrorSource } from "../../plan/mirror_paths.ts";
 import { isNamedFor, placingOf, Presence } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { ObstacleError } from "../../records/flow/failure.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
@@ -87,9 +86,7 @@ async function checkStage(
     return { ...check, warnings: [...warnings], presence };
   } catch (thrown) {
     const { code, message } = asConveyorError(thrown);
-    // A router waits for an operator to install a library, but a run does not.
-    const endsRun = host.local && thrown instanceof ObstacleError;
-    if (!refusals.has(code) && !endsRun) {
+    if (!refusals.has(code)) {
       return { ...check, warnings: [`not checked. ${message}`] };
     }
     // A run tells a wrong file from a server that needs a repair, as it does once it has started.

@@ -6,10 +6,10 @@ import type { LocalFiles } from "../../connector/facts.ts";
 import type { HostedStage } from "../../plan/hosted_stages.ts";
 import { type Placing, Presence } from "../../plan/placement.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
-import { loadFailure } from "../hosted/missing_library.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
+  loadFailure,
   requireAllowed,
 } from "../hosted/remote_driver.ts";
 import { functionSecrets, resolveConnector } from "../hosted/secrets.ts";

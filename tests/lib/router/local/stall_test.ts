@@ -25,8 +25,8 @@ Deno.test("Stall does not wait long for a stage that needs a repair", () => {
 });
 
 Deno.test("Stall knows an obstacle by its data, and not by the words of a server", () => {
-  const quoted = { ...away, message: "its library is not installed" };
-  const missing = { ...away, obstacle: { kind: "missing library" } } as const;
+  const quoted = { ...away, message: "there is a gap" };
+  const missing = { ...away, obstacle: { kind: "gap" } } as const;
   const observe = (trouble: typeof away) =>
     new Stall(60_000).observe(lastingTroubleMs, 0, [trouble]);
   assertEquals(observe(quoted), undefined);

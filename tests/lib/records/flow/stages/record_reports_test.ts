@@ -6,7 +6,7 @@ import {
 } from "../../../../fixtures/flow/record_buffers.ts";
 
 Deno.test("waitingAt() names the record, and keeps the obstacle of the failure", () => {
-  const obstacle = { kind: "missing library" } as const;
+  const obstacle = { kind: "gap" } as const;
   const failure = { code: "UNAVAILABLE", message: "It failed", obstacle };
   const { message, ...rest } = waitingAt(
     batchOf(recordsOf(7)).batch,
