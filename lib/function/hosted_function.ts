@@ -104,11 +104,7 @@ export class HostedFunction implements TransformPort {
     runner.cancelIdle?.();
     const answer = runner.last.then(() => this.#run(runner, request, limits));
     const end = (): void => {
-      if (--runner.pending > 0 || this.#isClosed) return;
-      runner.cancelIdle = systemScheduler.after(
-        this.#idleMs,
-        () => runner.process?.close(),
-      );
+      if (--runner.pending === 0) this.#endWhenIdle(runner);
     };
     runner.last = answer.then(end, end);
     const response = await abortable(answer, limits.signal);
@@ -125,6 +121,13 @@ export class HostedFunction implements TransformPort {
     await (await this.#start()).close();
   }
 
+  /** Like `check`, but keeps the process for the first call. It must come before that call. */
+  async prepare(): Promise<void> {
+    const runner = this.#runners[0]!;
+    runner.process = await this.#start();
+    this.#endWhenIdle(runner);
+  }
+
   /** Kills the processes. Open calls reject as unsent. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -134,6 +137,14 @@ export class HostedFunction implements TransformPort {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #endWhenIdle(runner: Runner): void {
+    if (this.#isClosed) return;
+    runner.cancelIdle = systemScheduler.after(
+      this.#idleMs,
+      () => runner.process?.close(),
+    );
   }
 
   async #run(

@@ -3,6 +3,7 @@ import { systemClock } from "../base/clock.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import type { MirrorFeed, StageName } from "../connector/contract.ts";
+import { CheckedFunctions } from "../function/checked_functions.ts";
 import type { State } from "../metadata/state/state.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
@@ -239,6 +240,7 @@ async function openTargets(
   const host = {
     values,
     local,
+    checked: local && started.add(new CheckedFunctions()),
     nodeId,
     grants,
     readSecrets: (written: Readonly<Record<string, string>>) =>

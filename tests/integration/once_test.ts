@@ -122,3 +122,12 @@ if (Deno.args.includes("long")) {
     assertObjectMatch(await folder.once("--data-dir d"), { read: 1, gaps: [] });
   });
 }
+
+Deno.test("once loads a function one time, for its check and its records", async () => {
+  using folder = new OnceFolder();
+  const f = { function: `console.log("loading"); ${lenient.function}` };
+  folder.pipeline({ read, f, out }).write("in.csv", csv);
+  const { stderr } = await folder.run("once p.yaml");
+  assertEquals(stderr.match(/loading/g), ["loading"], stderr);
+  assertEquals(idsIn(folder), ["007", "2", "3"]);
+});

@@ -197,7 +197,8 @@ export class HostedStages {
     const hosted = selector.hosted!;
     invariant(hosted.kind !== "dedupe", "a dedupe stage is called");
     const work = hosted.kind === "function"
-      ? new HostedFunction(selector.serviceName, hosted, this.#host)
+      ? this.#host.checked?.take(selector.serviceName, hosted) ??
+        new HostedFunction(selector.serviceName, hosted, this.#host)
       : new HostedSink({ ...hosted, pipelineId, stageId }, this.#host);
     const called = { work, pipelineId, stageId, openCalls: 0 };
     this.#called.set(key, called);

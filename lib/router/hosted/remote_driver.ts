@@ -30,6 +30,7 @@ import type {
 } from "../../connector/host/worker_calls.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
+import type { CheckedFunctions } from "../../function/checked_functions.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { reportName, waitsName } from "../../mirror/copy_report.ts";
@@ -74,6 +75,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly peers?: Peers | undefined;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
   readonly local?: { readonly reads: string | undefined } | undefined;
+  /** Set for a run, which calls its functions right after their check. */
+  readonly checked?: CheckedFunctions | undefined;
 }
 
 export type ConnectorStage = StageName & ConnectorSettings;

@@ -102,10 +102,9 @@ async function checkFunction(
   stage: StageName & FunctionSettings,
   host: ConnectorHost,
 ): Promise<void> {
-  const hosted = new HostedFunction(
-    hostedName(stage.pipelineId, stage.stageId),
-    stage,
-    host,
-  );
-  await hosted.check().finally(() => hosted.close());
+  const name = hostedName(stage.pipelineId, stage.stageId);
+  const hosted = new HostedFunction(name, stage, host);
+  if (!host.checked) return await hosted.check().finally(() => hosted.close());
+  await hosted.prepare();
+  await host.checked.keep(name, stage, hosted);
 }
