@@ -2,44 +2,68 @@
  * The log of a process: lines of text or JSON on standard error. Only this file imports @std/log,
  * which is no longer maintained, so it can be replaced here.
  */
-import {
-  BaseHandler,
-  getLogger,
-  type LevelName,
-  type LogRecord,
-  setup,
-} from "@std/log";
+import { BaseHandler, Logger, type LogRecord } from "@std/log";
 import { invalidArgument } from "./errors.ts";
 import { inspect, print } from "./platform.ts";
 
+/** The level of a log line. */
+export type LogLevel = "DEBUG" | "INFO" | "WARN" | "ERROR" | "CRITICAL";
+
+/** Options of `configureLog`. */
 export interface LogOptions {
   /** Lowest level that is written. @default "INFO" */
-  readonly level?: LevelName;
+  readonly level?: LogLevel;
   /** `text` for people, `json` for collectors. @default "text" */
   readonly format?: "text" | "json";
+  /** Gets each line, without its line end. @default prints to standard error */
+  readonly write?: (line: string, level: LogLevel) => void;
 }
 
 /** Data of a log line, beside its message. */
 export type LogFields = { readonly [name: string]: unknown };
 
-const levels: readonly LevelName[] = [
+const levels: readonly LogLevel[] = [
   "DEBUG",
   "INFO",
   "WARN",
   "ERROR",
   "CRITICAL",
 ];
-const name = "conveyor";
 
-class StderrHandler extends BaseHandler {
-  override log(message: string): void {
-    print("stderr", `${message}\n`);
+/** It is not among the named loggers of @std/log, which belong to the program. */
+let logger: Logger;
+
+class LineHandler extends BaseHandler {
+  readonly #write: NonNullable<LogOptions["write"]>;
+  #level: LogLevel = "INFO";
+
+  constructor({ level, format, write }: Required<LogOptions>) {
+    super(level, { formatter: format === "json" ? jsonLine : textLine });
+    this.#write = write;
+  }
+
+  override handle(record: LogRecord): void {
+    this.#level = record.levelName as LogLevel;
+    super.handle(record);
+  }
+
+  override log(line: string): void {
+    try {
+      this.#write(line, this.#level);
+    } catch {
+      // A fault in the program's log must not break the step that logs.
+      printLine(line);
+    }
   }
 }
 
-/** Sets level and format of later lines. */
+function printLine(line: string): void {
+  print("stderr", `${line}\n`);
+}
+
+/** Sets the level, the format and the target of the later log lines of all routers and runs in this process. */
 export function configureLog(options: LogOptions = {}): void {
-  const { level = "INFO", format = "text" } = options;
+  const { level = "INFO", format = "text", write = printLine } = options;
   if (!levels.includes(level)) {
     throw invalidArgument(
       "level",
@@ -47,17 +71,20 @@ export function configureLog(options: LogOptions = {}): void {
       level,
     );
   }
-  const formatter = format === "json" ? jsonLine : textLine;
-  setup({
-    handlers: { stderr: new StderrHandler(level, { formatter }) },
-    loggers: { [name]: { level, handlers: ["stderr"] } },
-  });
+  if (format !== "text" && format !== "json") {
+    throw invalidArgument("format", 'must be "text" or "json"', format);
+  }
+  if (typeof write !== "function") {
+    throw invalidArgument("write", "must be a function", write);
+  }
+  const handlers = [new LineHandler({ level, format, write })];
+  logger = new Logger("conveyor", level, { handlers });
 }
 
 /** Writes log lines. Variable data goes into fields, so the message stays searchable. */
 export const log: Log = {
-  debug: (message, fields = {}) => void getLogger(name).debug(message, fields),
-  info: (message, fields = {}) => void getLogger(name).info(message, fields),
+  debug: (message, fields = {}) => void logger.debug(message, fields),
+  info: (message, fields = {}) => void logger.info(message, fields),
   warn: (message, fields = {}) => write("warn", message, fields),
   error: (message, fields = {}) => write("error", message, fields),
 };
@@ -75,7 +102,7 @@ function write(
   message: string,
   fields: LogFields,
 ): void {
-  getLogger(name)[level](message, fields);
+  logger[level](message, fields);
   for (const listener of listeners) listener(message + fieldsText(fields));
 }
 

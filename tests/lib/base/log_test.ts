@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { BaseHandler, getLogger, setup } from "@std/log";
 import { ConveyorError } from "../../../lib/base/errors.ts";
-import { configureLog, type LogOptions } from "../../../lib/base/log.ts";
+import { configureLog, log, type LogOptions } from "../../../lib/base/log.ts";
 
 /** The output of a process with these log options to standard error. */
 async function written(options: LogOptions): Promise<string[]> {
@@ -53,4 +54,32 @@ Deno.test("configureLog() refuses an unknown level, and names it", () => {
     ConveyorError,
   );
   assertEquals(error.details[0]?.field, "level");
+});
+
+Deno.test("the log and the loggers of a program leave each other alone", () => {
+  const ours: string[] = [], theirs: string[] = [];
+  class Own extends BaseHandler {
+    override log(line: string): void {
+      theirs.push(line);
+    }
+  }
+  const setUp = () =>
+    setup({
+      handlers: { own: new Own("INFO") },
+      loggers: { shop: { handlers: ["own"] } },
+    });
+  try {
+    setUp();
+    configureLog({ write: (line, level) => ours.push(`${level}|${line}`) });
+    getLogger("shop").info("paid");
+    setUp();
+    log.warn("Stage waits");
+  } finally {
+    configureLog();
+    setup({});
+  }
+  assertEquals(theirs, ["INFO paid"]);
+  assertEquals(ours.map((line) => line.replace(/\d\S+Z /, "")), [
+    "WARN|WARN Stage waits",
+  ]);
 });
