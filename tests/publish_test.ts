@@ -124,6 +124,7 @@ Deno.test("publish: only modules that an export imports are published", async ()
     ([file]) => file.slice(stage!.length),
   );
   assert(files.includes("mod.ts"));
+  assert(!said.includes("/lib/offline/"), "a stand-in is uploaded");
   assertEquals(
     files.filter((file) => !file.startsWith("docs/") && !modules.has(file)),
     [],

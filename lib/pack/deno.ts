@@ -2,7 +2,8 @@
  * Runs `deno install -g`, `deno compile`, `deno cache` or `deno publish` with the arguments that this
  * package needs. The first argument names the tool, and the others go to it.
  */
-import { resolve } from "node:path";
+import { cpSync } from "node:fs";
+import { posix, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import manifest from "../../deno.json" with { type: "json" };
 import { lateList } from "./late_modules.ts";
@@ -26,7 +27,8 @@ function argumentsFor(stage: string): readonly string[] {
         "--force",
         "--allow-all",
         "--no-check",
-        configIn(stage),
+        // `deno install` moves the file, and would lose relative links.
+        configIn(stage, (link) => pathToFileURL(resolve(checkout, link)).href),
         ...flags,
         program,
       ];
@@ -44,14 +46,7 @@ function argumentsFor(stage: string): readonly string[] {
     case "cache":
       return [...flags, ...Object.values(manifest.exports)];
     case "publish":
-      copyFiles([
-        "README.md",
-        "LICENSE",
-        "deno.lock",
-        ...filesAt("docs"),
-        ...sourceFiles(),
-      ], stage);
-      return [configIn(stage), ...flags];
+      return [stagedUpload(stage), ...flags];
     default:
       throw new Error(
         `Cannot run "${tool}": use install, compile, cache or publish`,
@@ -60,15 +55,25 @@ function argumentsFor(stage: string): readonly string[] {
 }
 
 /**
- * Writes deno.json with absolute links to the stand-ins, and returns its flag. `deno install` moves
- * the file and would lose relative links. `deno publish` uploads linked packages that are inside the
- * folder.
+ * Copies the files for JSR, and returns the flag of their deno.json. The stand-ins are beside them, because
+ * `deno publish` uploads linked packages that are inside the folder. JSR serves deno.json, so its links are relative.
  */
-function configIn(stage: string): string {
-  const links = manifest.links.map((link) =>
-    pathToFileURL(resolve(checkout, link)).href
+function stagedUpload(stage: string): string {
+  const folder = resolve(stage, "package");
+  copyFiles(
+    ["README.md", "LICENSE", "deno.lock", ...filesAt("docs"), ...sourceFiles()],
+    folder,
   );
-  const path = resolve(stage, "deno.json");
+  for (const link of manifest.links) {
+    cpSync(resolve(checkout, link), resolve(stage, link), { recursive: true });
+  }
+  return configIn(folder, (link) => posix.join("..", link));
+}
+
+/** Writes deno.json with other links to the stand-ins, and returns its flag. */
+function configIn(folder: string, linkOf: (link: string) => string): string {
+  const links = manifest.links.map(linkOf);
+  const path = resolve(folder, "deno.json");
   writeFile(path, JSON.stringify({ ...manifest, links }, null, 2));
   return `--config=${path}`;
 }
