@@ -1,4 +1,8 @@
-import { assertEquals, assertObjectMatch } from "@std/assert";
+/** It imports the stand-in by its path, because the words of the real package change between its releases. */
+import {
+  assertEquals,
+  assertObjectMatch,
+} from "../../../lib/offline/std_assert/mod.ts";
 import { diff, failure } from "../../fixtures/assertions/failed_assertion.ts";
 
 Deno.test("assertObjectMatch() matches a part of objects and arrays, in depth", () => {

@@ -1,3 +1,4 @@
+/** It imports the stand-in by its path, because the words of the real package change between its releases. */
 import {
   assert,
   assertEquals,
@@ -12,7 +13,7 @@ import {
   assertStrictEquals,
   assertStringIncludes,
   fail,
-} from "@std/assert";
+} from "../../../lib/offline/std_assert/mod.ts";
 import { diff, failure } from "../../fixtures/assertions/failed_assertion.ts";
 
 Deno.test("AssertionError() is an Error of that name, with its cause", () => {

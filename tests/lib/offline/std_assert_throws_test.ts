@@ -1,10 +1,11 @@
+/** It imports the stand-in by its path, because the words of the real package change between its releases. */
 import {
   assertEquals,
   assertRejects,
   assertStrictEquals,
   assertThrows,
   fail,
-} from "@std/assert";
+} from "../../../lib/offline/std_assert/mod.ts";
 import {
   failure,
   rejection,

@@ -1,6 +1,6 @@
 /** `parseArgs` as `jsr:@std/cli` documents it, for the options that this project uses. */
 import { assertEquals } from "@std/assert";
-import { parseArgs } from "@std/cli";
+import { parseArgs } from "../../../lib/offline/std_cli/parse_args.ts";
 
 Deno.test("parseArgs() reads the documented example", () => {
   assertEquals(
