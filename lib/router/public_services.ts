@@ -121,6 +121,7 @@ export class PublicServices {
   readonly #parts: PublicServicesParts;
   /** Health of the server for clients. */
   readonly health: Health = new Health(names);
+  readonly coordinator: SidecarCoordinatorImpl;
   readonly #letters: ClusterLetterHandler;
   readonly #mover: LetterMover;
   #raft: RaftHandler | undefined;
@@ -128,6 +129,7 @@ export class PublicServices {
   constructor(parts: PublicServicesParts) {
     this.#parts = parts;
     const { letters, replays, replicated, messageBytesMax } = parts;
+    this.coordinator = new SidecarCoordinatorImpl(replicated, parts.leases);
     const own = new DeadLetterHandler({
       letters,
       flow: replays,
@@ -176,7 +178,7 @@ export class PublicServices {
         checkpointService,
         new CheckpointHandler(replicated, flow, systemClock, sidecars),
       )
-      .add(sidecarService, new SidecarCoordinatorImpl(replicated, leases))
+      .add(sidecarService, this.coordinator)
       .add(
         dataPlaneService,
         new DataPlaneHandler({

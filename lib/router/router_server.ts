@@ -7,6 +7,7 @@ import type { Applied } from "../../clients/pipeline_init.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
+import type { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
 import {
   type ResolvedRouterOptions,
   resolveRouterOptions,
@@ -79,13 +80,7 @@ export class RouterServer implements AsyncDisposable {
   async apply(pipeline: Pipeline | string): Promise<Applied> {
     const { signal } = this.#stopping;
     if (!this.#starting || signal.aborted) {
-      const reason = signal.aborted
-        ? "is closed"
-        : "has not started; call start() first";
-      throw new ConveyorError(
-        Code.FailedPrecondition,
-        `Cannot apply a pipeline: the router ${reason}`,
-      );
+      throw this.#notRunning("apply a pipeline");
     }
     const [{ parts }, { loadGiven }, { applyInside }] = await Promise.all([
       this.#starting,
@@ -98,6 +93,13 @@ export class RouterServer implements AsyncDisposable {
     );
     const context = { signal, metadata: {}, peer: "", caller: "RouterServer" };
     return await applyInside(parts, loaded, context);
+  }
+
+  /** The coordinator of sidecars that this router serves. The router must have started. */
+  get coordinator(): SidecarCoordinatorImpl {
+    const parts = routerParts.get(this);
+    if (parts && !this.#stopping.signal.aborted) return parts.coordinator;
+    throw this.#notRunning("use the coordinator");
   }
 
   /** Starts the router and resolves when it has closed. Rejects if the router stopped by itself. */
@@ -125,6 +127,16 @@ export class RouterServer implements AsyncDisposable {
   /** Same as `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #notRunning(action: string): ConveyorError {
+    const reason = this.#stopping.signal.aborted
+      ? "is closed"
+      : "has not started; call start() first";
+    return new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot ${action}: the router ${reason}`,
+    );
   }
 
   async #close(drains: boolean): Promise<void> {

@@ -151,6 +151,7 @@ export class RunningRouter {
     started.add(options.guard).start(this.#addresses);
     this.parts = {
       admin: records.admin,
+      coordinator: services.coordinator,
       replicated: node.replicated,
       grants: options.grants,
     };

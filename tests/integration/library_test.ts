@@ -1,5 +1,5 @@
 /** Pipelines in a program: `runOnce`, and `apply` of a router and of its client. */
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
 import {
   AdminClient,
@@ -160,4 +160,35 @@ Deno.test("a router and its client apply the short form and its text alike", () 
     await until(() => Deno.readTextFileSync(`${folder}/out.jsonl`) === input);
     await router.close();
     await assertRejects(() => router.apply(text), Error, "is closed");
+  }));
+
+Deno.test("the coordinator of a router registers a sidecar, and its heartbeats assign, revoke and drain", () =>
+  inFolder(async (dataDir) => {
+    const options = { grpcAddr: "127.0.0.1:0", httpAddr: "", dataDir };
+    await using router = new RouterServer(options);
+    assertThrows(() => router.coordinator, Error, "call start() first");
+    await router.start();
+    const { coordinator } = router, sidecarId = "pod";
+    const due = async () =>
+      (await coordinator.heartbeat({ sidecarId })).commands!
+        .flatMap(Object.keys);
+    const pipeline = {
+      id: "orders",
+      stages: [{ id: "in", source: "shop" }, { id: "out", sink: "archive" }],
+      edges: ["in -> out"],
+    };
+    await coordinator.registerSidecar({
+      sidecarId,
+      sidecarEndpoint: "127.0.0.1:9091",
+      localServices: [
+        { serviceName: "shop", localEndpoint: "127.0.0.1:50060" },
+        { serviceName: "archive", localEndpoint: "127.0.0.1:50061" },
+      ],
+    });
+    await router.apply({ ...pipeline, enabled: true });
+    assertEquals(await due(), ["assign"]);
+    await router.apply({ ...pipeline, enabled: false });
+    assertEquals(await due(), ["revoke"]);
+    await coordinator.deregisterSidecar({ sidecarId, drain: true });
+    assertEquals(await due(), ["drain"]);
   }));

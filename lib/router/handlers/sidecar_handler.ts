@@ -5,7 +5,7 @@
  * report what it knows, the last commands in the replicated state count. So any router can answer
  * the next heartbeat without missing or repeating a command.
  */
-import type { MessageInit } from "../../../proto/codec.ts";
+import type { Codec, MessageInit } from "../../../proto/codec.ts";
 import {
   type DeregisterSidecarRequest,
   type DeregisterSidecarResponse,
@@ -21,6 +21,7 @@ import {
   type WatchAssignmentsRequest,
 } from "../../../proto/messages/sidecar.ts";
 import { LeaseKind, type Sidecar } from "../../../proto/messages/state.ts";
+import { sidecarService } from "../../../proto/services.ts";
 import { dialUrl } from "../../base/address_forms.ts";
 import { requiredString } from "../../base/options.ts";
 import { durationOf, timestampOf } from "../../base/wire_time.ts";
@@ -38,7 +39,8 @@ import { nameFrom, requestIdOf } from "./request_id.ts";
 import { newerThan, requireHeld } from "./sidecar_holder.ts";
 
 /**
- * Serves `conveyor.sidecar.SidecarCoordinator` on a node of the router.
+ * Serves `conveyor.sidecar.SidecarCoordinator` on a node of the router. A program gets it as
+ * `coordinator` of a started `RouterServer`. Its calls need no token.
  *
  * `RegisterSidecar`, `Heartbeat` and `DeregisterSidecar` answer `InvalidArgument` with the field if
  * the request is malformed, `NotFound` with the id if the sidecar is not registered, and
@@ -49,16 +51,15 @@ import { newerThan, requireHeld } from "./sidecar_holder.ts";
  *
  * @example Register a sidecar with a router
  * ```ts
- * import { CoordinatorClient, RouterServer } from "@conveyor/grpc";
+ * import { RouterServer } from "@conveyor/grpc";
  *
  * await using router = new RouterServer({
  *   grpcAddr: "127.0.0.1:0",
  *   httpAddr: "",
  *   dataDir: await Deno.makeTempDir(),
  * });
- * const { grpc } = await router.start();
- * await using coordinator = await CoordinatorClient.connect(`http://${grpc}`);
- * const { leaseTtl } = await coordinator.register({
+ * await router.start();
+ * const { leaseTtl } = await router.coordinator.registerSidecar({
  *   sidecarId: "pod-7",
  *   sidecarEndpoint: "http://10.0.0.7:9091",
  * });
@@ -77,9 +78,10 @@ export class SidecarCoordinatorImpl {
 
   /** Registers a sidecar, and answers with its present stages. */
   async registerSidecar(
-    request: RegisterSidecarRequest,
-    context: CallContext,
+    given: MessageInit<RegisterSidecarRequest>,
+    context: CallContext = ownCall,
   ): Promise<MessageInit<RegisterSidecarResponse>> {
+    const request = filled(methods.registerSidecar, given);
     const { sidecarId, podName, namespace } = request;
     requiredString("sidecar_id", sidecarId);
     // An address that no pod can dial is refused now, before records are sent there.
@@ -140,9 +142,10 @@ export class SidecarCoordinatorImpl {
    * Renews a lease, stores the health of services, and answers with the commands for the sidecar.
    */
   async heartbeat(
-    request: SidecarHeartbeatRequest,
-    { signal }: CallContext,
+    given: MessageInit<SidecarHeartbeatRequest>,
+    { signal }: CallContext = ownCall,
   ): Promise<MessageInit<HeartbeatResponse>> {
+    const request = filled(methods.heartbeat, given);
     const { sidecarId } = request;
     requiredString("sidecar_id", sidecarId);
     const state = await this.#replicated.upToDate(signal);
@@ -168,9 +171,13 @@ export class SidecarCoordinatorImpl {
 
   /** Sends the present stages of a sidecar, then each change. */
   async *watchPipelineAssignments(
-    { sidecarId, registrationId }: WatchAssignmentsRequest,
-    { signal }: CallContext,
+    given: MessageInit<WatchAssignmentsRequest>,
+    { signal }: CallContext = ownCall,
   ): AsyncGenerator<MessageInit<PipelineAssignmentEvent>, void, void> {
+    const { sidecarId, registrationId } = filled(
+      methods.watchPipelineAssignments,
+      given,
+    );
     requiredString("sidecar_id", sidecarId);
     const { metadata } = this.#replicated;
     const state = await this.#replicated.upToDate(signal);
@@ -205,9 +212,10 @@ export class SidecarCoordinatorImpl {
 
   /** Deregisters a sidecar. With `drain` it finishes its records first, and gets nothing new. */
   async deregisterSidecar(
-    request: DeregisterSidecarRequest,
-    context: CallContext,
+    given: MessageInit<DeregisterSidecarRequest>,
+    context: CallContext = ownCall,
   ): Promise<MessageInit<DeregisterSidecarResponse>> {
+    const request = filled(methods.deregisterSidecar, given);
     const { sidecarId, drain } = request;
     requiredString("sidecar_id", sidecarId);
     const registrationId = request.registrationId ||
@@ -351,6 +359,23 @@ export class SidecarCoordinatorImpl {
       },
     });
   }
+}
+
+const { methods } = sidecarService;
+
+/** The context of a call from the router's own program. */
+const ownCall: CallContext = {
+  signal: new AbortController().signal,
+  metadata: {},
+  peer: "",
+};
+
+/** A program can leave fields out. They get the defaults and the checks of the wire. */
+function filled<I>(
+  { request }: { readonly request: Codec<I> },
+  given: NoInfer<MessageInit<I>>,
+): I {
+  return request.decode(request.encode(given));
 }
 
 const eventTypes = {
