@@ -24,10 +24,14 @@
  * @module
  */
 export * from "./clients/mod.ts";
+export { configureLog } from "./lib/base/log.ts";
+export type { LogLevel, LogOptions } from "./lib/base/log.ts";
 export { runOnce } from "./clients/run_once.ts";
 export type {
+  OncePipeline,
   OnceProgress,
   OnceResult,
+  OnceStage,
   RunOnceOptions,
 } from "./clients/run_once.ts";
 export { RouterServer } from "./lib/router/router_server.ts";

@@ -11,9 +11,33 @@ import {
   requiredString,
 } from "../lib/base/options.ts";
 import { print, requireDeno } from "../lib/base/platform.ts";
+import type { SinkContext } from "../lib/connector/kit/serve_sink.ts";
+import type {
+  FunctionRecord,
+  RecordFunction,
+} from "../lib/connector/kit/serve_transform.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
-import type { Pipeline } from "./forms/pipeline.ts";
+import type { Pipeline, PipelineStage } from "./forms/pipeline.ts";
 import { onceWaitMs } from "./limits.ts";
+
+/** A `Pipeline` whose stages can also be data and code of the calling program. */
+export interface OncePipeline extends Omit<Pipeline, "stages"> {
+  /** The stages, with at least one source and one sink. */
+  stages?: ReadonlyArray<OnceStage> | undefined;
+}
+
+/** A stage of a `OncePipeline`. Closures run in the calling process, on one record at a time in each lane. */
+export interface OnceStage
+  extends Omit<PipelineStage, "source" | "function" | "sink"> {
+  /** Each item becomes the JSON payload of a record. A throw ends the run after the earlier items. */
+  source?: PipelineStage["source"] | Iterable<unknown> | AsyncIterable<unknown>;
+  /** If a closure throws, its record becomes a dead letter. */
+  function?: PipelineStage["function"] | RecordFunction;
+  /** A record is written when the callback has returned. If it throws, the record is retried. */
+  sink?:
+    | PipelineStage["sink"]
+    | ((record: FunctionRecord, context: SinkContext) => unknown);
+}
 
 /** Options of `runOnce`. */
 export interface RunOnceOptions {
@@ -108,7 +132,7 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
  * ```
  */
 export async function runOnce(
-  pipeline: Pipeline | string,
+  given: OncePipeline | string,
   options: RunOnceOptions = {},
 ): Promise<OnceResult> {
   requireDeno("run a pipeline", "conveyor once");
@@ -119,13 +143,20 @@ export async function runOnce(
     onProgress,
     onWarning = printWarning,
   } = options;
-  const [{ loadGiven }, { runJob }, { localWorkers }, { prepareWorkers }] =
-    await Promise.all([
-      import("./ctl/pipeline_file/pipeline_file.ts"),
-      import("./ctl/once/once_job.ts"),
-      import("../lib/router/local/local_workers.ts"),
-      import("../lib/router/local/prepare_workers.ts"),
-    ]);
+  const [
+    { loadGiven },
+    { runJob },
+    { withOwnStages },
+    { localWorkers },
+    { prepareWorkers },
+  ] = await Promise.all([
+    import("./ctl/pipeline_file/pipeline_file.ts"),
+    import("./ctl/once/once_job.ts"),
+    import("./ctl/once/own_stages.ts"),
+    import("../lib/router/local/local_workers.ts"),
+    import("../lib/router/local/prepare_workers.ts"),
+  ]);
+  const { pipeline, own } = withOwnStages(given);
   const loaded = await loadGiven(pipeline);
   if (signal.aborted) {
     throw new ConveyorError(
@@ -143,6 +174,7 @@ export async function runOnce(
     signal,
     onWarning,
     workers,
+    own,
     storing: { timeoutMs: callTimeoutMs },
     progress: (counts, trouble) =>
       onProgress?.({

@@ -30,6 +30,12 @@ export function fieldsOf(
       );
     case "Stage": {
       if (!isMapping(form)) return form;
+      const own = ownField(form);
+      if (own) return faults.addDescription(`${path}.${own}`, notStored[own]);
+      if (typeof form.source === "function") {
+        const rule = "is a function. Call it, and give its iterable to runOnce";
+        return faults.addDescription(`${path}.source`, rule);
+      }
       const stage = withList(withList(form, "replaces_by"), "replacesBy");
       const { lookup, ...rest } = stage;
       return typeof lookup === "string"
@@ -46,6 +52,27 @@ export function fieldsOf(
       return form;
   }
 }
+
+/** The field in which a stage has data or code of the calling program. Only `runOnce` takes such a stage. */
+export function ownField(stage: unknown): keyof typeof notStored | undefined {
+  if (!isMapping(stage)) return undefined;
+  const { source } = stage;
+  const isIterable = typeof source === "object" && source !== null &&
+    (Symbol.iterator in source || Symbol.asyncIterator in source);
+  if (isIterable) return "source";
+  if (typeof stage.function === "function") return "function";
+  return typeof stage.sink === "function" ? "sink" : undefined;
+}
+
+const kit = 'of "@conveyor/grpc/connector"';
+const notStored = {
+  source:
+    `is an iterable, which a router cannot store. Use runOnce, or serveSource ${kit}`,
+  function:
+    `is a closure, which a router cannot store. Use runOnce, code as text, or serveTransform ${kit}`,
+  sink:
+    `is a callback, which a router cannot store. Use runOnce, or serveSink ${kit}`,
+};
 
 /** A text in place of a list is its only item. */
 function withList(
@@ -86,12 +113,6 @@ function functionFields(
     return /^\S+\.m?[jt]s$/.test(form)
       ? faults.add(path, `must be code, or { file: ${form} }`, form)
       : { code: form };
-  }
-  if (typeof form === "function") {
-    return faults.addDescription(
-      path,
-      "must be code as text, or { file: PATH }, because it runs in a process of its own",
-    );
   }
   if (!isMapping(form) || !Object.hasOwn(form, "file")) return form;
   const { file, ...rest } = form;

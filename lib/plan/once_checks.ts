@@ -5,16 +5,17 @@ import type { Plan } from "./plan.ts";
 const wayOut = 'Use "conveyor serve" for this pipeline';
 const needsService = "it needs a service, and the run has no port for one";
 
-/** The stages with which the run would wait forever. */
+/** The stages with which the run would wait forever. The calling program provides the services `own`. */
 export function endlessFaults(
   { compiled, stages }: Plan,
+  own: readonly string[] = [],
 ): readonly FieldViolation[] {
   if (compiled.kind !== "valid") return compiled.faults;
   const { pipeline } = compiled;
   const faults = pipeline.stages.flatMap(({ id, index, selector }) => {
     const reason = selector.hosted
       ? stages[index]!.facts.endless
-      : needsService;
+      : !own.includes(selector.serviceName) && needsService;
     const description = `(${quote(id)}) cannot run once: ${reason}. ${wayOut}`;
     return reason ? [{ field: `stages[${index}]`, description }] : [];
   });

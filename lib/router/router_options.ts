@@ -41,6 +41,7 @@ import {
   type FlowOptions,
   resolveFlowOptions,
 } from "../records/flow/flow_options.ts";
+import type { ServiceInstance } from "../records/flow/ports.ts";
 import {
   anyHosts,
   type FirstMember,
@@ -154,6 +155,8 @@ export interface ResolvedRouterOptions {
     readonly reads: string | undefined;
     /** They have started before the router. */
     readonly workers: ConnectorWorkers;
+    /** The services that run in this process, by name. */
+    readonly instances?: ReadonlyMap<string, ServiceInstance> | undefined;
   };
 }
 

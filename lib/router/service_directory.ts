@@ -62,6 +62,8 @@ export class StateDirectory implements ServiceDirectory {
   readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
   readonly #outlets: OutletsPort;
   readonly #hosted: HostedPort;
+  /** The services that the program of a run provides, by name. */
+  readonly #inProcess: ReadonlyMap<string, ServiceInstance> | undefined;
   /** Replicas of sources by their shared id. */
   #replicas: ReadonlyMap<string, RegisteredService> = new Map();
   #version = 0;
@@ -72,7 +74,9 @@ export class StateDirectory implements ServiceDirectory {
     outlets: OutletsPort,
     hosted: HostedPort,
     random: Random,
+    inProcess?: ReadonlyMap<string, ServiceInstance>,
   ) {
+    this.#inProcess = inProcess;
     this.#state = state;
     this.#pool = pool;
     this.#outlets = outlets;
@@ -96,9 +100,14 @@ export class StateDirectory implements ServiceDirectory {
   pick<Kind extends ServedKind>(
     request: InstanceRequest<Kind>,
   ): ServiceInstance<Kind> | "busy" | undefined {
-    if (request.selector.hosted) {
-      const instance = this.#hosted.instance(request) as ServiceInstance<Kind>;
-      return request.leaveOut(instance.id) ? undefined : instance;
+    const { hosted, serviceName } = request.selector;
+    const only = hosted
+      ? this.#hosted.instance(request)
+      : this.#inProcess?.get(serviceName);
+    if (only) {
+      return request.leaveOut(only.id)
+        ? undefined
+        : only as ServiceInstance<Kind>;
     }
     if (request.pulled) {
       const { pipelineId, stageId } = request;

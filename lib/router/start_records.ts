@@ -116,6 +116,7 @@ export async function startRecords(
     // A router without ports sends no messages, and has no flag for their size.
     messageBytesMax: options.local ? Infinity : dial.messageBytesMax,
     isStrict: options.local !== undefined,
+    isClosure: (name) => options.local?.instances?.has(name) ?? false,
     spans: spans && started.add(spans),
   }, options.flow);
   started.add(new TroubleLog(flow, systemScheduler));
@@ -283,6 +284,7 @@ async function openTargets(
     outlets,
     hosted,
     systemRandom,
+    local?.instances,
   );
   const sinks = new SinkLetters(
     directory,

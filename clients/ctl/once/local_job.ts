@@ -18,8 +18,11 @@ import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { applied } from "../pipelines/applied.ts";
 
 /** Throws InvalidArgument if the pipeline cannot run once. */
-export function requireEnd({ plan, refusal }: FilePipeline): void {
-  const endless = endlessFaults(plan);
+export function requireEnd(
+  { plan, refusal }: FilePipeline,
+  own?: readonly string[],
+): void {
+  const endless = endlessFaults(plan, own);
   if (endless.length > 0) throw refusal(endless);
 }
 

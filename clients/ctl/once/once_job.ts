@@ -21,6 +21,7 @@ import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
+import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
 
 /** It brings all services of a router, which a plain run does not load. */
@@ -32,6 +33,7 @@ export interface Job
     OnceOptions,
     Pick<RunOnceOptions, "dataDir" | "replay" | "fromSource"> {
   readonly workers: ConnectorWorkers;
+  readonly own?: OwnStages;
   /** For the call that stores the pipeline. */
   readonly storing: CallOptions;
   readonly onWarning: (warning: string) => void;
@@ -49,7 +51,11 @@ export async function runJob(
   const { dataDir: givenDir, replay: replayed, borrowed = [] } = options;
   const { waitMs, workers, storing, fromSource = false } = options;
   const { plan: written, refusal } = pipeline;
-  requireEnd(pipeline);
+  const { sources = [], instances } = options.own ?? {};
+  requireEnd(pipeline, [
+    ...sources.map(({ sourceId }) => sourceId),
+    ...instances?.keys() ?? [],
+  ]);
   const tables = new ReplacedTables(written);
   const partial = replayed !== undefined
     ? replayFaults(written)
@@ -79,6 +85,7 @@ export async function runJob(
       isTemporary: dataDir === undefined,
       reads: replayed === undefined ? config.id : undefined,
       workers,
+      instances,
     }),
   );
   if (isBorrowing) {
@@ -106,7 +113,7 @@ export async function runJob(
         replay(fromSource, router, config.id, sinceMs, warnings)
       ),
     )
-    : run.read();
+    : run.read(sources);
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
   const failure = await working

@@ -65,6 +65,8 @@ export interface FlowPorts {
   readonly messageBytesMax?: number;
   /** True if a condition that uses a text as another value is no filter, as in `once`. @default false */
   readonly isStrict?: boolean;
+  /** True for a transform that is a closure of the calling program. It answers as a function does. */
+  readonly isClosure?: (serviceName: string) => boolean;
   /** The parts by which the target of a stage replaces records, if more is known than its `targetKey` says. */
   readonly targetKeyOf?: (
     pipelineId: string,

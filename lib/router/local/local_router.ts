@@ -14,6 +14,7 @@ import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storeFile } from "../../metadata/store/store_file.ts";
 import { Loopback } from "../../net/rpc/loopback.ts";
 import type { Transport } from "../../net/transport.ts";
+import type { ServiceInstance } from "../../records/flow/ports.ts";
 import type { ConnectorWorkers } from "../hosted/connector_workers.ts";
 import { becomeMember, membershipOf } from "../membership.ts";
 import {
@@ -40,6 +41,8 @@ export interface LocalRouterOptions {
   readonly reads?: string | undefined;
   /** The router closes them. @default new ones */
   readonly workers?: ConnectorWorkers;
+  /** The services that run in this process, by name. @default none */
+  readonly instances?: ReadonlyMap<string, ServiceInstance> | undefined;
 }
 
 /** What `addServices` builds on. */
@@ -80,11 +83,11 @@ export class LocalRouter implements AsyncDisposable {
     const started = new StartedParts(), failed = new AbortController();
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
-    const { workers = localWorkers() } = options;
+    const { workers = localWorkers(), instances } = options;
     try {
       const resolved = {
         ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-        local: { reads, workers },
+        local: { reads, workers, instances },
       };
       const parts = await startParts(resolved, isTemporary, started, failed);
       return new LocalRouter(parts, failed.signal);

@@ -12,7 +12,9 @@ import {
 import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 import { copyReports } from "../hosted/copy_reports.ts";
 import { openGaps } from "../hosted/open_gaps.ts";
+import { usefulRecords } from "../hosted/useful_bytes.ts";
 import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "../limits.ts";
+import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
 import { isLasting, Stall, type Trouble } from "./stall.ts";
@@ -78,13 +80,14 @@ export class OnceRun {
   }
 
   /** Reads what the sources have now. Rejects as `watch` does. */
-  async read(): Promise<void> {
+  async read(own: readonly IterableSource[] = []): Promise<void> {
     const { records } = this.#router, { id } = this.#pipeline;
     const signals = {
       draining: this.#draining.signal,
       closing: this.#closing.signal,
     };
-    for (const source of records.sources()) {
+    for (const each of own) each.usefulRecords = usefulRecords(this.#pipeline);
+    for (const source of [...records.sources(), ...own]) {
       const stageId = source.sourceId.slice(id.length + 1);
       this.#sources.set(stageId, new SourceToEnd(source, records, signals));
     }
@@ -97,6 +100,7 @@ export class OnceRun {
     });
     if (!isBuffered) void this.#endLingering();
     await this.watch(Promise.all(reads));
+    for (const each of own) each.requireWhole();
   }
 
   /**

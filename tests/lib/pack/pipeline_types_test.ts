@@ -35,5 +35,5 @@ Deno.test("the type check and the reader refuse the same mistakes", async () => 
   // @ts-expect-error: a text for a number
   await refuses({ sink: "a", parallelism: "two" }, "must be an integer");
   // @ts-expect-error: a closure
-  await refuses({ function: () => null }, "must be code as text");
+  await refuses({ function: () => null }, "serveTransform");
 });

@@ -46,6 +46,7 @@ export class TransformCall implements StageCall {
   readonly positions: Uint32Array;
   readonly sent: Uint32Array;
   readonly #settings: TransformStage;
+  readonly #isFunction: boolean;
   readonly #stageHash: number;
   readonly #views: Views["transforms"];
   readonly #batch: LaneBatch;
@@ -59,7 +60,9 @@ export class TransformCall implements StageCall {
     { transforms }: Views,
     batch: LaneBatch,
     positions: Uint32Array,
+    isClosure = false,
   ) {
+    this.#isFunction = isClosure || settings.selector.hosted !== undefined;
     this.#settings = settings;
     this.#stageHash = stageHash;
     this.#views = transforms;
@@ -76,7 +79,7 @@ export class TransformCall implements StageCall {
   }
 
   decode(answer: Uint8Array): MadeRecords {
-    if (this.#settings.selector.hosted) return this.#decodeFunction(answer);
+    if (this.#isFunction) return this.#decodeFunction(answer);
     const batch = this.#batch;
     const { positions } = this;
     const view = this.#views.take().reset(answer);

@@ -349,7 +349,14 @@ export class StageRun implements LaneStage, FlushedStage {
         return this.#serve(
           "transform",
           (batch, positions) =>
-            new TransformCall(settings, hash, views, batch, positions),
+            new TransformCall(
+              settings,
+              hash,
+              views,
+              batch,
+              positions,
+              this.run.context.ports.isClosure?.(settings.selector.serviceName),
+            ),
         );
       case "lookup": {
         const { cache: bounds } = settings.lookup;

@@ -1,0 +1,44 @@
+/** Runs a closure of the calling program on a batch. Records and answers are those of a function in its own process. */
+import { systemClock } from "../base/clock.ts";
+import { messageOf } from "../base/errors.ts";
+import { BatchView } from "../data/batch_view.ts";
+import { ByteWriter } from "../data/byte_writer.ts";
+import { endAnswer, type Exception } from "../data/function_answer.ts";
+import { functionBatchBytesMax, functionBatchMsMax } from "./sandbox/limits.ts";
+import { outputsOf, type ViewedRecord } from "./payload_views.ts";
+import { configOf, RecordCodec } from "./sandbox/record_codec.ts";
+
+type Closure = (
+  record: ViewedRecord,
+  context: { config: ViewedRecord["metadata"]; signal: AbortSignal },
+) => unknown;
+
+/** Answers a serialized ProcessBatchRequest with a FunctionAnswer. It leaves out the last records of a slow or large batch. */
+export async function callClosure(
+  closure: Closure,
+  request: Uint8Array,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const batch = BatchView.ofRequest(request), codec = new RecordCodec(batch);
+  const context = { config: configOf(request), signal };
+  const out = new ByteWriter(), exceptions: Exception[] = [];
+  const endMs = systemClock.monotonicMs() + functionBatchMsMax;
+  let tried = 0;
+  while (tried < batch.count && !signal.aborted) {
+    const record = codec.read(tried), start = out.length;
+    try {
+      let returned = codec.isNotice ? record : closure(record, context);
+      if (returned instanceof Promise) returned = await returned;
+      const outputs = outputsOf(returned);
+      for (const output of outputs) codec.write(out, output, record);
+      if (outputs.length !== 1) exceptions.push([tried, outputs.length]);
+    } catch (error) {
+      out.length = start;
+      exceptions.push([tried, messageOf(error)]);
+    }
+    tried++;
+    if (out.length >= functionBatchBytesMax) break;
+    if (systemClock.monotonicMs() >= endMs) break;
+  }
+  return endAnswer(out, tried, exceptions);
+}

@@ -1,0 +1,71 @@
+/** The programs of docs/library.md, each in a folder outside the checkout. library_test.ts runs the first. */
+import { assertEquals, assertLessOrEqual } from "@std/assert";
+import { DatabaseSync } from "node:sqlite";
+import {
+  serveLookup,
+  serveSink,
+  serveTransform,
+} from "@conveyor/grpc/connector";
+import { checkout } from "../../lib/pack/package_files.ts";
+import { blocksOf } from "../fixtures/manual/page_blocks.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { Shell } from "../fixtures/process/shell.ts";
+
+const [, load, router, clients] = blocksOf("docs/library.md", "ts");
+
+function outputOf(folder: string, program: string): Promise<string> {
+  Deno.writeTextFileSync(`${folder}/main.ts`, program);
+  return new Shell(folder).output(
+    `deno run --config ${checkout}/deno.json --allow-read --allow-write --allow-env --allow-net=127.0.0.1 --allow-sys main.ts`,
+  );
+}
+
+Deno.test("a million objects pass a closure into SQLite in 350 MiB", () =>
+  inFolder(async (folder) => {
+    // Deno's own memory for compiling the modules must not count.
+    await outputOf(
+      folder,
+      load!.replace("1_000_000", "1").replace("shop", "a"),
+    );
+    const peak = "console.log(process.resourceUsage().maxRSS / 1024);";
+    const [written, mib] = (await outputOf(folder, load + peak)).split("\n");
+    const database = new DatabaseSync(`${folder}/shop.db`);
+    const sums = database.prepare(
+      "select count(distinct id) as ids, sum(total) as total, sum(tax) as tax from orders",
+    ).get();
+    database.close();
+    assertEquals(written, "1000000");
+    assertEquals({ ...sums }, { ids: 1e6, total: 49_500_000, tax: 2e6 });
+    assertLessOrEqual(Number(mib), 350);
+  }));
+
+Deno.test("the router starts and assigns its pipeline, and leaves globals and signals alone", () =>
+  inFolder(async (folder) => {
+    const program = router!.replaceAll("50051", `${freePort()}`)
+      .replaceAll("50052", `${freePort()}`);
+    Deno.writeTextFileSync(`${folder}/router.ts`, program);
+    const guarded = `
+      // Deno adds a global of its own with this module.
+      await import("node:module");
+      const before = Reflect.ownKeys(globalThis), signals = [];
+      Deno.addSignalListener = (signal) => void signals.push(signal);
+      await import("./router.ts");
+      const added = Reflect.ownKeys(globalThis).filter((name) => !before.includes(name));
+      console.log(added, signals, process.eventNames().filter((name) => /^SIG|^un/.test(name)));`;
+    assertEquals(await outputOf(folder, guarded), "1 0\n[] [] []\n");
+  }));
+
+Deno.test("the three clients call their services", () =>
+  inFolder(async (folder) => {
+    const at = { address: "127.0.0.1:0", signals: false };
+    await using transform = await serveTransform((record) => record, at);
+    await using sink = await serveSink(() => {}, at);
+    await using lookup = await serveLookup(() => ({ city: "Seattle" }), at);
+    const servers = [transform, sink, lookup];
+    const program = clients!.replaceAll(
+      "(url,",
+      () => `("http://${servers.shift()!.address}",`,
+    );
+    assertEquals(await outputOf(folder, program), '1 1 [ "city" ]\n');
+  }));
