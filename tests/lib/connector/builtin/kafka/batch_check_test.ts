@@ -63,9 +63,11 @@ Deno.test("kafka source skips a damaged batch only behind a gap that stops it", 
     flip(fill(cluster.create("t")[0])[1]!);
     await using reader = await sourceOn(cluster, given);
     await using reading = new Reading(reader);
-    assertEquals(payloadsOf(await reading.take(2)), ["a", "b"]);
-    await reading.until(/offsets 2 to 3 in partition 0 .* damaged/);
-    assertEquals(payloadsOf(await reading.take(4)), [..."efgh"]);
+    assertEquals(payloadsOf(await reading.take(6)), [..."abefgh"]);
+    assertMatch(
+      reading.gaps[0]!.what,
+      /offsets 2 to 3 in partition 0 .* damaged/,
+    );
     assertEquals(reading.gaps.map(({ onGap }) => onGap), ["stop"]);
   }
 });
