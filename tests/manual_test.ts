@@ -1,7 +1,7 @@
 /** Rules for the README and the manual as a whole. */
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
-import { checkout, readSource } from "../lib/pack/package_files.ts";
+import { checkout, filesAt, readSource } from "../lib/pack/package_files.ts";
 
 const generated = ["docs/commands.md", "docs/limits.md"];
 const pages = ["docs", "docs/connectors"]
@@ -38,14 +38,29 @@ Deno.test("the manual names the libraries of deno.json, its tarball, and the Den
   assert(named.isSupersetOf(new Set(["deno", "vega-datasets"])));
 });
 
-Deno.test("the manual has at most 45,000 words", () => {
-  const { length } = pages.map(readSource).join("\n").match(/\S+/g)!;
-  assert(length <= 45_000, `it has ${length}`);
+function wordsIn(...paths: string[]): number {
+  return paths.map(readSource).join("\n").match(/\S+/g)!.length;
+}
+
+Deno.test("the manual has at most 51,000 words with its generated pages, and the limits 2,500", () => {
+  const all = wordsIn(...pages, ...generated);
+  assert(all <= 51_000, `it has ${all}`);
+  assert(wordsIn("docs/limits.md") <= 2_500);
 });
 
 Deno.test("the manual calls the command conveyor, except in the upgrade notes", () => {
   assertEquals(
     pages.filter((page) => /(?<![\w/])ctl\b/.test(readSource(page))),
     ["docs/upgrade.md"],
+  );
+});
+
+Deno.test("the page of recipes shows the pipeline of each recipe", () => {
+  const page = readSource("docs/recipes.md");
+  assertEquals(
+    filesAt("docs/recipes").filter((path) =>
+      /(?<!\.test)\.yaml$/.test(path) && !page.includes(readSource(path))
+    ),
+    [],
   );
 });

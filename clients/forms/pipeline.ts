@@ -421,7 +421,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: if the pipeline has had them so. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: `false`, in a new pipeline. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -581,7 +581,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: if the pipeline has had them so. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: `false`, in a new pipeline. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -621,7 +621,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -737,7 +737,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -876,7 +876,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -897,7 +897,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1044,7 +1044,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1065,7 +1065,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1233,7 +1233,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1302,7 +1302,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1377,11 +1377,11 @@ export type PipelineConnector = {
     exclude_columns?: ReadonlyArray<string> | undefined;
     /** New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). */
     include_columns?: ReadonlyArray<string> | undefined;
-    /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`; `copy` if d4ace07 began the mirror. */
+    /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`, in a new mirror. */
     renames?: "follow" | "copy" | undefined;
     /** With `copy`, each new column makes the source send all rows of its table again. Default: `fill`. */
     new_columns?: "fill" | "copy" | undefined;
-    /** What a mirror does with the rows of a partition that is dropped or detached. Default: `remove`; `keep` if d4ace07 began the mirror. */
+    /** What a mirror does with the rows of a partition that is dropped or detached. Default: `remove`, in a new mirror. */
     old_partitions?: "remove" | "keep" | undefined;
     /** An existing publication, which must be older than the slot. Set either `tables` or `publication`. */
     publication?: string | undefined;
@@ -1421,7 +1421,7 @@ export type PipelineConnector = {
     replace_rows?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
-    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`; `keep` for a table that d4ace07 copied. */
+    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
     dropped_rules?: "drop" | "keep" | undefined;
     /** Creates a missing table, and adds a column for each new field. @default false */
     create?: boolean | undefined;
@@ -1526,7 +1526,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1610,7 +1610,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: if the pipeline has had them so. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1704,7 +1704,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: if the pipeline has had them so. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: `false`, in a new pipeline. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;

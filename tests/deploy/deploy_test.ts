@@ -112,7 +112,7 @@ Deno.test("The systemd unit restarts the router unless an operator is needed", (
   assert(Number(seconds) * 1_000 > drainTimeoutMs);
 });
 
-Deno.test("The router has all metrics and paths of the deployment files", async () => {
+Deno.test("The router has all metrics and paths of the deployment files, and the manual lists its metrics", async () => {
   await inFolder(async (dataDir) => {
     const token = crypto.randomUUID();
     await using router = new RouterServer({
@@ -153,6 +153,21 @@ edges: [clock -> wall]`,
     ) => all(/\b((?:conveyor|process)_\w+)/g, text));
     assert(named.length > 0);
     assertEquals(named.filter((name) => !metrics.has(name)), []);
+    const manual = Deno.readTextFileSync(new URL("docs/metrics.md", root));
+    const listed = all(/`(\w+)`/g, manual.match(/^(- | {2}).*/gm)!.join(""));
+    const ofRouter = all(/^# HELP conveyor_(\w+)/gm, await get("/metrics"));
+    assertEquals(
+      [...new Set(listed).symmetricDifference(new Set(ofRouter))].sort(),
+      [
+        // These need a sidecar, traces or a changed value.
+        "calls",
+        "pod_service_calls",
+        "pod_service_healthy",
+        "spans_dropped_total",
+        "spans_exported_total",
+        "stage_value_warnings_total",
+      ],
+    );
     const paths = [file("Dockerfile"), file("kubernetes.yaml")].flatMap((
       text,
     ) => all(/(?:path: |:9464)(\/\w+)/g, text));

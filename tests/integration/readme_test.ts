@@ -3,8 +3,6 @@
  * processes. Only the ports are changed, so that another router on this machine does not interfere.
  */
 import { DatabaseSync } from "node:sqlite";
-import { fileURLToPath } from "node:url";
-import "vega-datasets";
 import { assert, assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
 import {
@@ -14,19 +12,13 @@ import {
   root,
   withCommand,
 } from "../fixtures/manual/manual_blocks.ts";
+import { weatherCsv as csv } from "../fixtures/manual/weather.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import {
   type Ended,
   ServerProcess,
 } from "../fixtures/process/server_process.ts";
-
-const csv = fileURLToPath(
-  new URL(
-    "../data/seattle-weather.csv",
-    import.meta.resolve("vega-datasets"),
-  ),
-);
 
 /** Runs the commands under a heading in a clone, then `more`. Returns what they print. */
 async function walkThrough(
@@ -66,9 +58,9 @@ Deno.test("the first pipeline of the README works as written, from the command a
       deno run -A --config "${root}deno.json" program.ts`;
     Deno.writeTextFileSync(
       `${cwd}/program.ts`,
-      await blockUnder("README.md", "In a program", "ts ignore"),
+      await blockUnder("README.md", "In a program", "ts"),
     );
-    const { code, stderr } = await new Deno.Command("bash", {
+    const { code, stdout, stderr } = await new Deno.Command("bash", {
       args: ["-ec", script],
       cwd,
       env: withCommand,
@@ -77,10 +69,11 @@ Deno.test("the first pipeline of the README works as written, from the command a
     assertEquals(code, 0, printed);
     const [counts] = /\d+ read.*refused/.exec(printed)!;
     assert(Deno.readTextFileSync(`${root}README.md`).includes(counts), printed);
+    assertEquals(JSON.parse(new TextDecoder().decode(stdout)).mm, 55.9);
     using database = new DatabaseSync(`${cwd}/weather.db`);
     const [found] = database
       .prepare("select count(*), max(precipitation) from rain").all();
-    assertEquals(Object.values(found!), [2 * 623, 55.9]);
+    assertEquals(Object.values(found!), [623, 55.9]);
   }));
 
 Deno.test("the router of the README works as written, without a warning", async () => {
@@ -141,18 +134,15 @@ Deno.test("a project can use the package as the manual says", async () => {
   );
   await Deno.writeTextFile(
     `${folder}/main.ts`,
-    await blockUnder(
-      "docs/services.md",
-      "A client of a service",
-      "ts",
-    ),
+    await blockUnder("docs/library.md", "Use it as a library", "ts"),
   );
+  await Deno.writeTextFile(`${folder}/orders.csv`, "id\n7\n");
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "--quiet", "--cached-only", "main.ts"],
     cwd: folder,
   }).output();
   assertEquals(code, 0, new TextDecoder().decode(stderr));
-  assertEquals(new TextDecoder().decode(stdout), "order\n");
+  assertEquals(new TextDecoder().decode(stdout), "1\n");
   await Deno.remove(folder, { recursive: true });
 });
 

@@ -1,9 +1,10 @@
 /**
- * Goal: each recipe of `docs/recipes.md` works as written, for a new user. Method: the tarball is
- * packed and installed once. Each recipe runs in an empty folder with an empty HOME, and a file of
- * `checks/` checks what arrived. This needs npm's registry.
+ * Goal: the README and each recipe of `docs/recipes.md` work as written, for a new user. Method: the tarball is
+ * packed and installed once. Each recipe runs in an empty folder with an empty HOME, and a file of `checks/` checks
+ * what arrived. This needs npm's registry.
  *
- * After `--`, a heading chooses one recipe, and `checkout` runs the sources instead of the tarball.
+ * After `--`, a heading chooses one recipe, and `checkout` runs the sources instead of the tarball. `README` follows
+ * the README, which is too slow to share a job with all recipes.
  */
 import { assertEquals } from "@std/assert";
 import { checkout } from "../../../lib/pack/package_files.ts";
@@ -16,6 +17,7 @@ import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { postgresMissing } from "../servers/postgres.ts";
 import { checks as avro } from "./checks/avro.ts";
 import { checks as dedupe } from "./checks/dedupe.ts";
 import { checks as deploy } from "./checks/deploy.ts";
@@ -26,6 +28,7 @@ import { checks as parquet } from "./checks/parquet.ts";
 import { checks as query } from "./checks/query.ts";
 import { checks as telemetry } from "./checks/telemetry.ts";
 import { checks as trial } from "./checks/trial.ts";
+import { followReadme } from "./readme.ts";
 
 const developer = new Shell(checkout);
 const sections = sectionsOf(
@@ -43,7 +46,9 @@ const checks: RecipeChecks = {
   ...telemetry,
   ...trial,
 };
-const chosen = Deno.args.filter((word) => sections.has(word));
+const chosen = Deno.args.filter((word) =>
+  sections.has(word) || word === "README"
+);
 
 Deno.test("each recipe of the manual has a check", () => {
   assertEquals(Object.keys(checks).sort(), [...sections.keys()].sort());
@@ -51,6 +56,19 @@ Deno.test("each recipe of the manual has a check", () => {
 
 const npmMissing = await developer.lacks("npm");
 let installed: Promise<Record<string, string>> | undefined;
+
+if (chosen.includes("README")) {
+  testOrSkip(
+    npmMissing ?? postgresMissing,
+    "each block of the README",
+    () =>
+      inFolder(async (folder) => {
+        const env = await withPrefix();
+        await followReadme(folder, env);
+        installed = Promise.resolve(env);
+      }),
+  );
+}
 
 // Each recipe is a test of its own, so that it has its own time limit.
 for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
@@ -75,8 +93,8 @@ for (const heading of chosen.length > 0 ? chosen : sections.keys()) {
   );
 }
 
-/** Installs the command into a folder that lasts until all tests have ended, and returns the variables that a shell needs for it. */
-async function install(): Promise<Record<string, string>> {
+/** The variables with which npm installs into a folder that lasts until all tests have ended. */
+async function withPrefix(): Promise<Record<string, string>> {
   const prefix = Deno.makeTempDirSync();
   addEventListener(
     "unload",
@@ -85,7 +103,7 @@ async function install(): Promise<Record<string, string>> {
   const [registry, cache] = (await developer.output(
     "npm config get registry; npm config get cache",
   )).split("\n");
-  const env = {
+  return {
     PATH: `${prefix}/bin:${Deno.env.get("PATH")}`,
     NO_COLOR: "1",
     NPM_CONFIG_PREFIX: prefix,
@@ -94,6 +112,11 @@ async function install(): Promise<Record<string, string>> {
     NPM_CONFIG_PREFER_OFFLINE: "true",
     NPM_CONFIG_AUDIT: "false",
   };
+}
+
+/** Installs the command without the README, and returns the variables that a shell needs for it. */
+async function install(): Promise<Record<string, string>> {
+  const env = await withPrefix(), prefix = env.NPM_CONFIG_PREFIX!;
   const installer = new Shell(prefix, env);
   if (Deno.args.includes("checkout")) {
     const { denoDir } = JSON.parse(await developer.output("deno info --json"));

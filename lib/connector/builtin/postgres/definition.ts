@@ -84,7 +84,7 @@ const targetFields = {
   dropped_rules: optional(
     choice("drop", "keep"),
     "With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row.",
-    { unset: "`drop`; `keep` for a table that d4ace07 copied", since: 4 },
+    { unset: "`drop`, in a new mirror", since: 4 },
   ),
 };
 
@@ -126,7 +126,7 @@ const migrationFields = {
   renames: optional(
     choice("follow", "copy"),
     "With `copy`, a renamed table or column is a new one, and the table is copied again.",
-    { unset: "`follow`; `copy` if d4ace07 began the mirror", since: 4 },
+    { unset: "`follow`, in a new mirror", since: 4 },
   ),
   new_columns: optional(
     choice("fill", "copy"),
@@ -136,7 +136,7 @@ const migrationFields = {
   old_partitions: optional(
     choice("remove", "keep"),
     "What a mirror does with the rows of a partition that is dropped or detached.",
-    { unset: "`remove`; `keep` if d4ace07 began the mirror", since: 4 },
+    { unset: "`remove`, in a new mirror", since: 4 },
   ),
 };
 

@@ -1,6 +1,6 @@
 /** The limits of the connector `postgres`. Each comment says what happens at the limit. */
 
-/** Rows of a table from which COPY is used. Fewer are inserted. */
+/** Rows of a table from which a mirror uses COPY. A sink also needs `postgresSinkCopyBytesMin`. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
 /** The data of COPY is sent in pieces of this size, so the server works while the next is encoded. */
 export const postgresCopyPieceBytes = 256 * 1024;

@@ -53,7 +53,8 @@ Deno.test("the manual has each table of connectors and options once, and it is c
     Array.from(named, ([, name]) => name).sort(),
     [...tables.keys()].sort(),
   );
-  const unpadded = (text: string): string => text.replace(/([ -])\1+/g, "$1");
+  const unpadded = (text: string): string =>
+    text.replace(/\s+/g, " ").replace(/-+/g, "-");
   for (const [page, text] of pages) {
     assertEquals(
       unpadded(text),
