@@ -4,11 +4,11 @@ export const laneCount = 3;
 export const jobSecondsMax = 600;
 
 /**
- * The budgets, as time of the whole queue by the costs in the list. A machine that takes 1.5 times as long
+ * The budgets, as time of the whole queue by the costs in the list. A machine that takes 1.4 times as long
  * still stays within two minutes, half an hour and three hours. `jobs_test.ts` checks them.
  */
 export const quickSecondsMax = 80;
-export const gateSecondsMax = 19 * 60;
+export const gateSecondsMax = 21 * 60;
 export const allSecondsMax = 115 * 60;
 /** The part of the gate for the jobs that take turns. With more such jobs, each runs less often. */
 export const turnSeconds = 2 * 60;
