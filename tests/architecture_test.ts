@@ -76,6 +76,8 @@ const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   ["clients/forms/short_forms.ts", /such as \{ kafka:/],
   // Mirrors store and send the types of columns by their names in PostgreSQL.
   ["lib/", /\/postgres_types\.ts"/],
+  // The name of a library.
+  ["lib/pack/command_bundle.ts", /\|postgres\|/],
   // Other uses of a product or a protocol: Deno KV's file, the first bytes of a file, the router's own spans.
   ["lib/metadata/store/", /node:sqlite/],
   ["lib/formats/encoding.ts", /SQLite/],

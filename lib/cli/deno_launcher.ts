@@ -1,6 +1,6 @@
 /**
  * Starts this program again under Deno. npm starts every program with Node.js, but a router needs
- * Deno. This file runs before core-js is loaded.
+ * Deno, and all commands start sooner with it. This file runs without core-js.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -24,10 +24,22 @@ const denoFlags = [
   "--node-modules-dir=manual",
 ];
 
+/**
+ * Without this flag, Deno's code cache lacks each function that is compiled at its first call. A server
+ * does not get it, because it takes about 10 MiB.
+ */
+function cacheFlags(command: string | undefined): readonly string[] {
+  const isServer = command === "serve" || command === "sidecar";
+  return isServer ? [] : ["--v8-flags=--no-lazy"];
+}
+
 /** Runs the command line of this process under Deno. Resolves with the exit code. */
-export async function runInDeno(): Promise<number> {
-  const [, program, ...words] = process.argv;
-  const args = ["run", ...denoFlags, realpathSync(program!), ...words];
+export async function runInDeno(
+  program: string = process.argv[1]!,
+): Promise<number> {
+  const words = process.argv.slice(2);
+  const flags = [...denoFlags, ...cacheFlags(words[0])];
+  const args = ["run", ...flags, realpathSync(program), ...words];
   const packaged = packagedDeno();
   // Since version 22.15, Node.js can give its process to another program.
   if (packaged && !isWindows) {

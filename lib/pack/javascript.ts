@@ -6,11 +6,10 @@ import { existsSync } from "node:fs";
 import { posix, relative, resolve, sep } from "node:path";
 import ts from "typescript";
 import manifest from "../../deno.json" with { type: "json" };
-import { commands } from "../../clients/ctl/commands.ts";
 import { checkout, program } from "./package_files.ts";
 
 /** npm does not have the JSR packages, so their stand-ins are compiled in. */
-const standIns = new Map([
+export const standIns: ReadonlyMap<string, string> = new Map([
   ["@std/cli", "lib/offline/std_cli/parse_args.ts"],
   ["@std/log", "lib/offline/std_log/mod.ts"],
 ]);
@@ -63,7 +62,6 @@ const options: ts.CompilerOptions = {
 export function compile(modules: readonly string[]): Map<string, string> {
   const files = new Map([
     ["manifest.js", `export default ${JSON.stringify(manifest)};\n`],
-    ["conveyor.js", launcher()],
     ["no_builtins.js", ""],
     ["node_builtins.js", importsOf(builtins)],
     ["node_json.js", importsOf(exactJson)],
@@ -84,24 +82,6 @@ export function compile(modules: readonly string[]): Map<string, string> {
     );
   }
   return files;
-}
-
-/**
- * The file that npm starts. It passes a command that needs Deno on at once, because the program would
- * first load core-js, which takes 0.3 s. Without the packaged Deno, the program still prints its help.
- */
-function launcher(): string {
-  const names = commands.filter(({ needsDeno }) => needsDeno).map(({ name }) =>
-    name
-  );
-  return `#!/usr/bin/env node
-const forDeno = ${JSON.stringify(["serve", "sidecar", ...names])};
-if (!globalThis.Deno && forDeno.includes(process.argv[2])) {
-  const { packagedDeno, runInDeno } = await import("./lib/cli/deno_launcher.js");
-  if (packagedDeno()) process.exit(await runInDeno());
-}
-await import("./${program.replace(/\.ts$/, ".js")}");
-`;
 }
 
 function importsOf(parts: readonly string[]): string {

@@ -5,6 +5,7 @@
 import { rmSync } from "node:fs";
 import { resolve } from "node:path";
 import packageJson from "../../package.json" with { type: "json" };
+import { writeCommand } from "./command_bundle.ts";
 import { compile } from "./javascript.ts";
 import {
   checkout,
@@ -15,7 +16,7 @@ import {
 } from "./package_files.ts";
 import { runStaged } from "./run_staged.ts";
 
-function writeDist(folder: string): void {
+async function writeDist(folder: string): Promise<void> {
   const dist = resolve(folder, "dist");
   rmSync(dist, { recursive: true, force: true });
   const { modules = [], others = [] } = Object.groupBy(
@@ -26,14 +27,15 @@ function writeDist(folder: string): void {
     writeFile(resolve(dist, path), text);
   }
   copyFiles(others, dist);
+  await writeCommand(dist);
 }
 
 const [first = "."] = Deno.args;
-if (first === "--prepare") writeDist(checkout);
+if (first === "--prepare") await writeDist(checkout);
 else {
   Deno.mkdirSync(first, { recursive: true });
-  await runStaged((stage) => {
-    writeDist(stage);
+  await runStaged(async (stage) => {
+    await writeDist(stage);
     copyFiles(["README.md", "LICENSE", ...filesAt("docs")], stage);
     const built = {
       ...packageJson,

@@ -27,12 +27,14 @@ export function readSource(path: string): string {
   return Deno.readTextFileSync(resolve(checkout, path));
 }
 
+/** Finds the relative path in the URL of a module. */
+export const moduleUrl = /new URL\(\s*"(\.[^"]+\.ts)"/g;
+
 /** The modules that Deno does not find by itself: entries of Workers, and drivers. */
 export function lateModules(): string[] {
-  const url = /new URL\(\s*"(\.[^"]+\.ts)"/g;
   return sourceFiles().flatMap((path) =>
     Array.from(
-      readSource(path).matchAll(url),
+      readSource(path).matchAll(moduleUrl),
       ([, to]) => posix.join(path, "..", to!),
     )
   );

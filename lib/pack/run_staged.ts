@@ -3,11 +3,11 @@
  * The tool's exit code becomes that of this process.
  */
 export async function runStaged(
-  prepare: (stage: string) => readonly string[],
+  prepare: (stage: string) => readonly string[] | Promise<readonly string[]>,
 ): Promise<void> {
   const stage = await Deno.makeTempDir({ prefix: "conveyor-" });
   try {
-    const [tool, ...args] = prepare(stage);
+    const [tool, ...args] = await prepare(stage);
     Deno.exitCode =
       (await new Deno.Command(tool!, { args }).spawn().status).code;
   } finally {

@@ -3,12 +3,23 @@
  * HOME. With the argument `git`, it is installed from the last commit instead. These tests need
  * npm's registry.
  */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertStringIncludes,
+  fail,
+} from "@std/assert";
+import { builtins } from "../../lib/connector/builtin/connectors.ts";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
+import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import {
+  postgresMissing,
+  PostgresServer,
+} from "../connectors/servers/postgres.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -18,6 +29,7 @@ import { until } from "../fixtures/time/until.ts";
 
 const developer = new Shell(checkout);
 const conveyor = "node_modules/.bin/conveyor";
+const dist = "node_modules/@conveyor/grpc/dist";
 
 testOrSkip(
   await developer.lacks("npm"),
@@ -30,6 +42,17 @@ testOrSkip(
         node24: await nodeOf(24),
         deno: "deno run -A --unstable-kv --unstable-worker-options",
       };
+      await t.step({
+        name: "one install mirrors MySQL",
+        ignore: !!(mysqlMissing("mysql") ?? postgresMissing),
+        fn: () => mirrorMySql(user, runtimes.node20),
+      });
+      await t.step(
+        "the bundle has all drivers, and readable stack traces",
+        () => useBundle(user),
+      );
+      await t.step("a bad cache does not change a run", () =>
+        spoilCache(user, runtimes.node20));
       await t.step("a program compiles with its types", async () => {
         await user.output(
           `cp ${checkout}/tests/fixtures/{services/packaged_flow,net/destroyed_session}.ts .
@@ -39,7 +62,8 @@ testOrSkip(
       for (const [name, runtime] of Object.entries(runtimes)) {
         await t.step(
           `records flow under ${name}`,
-          () => flow(user, name, runtime),
+          () =>
+            flow(user, name, runtime),
         );
       }
       await t.step("a router hosts connectors and functions", () =>
@@ -78,6 +102,13 @@ testOrSkip(
         );
         assertStringIncludes(stderr, "Cannot create a router under Node.js");
       });
+      await t.step(
+        "without its Deno, the command uses that of the PATH",
+        async () => {
+          await user.output("rm -r node_modules/deno");
+          await copyRows(user, `${runtimes.node20} ${conveyor}`);
+        },
+      );
     }),
 );
 
@@ -114,8 +145,86 @@ function serve(user: Shell, runtime: string): Promise<Job> {
   return user.start(`${runtime} ${conveyor} serve`, "The router is ready");
 }
 
+async function mirrorMySql(user: Shell, node: string): Promise<void> {
+  await using source = await MySqlServer.start("mysql");
+  await using target = await PostgresServer.start();
+  await source.query(
+    "create table orders (id int primary key, total decimal(8, 2))",
+    "insert into orders values (1, 9.99)",
+  );
+  await using router = await serve(
+    user,
+    `env MYSQL_URL='${source.url}' TARGET_URL='${target.url}' CONVEYOR_DATA_DIR=mirror ${node}`,
+  );
+  const [mirror] = blocksOf("docs/connectors/mysql.md", "yaml");
+  await user.output(
+    `${node} ${conveyor} apply -f <(cat <<'END'\n${mirror}END\n)`,
+  );
+  const hasSum = (wanted: string) =>
+    until(() =>
+      target.sql`select sum(total) from shop.orders`
+        .then(([row]) => row!.sum === wanted, () => false)
+    );
+  await hasSum("9.99");
+  await source.query("insert into orders values (2, 11.99)");
+  await hasSum("21.98");
+  assertEquals((await router.end("SIGTERM")).code, 0);
+}
+
+async function useBundle(user: Shell): Promise<void> {
+  const names = builtins.map(({ name }) => name);
+  const stack = await user.output(`cat > drivers.js <<'END'
+    const lib = "./${dist}/command/lib";
+    for (const name of ${JSON.stringify(names)}) {
+      const all = await import(lib + "/connector/builtin/" + name + "/definition.js");
+      const { source, sink, lookup } = Object.values(all).find((each) => each.name === name);
+      for (const spec of [source, sink, lookup]) {
+        for (const load of ["load", "loadMirror", "loadMove"]) await spec?.[load]?.();
+      }
+    }
+    const { validatorOf } = await import(lib + "/formats/json_schema/validator.js");
+    try { validatorOf() } catch (error) { console.log(error.stack) }
+END
+    deno run -A --node-modules-dir=manual drivers.js`);
+  const [, url, line] = /at validatorOf \((.*):(\d+):/.exec(stack) ??
+    fail(stack);
+  assertEquals(
+    Deno.readTextFileSync(new URL(url!)).split("\n")[+line! - 1],
+    "  const validate = compiled(schema);",
+  );
+}
+
+/** The query of SQLite has a thread of its own. */
+async function copyRows(user: Shell, command: string): Promise<void> {
+  assertEquals(
+    await user.output(`touch empty.db; ${command} once - <<'END'
+id: rows
+stages:
+  - { id: in, connector: { sqlite: { path: empty.db, query: select 7 as id } } }
+  - { id: out, connector: stdout }
+edges: [in -> out]
+END`),
+    '{"id":7}\n',
+  );
+}
+
+async function spoilCache(user: Shell, node: string): Promise<void> {
+  const withCache = (folder: string) =>
+    copyRows(user, `DENO_DIR=${folder} ${node} ${conveyor}`);
+  await withCache("$PWD/cache");
+  assertMatch(
+    await user.output(
+      "for file in $(find cache -type f); do seq 9999 > $file; echo $file; done",
+    ),
+    /code_cache/,
+  );
+  await withCache("$PWD/cache");
+  await withCache("/dev/null/cache");
+}
+
 async function flow(user: Shell, name: string, runtime: string): Promise<void> {
-  const ctl = `${runtime} ${conveyor}`;
+  // The launcher runs this module if the package has no Deno.
+  const ctl = `${runtime} ${dist}/clients/ctl/conveyor.js`;
   await using router = await serve(user, runtime);
   await user.output(`${ctl} apply -f - <<END
 id: ${name}
