@@ -92,6 +92,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "0",
   }],
 }, {
+  name: "kafka leaves a repeated older message as the last of its key",
+  job: "lib/connector/builtin/kafka/sink",
+  filter: "newest message",
+  edits: [{
+    file: "lib/connector/builtin/kafka/doubts.ts",
+    from: "if (isPreceded) this",
+    to: "if (false) this",
+  }],
+}, {
   name: "kafka mirror drops the later records of one position",
   job: "lib/connector/builtin/kafka/mirror/sink",
   filter: "a function has made",

@@ -62,6 +62,7 @@ export function backlogsOf(
       topic.id,
       all,
       (i) => fingerprint(batch, messages, i),
+      messages.keyHashes,
     );
     for (const [doubt, own] of found) {
       chunksOf(doubt.partition).push({

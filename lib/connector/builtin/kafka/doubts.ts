@@ -16,6 +16,7 @@ export interface Doubt {
   readonly firstSequence: number;
   /** The `fingerprint` of each message. */
   readonly prints: readonly string[];
+  readonly keyHashes: readonly number[];
   /** The later writes that have sent the chunk. */
   retries: number;
 }
@@ -43,19 +44,30 @@ export class Doubts {
     this.#open.delete(doubt);
   }
 
-  /** Finds the records of each chunk among these records of a topic. Forgets a chunk that the stage has divided. */
+  /**
+   * Finds the records of each chunk among these records of a topic. Forgets a chunk that the stage has divided, or
+   * that must follow a repeat of an older record with one of its keys: the broker would drop the chunk.
+   */
   find(
     topicId: string,
     records: readonly number[],
     printOf: (i: number) => string,
+    keyHashes: readonly (number | undefined)[],
   ): Map<Doubt, number[]> {
     const unused = Map.groupBy(records, (i) => printOf(i));
+    const byKey = Map.groupBy(records, (i) => keyHashes[i]);
     const found = new Map<Doubt, number[]>(), nowMs = systemClock.monotonicMs();
     for (const [doubt, expiresMs] of this.#open) {
       const own = doubt.topicId === topicId
         ? doubt.prints.flatMap((print) => unused.get(print)?.shift() ?? [])
         : [];
-      if (own.length === doubt.prints.length) found.set(doubt, own);
+      const members = new Set(own);
+      const isPreceded = doubt.topicId === topicId &&
+        doubt.keyHashes.some((hash) =>
+          byKey.has(hash) && !members.has(byKey.get(hash)![0]!)
+        );
+      if (isPreceded) this.#open.delete(doubt);
+      else if (own.length === doubt.prints.length) found.set(doubt, own);
       else if (own.length > 0 || nowMs > expiresMs) this.#open.delete(doubt);
     }
     return found;

@@ -149,6 +149,7 @@ export class IdempotentProducer {
         identity,
         firstSequence,
         prints,
+        keyHashes: records.flatMap((i) => messages.keyHashes[i] ?? []),
         retries: 0,
       });
     }

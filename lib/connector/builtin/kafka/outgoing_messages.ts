@@ -37,6 +37,8 @@ export class OutgoingMessages {
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   readonly timesMs: number[] = [];
+  /** Undefined for a message without a key. */
+  readonly keyHashes: (number | undefined)[] = [];
   readonly #batch: BatchView;
   readonly #options: SinkOptions;
   readonly #nowMs: number;
@@ -75,6 +77,7 @@ export class OutgoingMessages {
       : keyless === "spread"
       ? topic.nextPartition()
       : batch.id(i).partition;
+    this.keyHashes[i] = keySize > 0 ? hash : undefined;
     this.#record = i;
     this.#headerCount = 0;
     batch.eachEntry(i, this.#noteEntry);

@@ -5,6 +5,7 @@ import { kafkaSink } from "../../../../../lib/connector/builtin/kafka/definition
 import { driver } from "../../../../../lib/connector/builtin/kafka/sink.ts";
 import { rejection } from "../../../../fixtures/assertions/rejection.ts";
 import {
+  bytesOf,
   openSink,
   optionsOf,
 } from "../../../../fixtures/drivers/direct_stage.ts";
@@ -179,4 +180,32 @@ Deno.test("kafka sink reports a lost answer only if a leader can still store the
     await until(() => !isLost || hasLost);
     assertEquals(hasLost, isLost, `outage ${n}`);
   }));
+});
+
+Deno.test("kafka sink keeps the newest message of a key last when a repeat begins before a timed-out write", async () => {
+  const [older, newer] = ["older", "newer"].map((text, n) => ({
+    id: {
+      sourceId: "test",
+      partition: 0,
+      sequenceNumber: BigInt(n),
+      idempotencyKey: bytesOf(text),
+    },
+    key: bytesOf("k"),
+    payload: bytesOf(text),
+  }));
+  const repeats = [
+    [[[newer!]], ["older", "newer"]],
+    [[[older!, newer!]], ["older", "newer", "older", "newer"]],
+    [[[older!], [newer!]], ["older", "newer", "older", "newer"]],
+  ] as const;
+  for (const [batches, values] of repeats) {
+    await using cluster = new MockKafka();
+    const [log] = cluster.create("t");
+    await using sink = await sinkOn(cluster);
+    await sink.write([older!]);
+    cluster.failNext("Produce", { errorAfter: "REQUEST_TIMED_OUT" });
+    await rejection(sink.write([newer!], 400), Unavailable);
+    for (const batch of batches) await sink.write(batch);
+    assertEquals(log.values, [...values]);
+  }
 });
