@@ -1,5 +1,6 @@
 /** A blocked pipeline keeps no statement and no shutdown of PostgreSQL waiting, and loses nothing. */
 import { assert, assertEquals } from "@std/assert";
+import { isAwaited } from "../../../lib/connector/builtin/postgres/query/watch.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
@@ -71,6 +72,28 @@ for (const mode of ["fast", "smart"] as const) {
 }
 
 if (isLong) {
+  testOrSkip(
+    postgresMissing,
+    "a commit with NOTIFY ends no held query",
+    async () => {
+      await using server = await PostgresServer.start({ version });
+      await server.restart(
+        "synchronous_commit=local",
+        "synchronous_standby_names=nobody",
+      );
+      const { sql, url } = server;
+      const committed = sql.unsafe(
+        "set local synchronous_commit = on; create table t (); notify news",
+      ).execute();
+      const held = "from pg_stat_activity where wait_event = 'SyncRep'";
+      await until(async () => (await sql.unsafe(`select ${held}`)).length > 0);
+      const awaited = await isAwaited({ url, tls: undefined }, "0");
+      await sql.unsafe(`select pg_cancel_backend(pid) ${held}`);
+      await committed;
+      assertEquals(awaited, false);
+    },
+  );
+
   testOrSkip(
     postgresMissing,
     "behind a balancer that has dropped the server, only a blocked source leaves",

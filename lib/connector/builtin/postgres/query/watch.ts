@@ -9,7 +9,7 @@ import type { ResultStream } from "./result_stream.ts";
 /**
  * True if another session waits for the server's process `pid`. A process that waits for its client handles no
  * signal. So it also stops the replay of a standby, and each statement that drops or moves a database or a tablespace.
- * Without further rights, only the lock of a database shows that of another role.
+ * Without further rights, only the lock of a database shows that of another role. Each NOTIFY locks "database 0".
  */
 export function isAwaited(
   options: ServerOptions,
@@ -19,6 +19,7 @@ export function isAwaited(
     options,
     `select from pg_locks where not granted and ${pid} = any(pg_blocking_pids(pid))
       or granted and classid = 'pg_database'::regclass and locktype = 'object' and mode = 'AccessExclusiveLock'
+        and objid <> 0
     union all
     select from pg_stat_activity where wait_event = 'ProcSignalBarrier'
     union all
