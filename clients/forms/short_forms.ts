@@ -36,6 +36,11 @@ export function fieldsOf(
         const rule = "is a function. Call it, and give its iterable to runOnce";
         return faults.addDescription(`${path}.source`, rule);
       }
+      if (isGeneratorFunction(form.sink)) {
+        const rule =
+          "is a generator function, whose body would never run. Give runOnce a callback that takes one record";
+        return faults.addDescription(`${path}.sink`, rule);
+      }
       const stage = withList(withList(form, "replaces_by"), "replacesBy");
       const { lookup, ...rest } = stage;
       return typeof lookup === "string"
@@ -61,7 +66,13 @@ export function ownField(stage: unknown): keyof typeof notStored | undefined {
     (Symbol.iterator in source || Symbol.asyncIterator in source);
   if (isIterable) return "source";
   if (typeof stage.function === "function") return "function";
-  return typeof stage.sink === "function" ? "sink" : undefined;
+  const { sink } = stage;
+  const isCallback = typeof sink === "function" && !isGeneratorFunction(sink);
+  return isCallback ? "sink" : undefined;
+}
+
+function isGeneratorFunction(value: unknown): boolean {
+  return Object.prototype.toString.call(value).endsWith("GeneratorFunction]");
 }
 
 const kit = 'of "@conveyor/grpc/connector"';

@@ -168,6 +168,27 @@ Deno.test("a callback that always throws stops the run with its message", async 
   assert(error!.includes("the API is down"), error);
 });
 
+Deno.test("a generator function is refused as a sink, because a call would not run its body", async () => {
+  for (const sink of [function* () {}, async function* () {}]) {
+    await assertRejects(
+      () => run([{ source: [1] }, { sink }]),
+      ConveyorError,
+      "stages[1].sink is a generator function",
+    );
+  }
+});
+
+Deno.test("a closure chooses the digits of a long decimal with JSON.rawJSON", async () => {
+  const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+  const texts: string[] = [];
+  await run([
+    { source: [{ p: rawJSON("19.989999999999998437") }] },
+    { function: ({ json }) => ({ json: { p: rawJSON(json.p.toFixed(2)) } }) },
+    { sink: ({ text }) => texts.push(text) },
+  ]);
+  assertEquals(texts, ['{"p":19.99}']);
+});
+
 Deno.test("each run on a data directory sends all items, with new idempotency keys", () =>
   inFolder(async (dataDir) => {
     const keys = new Set<string>();

@@ -203,4 +203,14 @@ export const connectorMutants: readonly Mutant[] = [{
     from: "replaces ? [this.#round] : []",
     to: "[]",
   }],
+}, {
+  name:
+    "runOnce counts a record as written that a generator function never saw",
+  job: "integration/own_stages",
+  filter: "a generator function",
+  edits: [{
+    file: "clients/forms/short_forms.ts",
+    from: " && !isGeneratorFunction(sink)",
+    to: "",
+  }],
 }];
