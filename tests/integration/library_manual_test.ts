@@ -29,13 +29,12 @@ Deno.test("a million objects pass a closure into SQLite in 350 MiB", () =>
       load!.replace("1_000_000", "1").replace("shop", "a"),
     );
     const peak = "console.log(process.resourceUsage().maxRSS / 1024);";
-    const [written, mib] = (await outputOf(folder, load + peak)).split("\n");
+    const mib = await outputOf(folder, load + peak);
     const database = new DatabaseSync(`${folder}/shop.db`);
     const sums = database.prepare(
       "select count(distinct id) as ids, sum(total) as total, sum(tax) as tax from orders",
     ).get();
     database.close();
-    assertEquals(written, "1000000");
     assertEquals({ ...sums }, { ids: 1e6, total: 49_500_000, tax: 2e6 });
     assertLessOrEqual(Number(mib), 350);
   }));
