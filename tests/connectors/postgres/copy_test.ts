@@ -78,15 +78,14 @@ async function steps(t: Deno.TestContext, version?: 18): Promise<void> {
   });
 
   await t.step("apply refuses what cannot be copied", async () => {
-    await trial(
+    await using _schema = await trial(
       `create table loose (n int); alter table loose replica identity full;
       create table users (id int primary key, password text)`,
     );
-    const refusal = async (given: object) =>
-      (await rejection(
-        new CopyTrial(server, given).check(),
-        Code.FailedPrecondition,
-      )).message;
+    const refusal = async (given: object) => {
+      await using copy = new CopyTrial(server, given);
+      return (await rejection(copy.check(), Code.FailedPrecondition)).message;
+    };
     assertStringIncludes(
       await refusal({ tables: ["loose"] }),
       "Add a primary key",
