@@ -95,6 +95,7 @@ const dedupe = {
 const hosts = { function: { hosts: ["a"], concurrency: 2, rate: 1 } };
 const laterFields: Readonly<Record<string, object>> = {
   "Stage.routers": { routers: [1] },
+  "Stage.replacesBy": { replacesBy: ["key"] },
   "Stage.ownKeys": { ownKeys: true },
   "Stage.dedupe": dedupe,
   "DedupeConfig.key": dedupe,
