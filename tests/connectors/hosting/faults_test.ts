@@ -4,6 +4,7 @@ import { globSync } from "node:fs";
 import config from "../../../deno.json" with { type: "json" };
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { runServer } from "../../fixtures/process/server_process.ts";
 import {
   HostedRouter,
   onLoopback,
@@ -91,7 +92,7 @@ Deno.test("a connector that crashes or blocks shows in the status, restarts with
     );
   }));
 
-Deno.test("a router fetches the library of a connector only when a pipeline names it", () =>
+Deno.test("the command fetches the library of a connector only when it uses that connector", () =>
   inFolder(async (cache) => {
     const libraries = (): string[] =>
       globSync(`${cache}/npm/*/{*,@*/*}/[0-9]*`).map((path) =>
@@ -100,21 +101,23 @@ Deno.test("a router fetches the library of a connector only when a pipeline name
         .filter((name) =>
           /kafka|postgres|^pg|jetstream|redis|aws4|vega/.test(name)
         );
-    // The environment can have a proxy or a registry of its own.
-    await using router = await HostedRouter.start({
-      env: { ...Deno.env.toObject(), DENO_DIR: cache },
-    });
-    await router.apply(ticks("count: 1"));
-    await until(() => router.logged.length === 1);
+    const conveyor = (...args: string[]) =>
+      runServer(args, {
+        script: "clients/ctl/conveyor.ts",
+        // The environment can have a proxy or a registry of its own.
+        env: { ...Deno.env.toObject(), DENO_DIR: cache },
+      });
+    await Deno.writeTextFile(`${cache}/ticks.yaml`, ticks("count: 1"));
+    assertEquals((await conveyor("once", `${cache}/ticks.yaml`)).code, 0);
     assertEquals(libraries(), []);
     const [port] = freePorts(1);
-    const postgres =
-      `{ postgres: { url: "postgres://127.0.0.1:${port}/a", table: a } }`;
-    assertStringIncludes(
-      await router.apply(ticks("").replace("log", postgres)),
-      'Stage "out": not checked',
+    const refused = await conveyor(
+      "peek",
+      `postgres://127.0.0.1:${port}/a`,
+      "--table",
+      "a",
     );
-    await until(() => libraries().length > 0);
+    assertStringIncludes(refused.stderr, "Connection refused");
     assertEquals(libraries(), ["postgres"]);
   }));
 
