@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "cf251e48d3b53ff9002981a29a7aa5713a12f520639cd3e8abc20f7f195ebe70";
+  "d538440a48435853bae0c5a9705f031641d4f4149fb885f310f9919ecf450559";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

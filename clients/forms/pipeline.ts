@@ -157,7 +157,7 @@ export type PipelineStage = {
   own_keys?: boolean | undefined;
   /** Node ids of the routers that run its connector or function. Empty: all routers, or for a stage with local files the routers that have them. */
   routers?: ReadonlyArray<number | `\${${string}}`> | undefined;
-  /** The parts by which its target replaces an earlier record, such as "json.id", or "nothing" if it only appends or reads. Files can write one part without a list. Empty: what the connector knows, or the key. */
+  /** The record parts that identify a row at the target, such as "json.id". Use "nothing" if the stage only appends or reads. Files can write one part without a list. Empty: the connector's choice, or the record's key. */
   replaces_by?: ReadonlyArray<string> | string | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;

@@ -110,7 +110,7 @@ interface SinkFacts {
   /** What harm an old record can do there. The text follows the name of the stage. */
   readonly overwrites?: string | undefined;
   /**
-   * The parts by which a record replaces an earlier one there, such as `json.id`. None if a late write does no harm,
+   * The target key: the record parts that identify a row, such as `json.id`. Empty if a late write does no harm,
    * because the target appends or refuses it. Undefined if that is unknown, or only the server can say it.
    */
   readonly replacesBy?: readonly string[] | undefined;

@@ -2,7 +2,7 @@
 
 export interface TargetKeys {
   /**
-   * Says by which parts, such as `json.id`, a record replaces an earlier one. None if a late write does no harm, and
+   * Sets the target key, such as `json.id`. It is empty if a late write does no harm, and
    * undefined if that is unknown. A sink with several targets names each. It calls this with each write, so that a
    * failed save is repeated. Never rejects.
    */

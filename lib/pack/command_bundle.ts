@@ -124,8 +124,8 @@ const ownModules: Plugin = {
 };
 
 /**
- * An `import` of a `node:` module loads all parts that it has. So each importer gets a module of its own,
- * of which only the names that it uses are left.
+ * An `import` of a `node:` module loads all parts that it has. So each importer gets its own module,
+ * with only the names that the importer uses.
  */
 const builtins: Plugin = {
   name: "builtins",

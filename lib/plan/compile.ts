@@ -62,7 +62,7 @@ export function runnable({ running }: Plan): PipelineResult {
   return { kind: "valid", pipeline };
 }
 
-/** A target of which nothing is known may replace a record by the next one with its key. */
+/** For an unknown target, the router assumes that the record's key identifies a row. */
 const guessedKey: TargetKey = { parts: ["key"], from: "guess" };
 
 /** A mirror orders its rows by their versions, and consumers that pull drop repeats. */

@@ -192,9 +192,9 @@ export interface Stage {
    */
   routers?: number[] | undefined;
   /**
-   * The parts by which its target replaces an earlier record, such as
-   * "json.id", or "nothing" if it only appends or reads. Files can write one
-   * part without a list. Empty: what the connector knows, or the key.
+   * The record parts that identify a row at the target, such as "json.id". Use
+   * "nothing" if the stage only appends or reads. Files can write one part
+   * without a list. Empty: the connector's choice, or the record's key.
    */
   replacesBy?: string[] | undefined;
   /**

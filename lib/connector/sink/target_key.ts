@@ -1,4 +1,4 @@
-/** Lets a sink say what only its server knows: by which parts of a record the target replaces an earlier one. */
+/** Stores the target key that a sink has learned from its server. */
 import type { Log } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import type { StageMemory } from "../contract.ts";

@@ -1,4 +1,4 @@
-/** Finds out by which parts of a record a table replaces a row by a later one. */
+/** Finds the target key of a table: the record parts that identify a row. */
 import { isOutage } from "../../sink/unknown_fault.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import type { ClickHouse } from "./server.ts";
@@ -20,7 +20,7 @@ interface Engine {
   readonly hasViews: number;
 }
 
-/** The columns by which rows are replaced. Undefined if that is unknown. */
+/** The columns that identify a row. Undefined if the key is unknown. */
 type Key = readonly string[] | undefined;
 
 /** None if a late insert replaces nothing. Undefined if the server does not show that. */

@@ -215,7 +215,7 @@ export class TopicClient {
   }
 
   /**
-   * Asks all brokers, because one that is cut off from its controller has old facts, and can take itself for
+   * Asks all brokers. A broker without a link to its controller has old metadata, and can still act as
    * a leader. The first broker whose facts are `isNewer` gets the next requests. False if there is none.
    */
   async preferNewer(

@@ -51,7 +51,7 @@ export interface WatchedStage {
 export interface Suspicion {
   /** The keys of this many first records of each stage are suspects. */
   readonly firstRecords: number;
-  /** True if such a record can be newer than the one that was in flight, as the row of a query can. */
+  /** True if the source sends only the latest record of a key, as a query does. It can be newer than the late write. */
   readonly mayBeNewer?: boolean;
 }
 
