@@ -36,7 +36,7 @@ void (() => [
   import("../../lib/connector/builtin/postgres/cutover/move.ts"),
   import("../../lib/connector/builtin/postgres/lookup.ts"),
   import("../../lib/connector/builtin/postgres/mirror/sink.ts"),
-  import("../../lib/connector/builtin/postgres/sink_driver.ts"),
+  import("../../lib/connector/builtin/postgres/sink.ts"),
   import("../../lib/connector/builtin/postgres/source.ts"),
   import("../../lib/connector/builtin/redis/sink.ts"),
   import("../../lib/connector/builtin/redis/source.ts"),

@@ -13,7 +13,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres lets a setting of the server round floats",
   job: "connectors/postgres/server_settings",
   edits: [{
-    file: "lib/connector/builtin/postgres/source_settings.ts",
+    file: "lib/connector/builtin/postgres/changes/settings.ts",
     from: 'extra_float_digits: "3",',
     to: "",
   }],

@@ -11,7 +11,7 @@ import {
 } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver as lookupDriver } from "../../../lib/connector/builtin/postgres/lookup.ts";
 import { readTarget } from "../../../lib/connector/builtin/postgres/mirror/target_table.ts";
-import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink.ts";
+import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   type DirectSink,

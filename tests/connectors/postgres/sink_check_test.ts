@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver as mirror } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
+import { driver } from "../../../lib/connector/builtin/postgres/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

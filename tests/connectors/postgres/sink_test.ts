@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { postgresNewRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/sink.ts";
+import { driver } from "../../../lib/connector/builtin/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

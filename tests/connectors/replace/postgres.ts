@@ -1,5 +1,5 @@
 /** PostgreSQL behind the interface of `databases.ts`, and the list of both databases. */
-import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink_driver.ts";
+import { driver as postgresDriver } from "../../../lib/connector/builtin/postgres/sink.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import {
   postgresMissing,

@@ -237,7 +237,7 @@ export type ServerOptions =
 
 export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
-  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options) => {

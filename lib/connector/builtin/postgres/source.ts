@@ -26,8 +26,8 @@ import type { LagMeter } from "../../lag.ts";
 import { whileHeld } from "../../source/held.ts";
 import { checkQuery } from "../../sql/query/check.ts";
 import { QueryReader } from "../../sql/query/reader.ts";
-import { ChangeRecords } from "./change_records.ts";
-import { changeType } from "./change_type.ts";
+import { ChangeRecords } from "./changes/change_records.ts";
+import { changeType } from "./changes/change_type.ts";
 import { forkGap, stateAtStart } from "./copy/copy_start.ts";
 import type { CopyState } from "./copy/copy_state.ts";
 import { MirrorRead, type Stream } from "./copy/mirror_read.ts";
@@ -37,7 +37,7 @@ import {
   leftSlotWarning,
   lostSlotGap,
   originOf,
-} from "./cursor_gap.ts";
+} from "./changes/cursor_gap.ts";
 import {
   connect,
   disconnect,
@@ -47,8 +47,8 @@ import {
   withDatabase,
 } from "./database.ts";
 import { hasQuery, slotOf, type SourceOptions } from "./definition.ts";
-import { awaitKept, publishNewTables } from "./kept_changes.ts";
-import { slotLag } from "./lag.ts";
+import { awaitKept, publishNewTables } from "./changes/kept_changes.ts";
+import { slotLag } from "./changes/lag.ts";
 import {
   postgresSilenceMs,
   postgresStatementTimeoutMs,
@@ -62,23 +62,28 @@ import {
   type Position,
   positionAt,
   positionOf,
-} from "./position.ts";
-import { PublicationKeeper } from "./publication_keeper.ts";
+} from "./changes/position.ts";
+import { PublicationKeeper } from "./changes/publication_keeper.ts";
 import { postgresDialect } from "./query/session.ts";
 import {
   identify,
   publicationSkipped,
   skippedGap,
   startCommand,
-} from "./replication.ts";
-import { dropLostSlot, hasSlot, prepareSlot, removeSlot } from "./slot.ts";
-import { checkSource, mirroredTables } from "./source_check.ts";
+} from "./wire/replication.ts";
+import {
+  dropLostSlot,
+  hasSlot,
+  prepareSlot,
+  removeSlot,
+} from "./changes/slot.ts";
+import { checkSource, mirroredTables } from "./changes/check.ts";
 import {
   mirrorText,
   replication,
   replicationDefaults,
-} from "./source_settings.ts";
-import { WalStream } from "./wal_stream.ts";
+} from "./changes/settings.ts";
+import { WalStream } from "./wire/wal_stream.ts";
 
 export const driver: SourceDriver<SourceOptions> = {
   check: async (options, stage) => {

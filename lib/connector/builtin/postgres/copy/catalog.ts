@@ -30,7 +30,7 @@ import {
   postgresLockTimeoutMs,
   postgresTablesCheckShare,
 } from "../limits.ts";
-import { mirrorText } from "../source_settings.ts";
+import { mirrorText } from "../changes/settings.ts";
 import { type TableRules, tableRules } from "./catalog_rules.ts";
 import {
   type CatalogColumn,

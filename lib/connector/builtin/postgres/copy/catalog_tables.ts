@@ -8,7 +8,7 @@ import { matcherOf } from "../../../names/table_patterns.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { postgresFillCharsMax } from "../limits.ts";
-import { needsKey } from "../source_tables.ts";
+import { needsKey } from "../changes/source_tables.ts";
 import { sumOf } from "./layouts.ts";
 import type { TreeNode } from "./partitioning.ts";
 import type {

@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import type { Key } from "../../../../mirror/copy/progress.ts";
-import { type Column, notSent, sqlNull, type Tuple } from "../pgoutput.ts";
+import { type Column, notSent, sqlNull, type Tuple } from "../wire/pgoutput.ts";
 
 /** The rows of an answer. Each has its number of values, and then each value with its length. */
 export interface Rows {

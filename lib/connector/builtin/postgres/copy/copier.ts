@@ -19,7 +19,7 @@ import type { Wait } from "../../../../mirror/copy/reporter.ts";
 import { chunkRetryMs, copyLateMs } from "../../../../mirror/limits.ts";
 import { lockTimeout, type Sql } from "../database.ts";
 import { postgresWriterPollMs } from "../limits.ts";
-import { notSent, type Tuple } from "../pgoutput.ts";
+import { notSent, type Tuple } from "../wire/pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import { Chunk, isSameKey, keyOf } from "./chunk.ts";
 import type { ChunkReader } from "./chunk_reader.ts";

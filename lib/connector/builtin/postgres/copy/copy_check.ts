@@ -4,7 +4,7 @@ import { checkExclusions } from "../../../../mirror/copy/operator.ts";
 import type { StageMemory } from "../../../contract.ts";
 import { misfit, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import type { PublicationPlan } from "../publication.ts";
+import type { PublicationPlan } from "../changes/publication.ts";
 import {
   catalogTables,
   keyObstacle,

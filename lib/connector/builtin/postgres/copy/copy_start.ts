@@ -11,9 +11,9 @@ import {
 } from "../../../../mirror/copy/progress.ts";
 import type { ReadGap, StageContext } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
-import type { ServerIdentity } from "../cursor_gap.ts";
+import type { ServerIdentity } from "../changes/cursor_gap.ts";
 import type { Sql } from "../database.ts";
-import { lsnOf } from "../position.ts";
+import { lsnOf } from "../changes/position.ts";
 import { type CopyState, stateOf } from "./copy_state.ts";
 
 export interface CopyStart {

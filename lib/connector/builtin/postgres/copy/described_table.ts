@@ -3,8 +3,13 @@ import { sharedFields } from "../../../../data/batch_builder.ts";
 import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, tableText } from "../../../../data/table_change.ts";
 import type { CopiedRows } from "../../../../mirror/copy/records.ts";
-import { type Column, columnOf, constant, type Tuple } from "../pgoutput.ts";
-import { writeRow } from "../row_json.ts";
+import {
+  type Column,
+  columnOf,
+  constant,
+  type Tuple,
+} from "../wire/pgoutput.ts";
+import { writeRow } from "../changes/row_json.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Chunk, Layout } from "./chunk.ts";
 import { type CopyState, rulesOf } from "./copy_state.ts";

@@ -4,7 +4,7 @@
  * must still take them.
  */
 import { cachedText } from "../../../../../proto/text_cache.ts";
-import type { Tuple } from "../pgoutput.ts";
+import type { Tuple } from "../wire/pgoutput.ts";
 
 export interface EnumColumn {
   readonly index: number;

@@ -34,8 +34,8 @@ import {
   withDatabase,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import type { PublicationPlan } from "../publication.ts";
-import { inspect } from "../slot.ts";
+import type { PublicationPlan } from "../changes/publication.ts";
+import { inspect } from "../changes/slot.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { bytesOf, Chunk, type Rows } from "./chunk.ts";
 import { ChunkReader } from "./chunk_reader.ts";

@@ -2,7 +2,7 @@
 import { copyBacklog } from "../../../../mirror/copy/progress.ts";
 import type { Backlog } from "../../../inspection.ts";
 import { type Sql, textParameter } from "../database.ts";
-import { lsnOf } from "../position.ts";
+import { lsnOf } from "../changes/position.ts";
 import type { Catalog } from "./catalog.ts";
 import { partsOf } from "./copy_start.ts";
 import { follow, hasFollowed, stateOf } from "./copy_state.ts";

@@ -20,8 +20,8 @@ import type {
   StageContext,
 } from "../../../contract.ts";
 import { isLevelOpen } from "../../../sink/router_level.ts";
-import type { ChangeRecords } from "../change_records.ts";
-import { changeType } from "../change_type.ts";
+import type { ChangeRecords } from "../changes/change_records.ts";
+import { changeType } from "../changes/change_type.ts";
 import {
   connect,
   disconnect,
@@ -30,10 +30,10 @@ import {
   type Sql,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
-import { slotDistance } from "../lag.ts";
+import { slotDistance } from "../changes/lag.ts";
 import { postgresStatusMs } from "../limits.ts";
-import type { Position } from "../position.ts";
-import type { WalStream } from "../wal_stream.ts";
+import type { Position } from "../changes/position.ts";
+import type { WalStream } from "../wire/wal_stream.ts";
 import { Announcer } from "./announcer.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";

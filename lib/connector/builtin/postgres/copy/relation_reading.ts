@@ -4,7 +4,7 @@ import type {
   Excluder,
   ExclusionOptions,
 } from "../../../../mirror/copy/exclusions.ts";
-import type { Column, Relation } from "../pgoutput.ts";
+import type { Column, Relation } from "../wire/pgoutput.ts";
 import {
   type CopyState,
   isCopyDue,

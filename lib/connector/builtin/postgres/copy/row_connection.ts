@@ -7,8 +7,8 @@ import { chunkBytesMax } from "../../../../mirror/limits.ts";
 import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { requestOf } from "../request.ts";
-import { errorOf } from "../wal_stream.ts";
+import { requestOf } from "../wire/request.ts";
+import { errorOf } from "../wire/wal_stream.ts";
 import type { Rows } from "./chunk.ts";
 
 export interface Answer extends Rows {

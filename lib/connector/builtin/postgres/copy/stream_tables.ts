@@ -9,8 +9,8 @@ import {
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
 import { copyAgain } from "../../../../mirror/copy/progress.ts";
-import type { ChangeObserver } from "../change_records.ts";
-import type { Relation, Tuple } from "../pgoutput.ts";
+import type { ChangeObserver } from "../changes/change_records.ts";
+import type { Relation, Tuple } from "../wire/pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Copier } from "./copier.ts";
 import { type CopyState, rulesOf } from "./copy_state.ts";

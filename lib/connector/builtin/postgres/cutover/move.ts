@@ -18,7 +18,7 @@ import type {
 import { disconnect, misfit, wordsOf } from "../database.ts";
 import type { SinkOptions, SourceOptions } from "../definition.ts";
 import { defaultTemplate } from "../mirror/sql_names.ts";
-import { hasSlot } from "../slot.ts";
+import { hasSlot } from "../changes/slot.ts";
 import { copyLargeObjects, copyTable } from "./copies.ts";
 import { type Coverage, coverageOf, hidesData } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";

@@ -19,7 +19,7 @@ import type {
   MirrorInspector,
 } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { writeArray } from "../cell_texts.ts";
+import { writeArray } from "../sink/cell_texts.ts";
 import {
   connect,
   disconnect,

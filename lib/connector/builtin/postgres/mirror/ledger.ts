@@ -12,7 +12,7 @@ import {
   textParameter,
   textsParameter,
 } from "../database.ts";
-import { copyIn } from "../copied_rows.ts";
+import { copyIn } from "../sink/copied_rows.ts";
 import {
   postgresLockTimeoutMs,
   postgresStatementTimeoutMs,

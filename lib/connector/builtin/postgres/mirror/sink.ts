@@ -5,7 +5,7 @@ import { mirrorWriter } from "../../../../mirror/writer.ts";
 import type { SinkDriver } from "../../../contract.ts";
 import { connect, withDatabase } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { requirePrimary } from "../rights.ts";
+import { requirePrimary } from "../sink/rights.ts";
 import type { Refusals } from "./refusals.ts";
 import { PostgresTarget } from "./target.ts";
 

@@ -12,7 +12,7 @@ import {
 } from "../../../../mirror/changes/rows.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
-import { type CellRows, copyPieces, writeArray } from "../cell_texts.ts";
+import { type CellRows, copyPieces, writeArray } from "../sink/cell_texts.ts";
 import {
   alone,
   type ReplicaTrigger,

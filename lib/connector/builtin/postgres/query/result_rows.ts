@@ -2,8 +2,13 @@
 import type { DataType } from "../../../../table/data_type.ts";
 import type { RowWriter } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
-import { type Column, columnOf, sqlNull, type Tuple } from "../pgoutput.ts";
-import { utcTimestamp, writeCell, writeRow } from "../row_json.ts";
+import {
+  type Column,
+  columnOf,
+  sqlNull,
+  type Tuple,
+} from "../wire/pgoutput.ts";
+import { utcTimestamp, writeCell, writeRow } from "../changes/row_json.ts";
 import type { ResultColumn } from "./result_stream.ts";
 
 const typeId = { json: 114, timestamptz: 1184, numeric: 1700 };

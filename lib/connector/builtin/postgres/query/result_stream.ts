@@ -9,8 +9,8 @@ import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresReadAheadBytes } from "../limits.ts";
-import { requestOf } from "../request.ts";
-import { errorOf } from "../wal_stream.ts";
+import { requestOf } from "../wire/request.ts";
+import { errorOf } from "../wire/wal_stream.ts";
 
 export interface ResultColumn {
   readonly name: string;

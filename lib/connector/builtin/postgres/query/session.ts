@@ -22,9 +22,9 @@ import type {
 import type { QueryOptions } from "../../../sql/query/options.ts";
 import { serverFault, serverOf } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { sqlNull } from "../pgoutput.ts";
+import { sqlNull } from "../wire/pgoutput.ts";
 import { poolSizeOf } from "../pool.ts";
-import { writeCell } from "../row_json.ts";
+import { writeCell } from "../changes/row_json.ts";
 import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
 import { isAwaited, watchSilence } from "./watch.ts";

@@ -20,8 +20,8 @@ import {
 import { swapRows } from "../../../sql/replace/swap.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import { tableMisfit } from "../../../sql/table.ts";
-import { printSettings } from "../column_types.ts";
-import { copyIn } from "../copied_rows.ts";
+import { printSettings } from "../sink/column_types.ts";
+import { copyIn } from "../sink/copied_rows.ts";
 import {
   connect,
   disconnect,

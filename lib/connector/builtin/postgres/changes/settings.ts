@@ -1,0 +1,27 @@
+/** The settings of the sessions in which a source reads. */
+import { postgresSenderTimeoutMs } from "../limits.ts";
+
+/** The text of values must not depend on the settings of the server. */
+const valueText = {
+  DateStyle: "ISO",
+  IntervalStyle: "iso_8601",
+  TimeZone: "UTC",
+  bytea_output: "hex",
+  extra_float_digits: "3",
+};
+
+/** A mirror must also read `money` and `regclass` back. */
+export const mirrorText = {
+  ...valueText,
+  lc_monetary: "C",
+  search_path: "pg_catalog",
+};
+
+export const replication = { replication: "database" };
+
+/** The URL can change these for a source that feeds no mirror. */
+export const replicationDefaults = {
+  ...valueText,
+  // A router that vanishes does not close its connection, and only the server can take the slot from it.
+  wal_sender_timeout: `${postgresSenderTimeoutMs}`,
+};
