@@ -30,7 +30,10 @@ testOrSkip(postgresMissing, "a mirror of a distant PostgreSQL", async () => {
   await sql`select`;
   link.roundTrips = 0;
   const startMs = performance.now();
-  for (let n = 0; n < 5; n++) await sql.unsafe("select");
+  const trips = await link.tripsOf(async () => {
+    for (let n = 0; n < 5; n++) await sql.unsafe(`select ${n}`);
+  });
+  assertEquals(trips, [0, 1, 2, 3, 4].map((n) => `Q select ${n}`));
   assert(performance.now() - startMs >= 50);
 
   await using router = await EmbeddedRouter.start();
