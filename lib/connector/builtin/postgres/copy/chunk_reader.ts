@@ -30,6 +30,7 @@ export class ChunkReader {
   readonly #settings: Settings;
   readonly #rowsMax: number;
   #connection: RowConnection | undefined;
+  #answer: Answer | undefined;
   #path = "";
   /** The number of rows for the next query of this table. */
   #next = { table: 0, rows: 0 };
@@ -88,7 +89,7 @@ export class ChunkReader {
 
   /** The rows of the last answer are no longer needed. */
   release(): void {
-    this.#connection?.release();
+    this.#answer?.release();
   }
 
   async close(): Promise<void> {
@@ -114,7 +115,8 @@ export class ChunkReader {
       await connection.query(`set search_path = ${path}`);
     }
     this.#path = path;
-    return await connection.query(text, values);
+    this.release();
+    return this.#answer = await connection.query(text, values);
   }
 }
 

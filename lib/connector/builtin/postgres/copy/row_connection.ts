@@ -2,104 +2,124 @@
  * A connection that returns rows as the bytes that the server sent. The library only logs in. An
  * answer that grows too large is cut, and the connection is closed, so the size of rows need not be known.
  */
-import { ByteWriter } from "../../../../data/byte_writer.ts";
+import { Buffer } from "node:buffer";
+import type { ByteWriter } from "../../../../data/byte_writer.ts";
 import { chunkBytesMax } from "../../../../mirror/limits.ts";
 import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import { postgresSmallReadBytes } from "../limits.ts";
+import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
-import { errorOf } from "../wire/wal_stream.ts";
 import type { Rows } from "./chunk.ts";
 
 export interface Answer extends Rows {
   readonly bytes: number;
   /** True if the query has more rows. The answer has at least one then. */
   readonly isCut: boolean;
+  /** Ends the use of the rows, so that a later answer can have their memory. */
+  release(): void;
 }
-
-/** A frame starts with its type and its length. */
-const headBytes = 5;
-const frame = { row: 68, error: 69, ready: 90 };
 
 export class RowConnection {
   isClosed = false;
   readonly #socket = new PacedSocket();
   readonly #sql: Sql;
-  #isOpen = false;
-  #received = new ByteWriter();
-  /** The start of the first unread frame. */
-  #at = 0;
+  readonly #frames = new FrameReader();
+  readonly #unsent: Uint8Array[] = [];
+  readonly #unanswered: PromiseWithResolvers<Answer>[] = [];
+  /** The memory of released answers. */
+  readonly #spares: ByteWriter[] = [];
+  #opening: Promise<void> | undefined;
+  /** Of the answer that is arriving: its position among the frames, and those of its rows in it. */
+  #first = 0;
   #starts: number[] = [];
   #error: Error | undefined;
-  #answer: PromiseWithResolvers<Answer> | undefined;
 
   constructor(options: ServerOptions, settings: Settings) {
     this.#sql = connect(options, settings, { transport: this.#socket });
   }
 
-  /** Each value has one character for each byte. The answer is valid until the next query. */
-  async query(text: string, values: readonly string[] = []): Promise<Answer> {
-    if (!this.#isOpen) await this.#open();
-    if (this.isClosed) throw closed();
-    this.release();
-    this.#at = this.#received.length = 0;
-    this.#starts = [];
-    this.#error = undefined;
-    this.#answer = Promise.withResolvers();
-    this.#socket.write(requestOf(text, values));
-    return await this.#answer.promise;
-  }
-
-  /** Ends the use of the last answer. The memory of a very large row is freed. */
-  release(): void {
-    const received = this.#received;
-    if (received.bytes.length > 2 * chunkBytesMax) received.free();
+  /**
+   * Each value has one character for each byte. A query need not wait for the one before it: each is a
+   * transaction of its own, and they are answered in order. Those behind a cut answer fail.
+   */
+  query(text: string, values: readonly string[] = []): Promise<Answer> {
+    if (this.isClosed) return Promise.reject(closed());
+    const answer = Promise.withResolvers<Answer>();
+    this.#unanswered.push(answer);
+    if (this.#unsent.push(requestOf(text, values)) === 1) {
+      (this.#opening ??= this.#open()).then(
+        () => this.#socket.write(Buffer.concat(this.#unsent.splice(0))),
+        (error) => this.#fail(error),
+      );
+    }
+    return answer.promise;
   }
 
   close(): Promise<void> {
-    this.isClosed = true;
+    this.#fail(closed());
     this.#socket.close();
     return disconnect(this.#sql);
   }
 
   async #open(): Promise<void> {
-    await this.#sql.unsafe("select");
-    this.#isOpen = true;
+    await this.#sql.reserve();
     this.#socket.takeOver({
       data: (bytes) => this.#receive(bytes),
       pace: () => undefined,
-      end: (error) => {
-        this.isClosed = true;
-        this.#answer?.reject(this.#error ?? error ?? closed());
-      },
+      end: (error) => this.#fail(this.#error ?? error ?? closed()),
     });
   }
 
-  #receive(data: Uint8Array): void {
+  #fail(error: Error): void {
+    this.isClosed = true;
+    for (const { reject } of this.#unanswered.splice(0)) reject(error);
+  }
+
+  #receive(bytes: Uint8Array): void {
     if (this.isClosed) return;
-    const received = this.#received;
-    const { view, bytes, length } = received.raw(data);
-    while (length - this.#at >= headBytes) {
-      const start = this.#at, type = bytes[start];
-      const end = start + 1 + view.getUint32(start + 1);
-      const isLarge = type === frame.row && end > chunkBytesMax;
-      if (isLarge && this.#starts.length > 0) return this.#end(true);
-      // One allocation for a large row, with room for the start of the next.
-      if (end > length) return void received.reserve(end - length + 2 ** 18);
-      this.#at = end;
-      if (type === frame.row) this.#starts.push(start + headBytes);
-      else if (type === frame.ready) this.#end(false);
-      else if (type === frame.error) {
-        this.#error = errorOf(bytes.subarray(start + headBytes, end));
-      }
+    const frames = this.#frames;
+    frames.add(bytes);
+    while (frames.hasFrame && !this.#isTooLarge) {
+      const type = frames.next();
+      if (type === frame.row) this.#starts.push(frames.start - this.#first);
+      else if (type === frame.error) this.#error = errorOf(frames.body);
+      else if (type === frame.ready) this.#settle(false);
+    }
+    if (this.#isTooLarge) {
+      this.#settle(true);
+      void this.close();
     }
   }
 
-  #end(isCut: boolean): void {
-    const { view } = this.#received, starts = this.#starts;
-    if (this.#error) this.#answer?.reject(this.#error);
-    else this.#answer?.resolve({ view, starts, bytes: this.#at, isCut });
-    if (isCut) void this.close();
+  get #isTooLarge(): boolean {
+    return this.#frames.nextEnd - this.#first > chunkBytesMax &&
+      this.#frames.nextType === frame.row && this.#starts.length > 0;
+  }
+
+  #settle(isCut: boolean): void {
+    const frames = this.#frames, first = this.#first, starts = this.#starts;
+    const bytes = frames.end - first, waiting = this.#unanswered.shift();
+    const { buffer } = frames.view;
+    // Small answers are copied, and the others take the reader's memory with them.
+    let memory = frames.end < postgresSmallReadBytes
+      ? undefined
+      : frames.take(this.#spares.pop());
+    const view = memory
+      ? new DataView(buffer, first)
+      : new DataView(buffer.slice(first, first + bytes));
+    const release = (): void => {
+      // The memory of a very large row is not kept.
+      if (memory && memory.bytes.length > 2 * chunkBytesMax) memory.free();
+      else if (memory) this.#spares.push(memory);
+      memory = undefined;
+    };
+    if (this.#error) waiting?.reject(this.#error);
+    else waiting?.resolve({ view, starts, bytes, isCut, release });
+    this.#first = frames.end;
+    this.#starts = [];
+    this.#error = undefined;
   }
 }
 

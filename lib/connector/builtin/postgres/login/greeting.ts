@@ -12,7 +12,7 @@ import { abortable } from "../../../../base/abortable.ts";
 import { ConveyorError } from "../../../../base/errors.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresGreetingBytesMax } from "../limits.ts";
-import { errorOf } from "../wire/wal_stream.ts";
+import { errorOf } from "../wire/frames.ts";
 import type { LoginPlan, Server } from "./login_plan.ts";
 import { tlsSettings } from "./tls_settings.ts";
 

@@ -4,13 +4,11 @@
  */
 import { Buffer } from "node:buffer";
 import { abortable } from "../../../../base/abortable.ts";
-import { ByteWriter } from "../../../../data/byte_writer.ts";
 import { PacedSocket } from "../../../connection/paced_socket.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresReadAheadBytes } from "../limits.ts";
+import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
-import { errorOf } from "../wire/wal_stream.ts";
 
 export interface ResultColumn {
   readonly name: string;
@@ -20,10 +18,6 @@ export interface ResultColumn {
 
 /** Gets a row that starts at `at` with the number of its values. The bytes are valid only during the call. */
 export type RowTaker = (view: DataView, at: number) => void;
-
-/** A frame starts with its type and its length. */
-const headBytes = 5;
-const frame = { row: 68, error: 69, columns: 84, ready: 90 };
 
 export class ResultStream {
   /** The columns of the latest result. They are known before its first row. */
@@ -35,10 +29,10 @@ export class ResultStream {
   readonly #socket = new PacedSocket();
   readonly #sql: Sql;
   readonly #ending = new AbortController();
-  readonly #received = new ByteWriter();
-  /** The size of the frame at the start of `#received`, as far as it is known. */
-  #needed = headBytes;
+  readonly #frames = new FrameReader();
   #isOpen = false;
+  /** The error of a statement. All later reads fail with it. */
+  #error: Error | undefined;
   #wakeReader: () => void = () => {};
   #wakeSocket: () => void = () => {};
 
@@ -58,30 +52,24 @@ export class ResultStream {
 
   /** Passes on the rows that have arrived, or waits for some. Returns false at the end of the result. */
   async read(take: RowTaker): Promise<boolean> {
-    const received = this.#received;
+    if (this.#error) throw this.#error;
+    const frames = this.#frames;
     this.steps++;
-    while (received.length < this.#needed) {
+    while (!frames.hasFrame) {
       this.ended.throwIfAborted();
       this.isWaiting = true;
       await new Promise<void>((wake) => this.#wakeReader = wake);
       this.isWaiting = false;
     }
-    const { view, bytes, length } = received;
-    let at = 0, hasMore = true;
-    for (this.#needed = headBytes; hasMore && length - at >= headBytes;) {
-      const type = bytes[at], end = at + 1 + view.getUint32(at + 1);
-      if (end > length) {
-        this.#needed = end - at;
-        break;
-      }
-      if (type === frame.row) take(view, at + headBytes);
-      else hasMore = this.#note(type, bytes.subarray(at + headBytes, end));
-      at = end;
+    let hasMore = true;
+    for (const { view } = frames; hasMore && frames.hasFrame;) {
+      const type = frames.next();
+      if (type === frame.row) take(view, frames.start);
+      else if (type === frame.error) throw this.#error = errorOf(frames.body);
+      else if (type === frame.columns) this.columns = columnsIn(frames.body);
+      else hasMore = type !== frame.ready;
     }
-    bytes.copyWithin(0, at, length);
-    received.length -= at;
-    // One allocation for a large row.
-    received.reserve(this.#needed - received.length);
+    frames.drop();
     this.#wakeSocket();
     return hasMore;
   }
@@ -97,26 +85,19 @@ export class ResultStream {
     return disconnect(this.#sql);
   }
 
-  /** Returns false if the frame ends the result. */
-  #note(type: number | undefined, body: Uint8Array): boolean {
-    if (type === frame.error) throw errorOf(body);
-    if (type === frame.columns) this.columns = columnsIn(body);
-    return type !== frame.ready;
-  }
-
   async #open(): Promise<void> {
     this.isWaiting = true;
-    await this.#sql.unsafe("select");
+    await this.#sql.reserve();
     this.#isOpen = true;
     this.#socket.takeOver({
       data: (bytes) => {
         this.steps++;
-        this.#received.raw(bytes);
+        this.#frames.add(bytes);
         this.#wakeReader();
       },
       pace: () =>
         this.ended.aborted ||
-          this.#received.length < Math.max(postgresReadAheadBytes, this.#needed)
+          !this.#frames.isFull
           ? undefined
           : new Promise((wake) => this.#wakeSocket = wake),
       end: (error) =>

@@ -1,5 +1,6 @@
 /** Writes a statement for the connections that read the server's bytes themselves. */
 import { Buffer } from "node:buffer";
+import { frameOf } from "./frames.ts";
 
 /** Parse, Bind, Execute and Sync, with values and results as text. Each value has one character for each byte. */
 export function requestOf(
@@ -12,19 +13,17 @@ export function requestOf(
     bytes.writeUIntBE(value, 0, size);
     return bytes;
   };
-  const message = (type: string, parts: Uint8Array[]): Uint8Array[] => {
-    const body = Buffer.concat(parts);
-    return [Buffer.from(type), integer(body.length + 4, 4), body];
-  };
+  const message = (type: string, parts: Uint8Array[]): Uint8Array =>
+    frameOf(type.charCodeAt(0), Buffer.concat(parts));
   const bound = values.flatMap((
     value,
   ) => [integer(value.length, 4), Buffer.from(value, "latin1")]);
   const count = integer(values.length, 2);
   return Buffer.concat([
-    ...message("P", [Buffer.from(`\0${text}\0\0\0`)]),
-    ...message("B", [Buffer.alloc(4), count, ...bound, Buffer.alloc(2)]),
-    ...result === "described" ? message("D", [Buffer.from("P\0")]) : [],
-    ...message("E", [Buffer.alloc(5)]),
-    ...message("S", []),
+    message("P", [Buffer.from(`\0${text}\0\0\0`)]),
+    message("B", [Buffer.alloc(4), count, ...bound, Buffer.alloc(2)]),
+    ...result === "described" ? [message("D", [Buffer.from("P\0")])] : [],
+    message("E", [Buffer.alloc(5)]),
+    message("S", []),
   ]);
 }

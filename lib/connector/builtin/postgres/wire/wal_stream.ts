@@ -3,12 +3,11 @@
  * its status, so the server does not close it. The server sends each message in its own packet, so
  * a busy stream lets them collect. A quiet stream passes each message on at once.
  */
-import postgres from "postgres";
+import type postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import { nextTurn } from "../../../../base/pause.ts";
 import { pollMs } from "../../../../base/poll.ts";
-import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
-import { socketReadBytes } from "../../../connection/limits.ts";
+import { viewOf } from "../../../../data/byte_writer.ts";
 import type { PacedSocket } from "../../../connection/paced_socket.ts";
 import type { ReadEvent } from "../../../contract.ts";
 import { type Hold, leftBlocked } from "../../../source/held.ts";
@@ -18,28 +17,17 @@ import {
   postgresFloodChanges,
   postgresGatherMs,
   postgresLeaveMs,
-  postgresReadAheadBytes,
   postgresReadPauseMs,
   postgresSilenceMs,
   postgresSmallReadBytes,
   postgresStatusMs,
   postgresThreadSleepMs,
 } from "../limits.ts";
+import { errorOf, frame, frameOf, FrameReader } from "./frames.ts";
 import { epochMicros } from "./pgoutput.ts";
 
 /** Gets the message that starts at `at`. Returns false if it has no room for another message. */
 export type WalVisitor = (view: DataView, at: number) => boolean;
-
-/** A frame starts with its type and its length. */
-const headBytes = 5;
-const frame = {
-  query: 81,
-  data: 100,
-  done: 99,
-  complete: 67,
-  error: 69,
-  notice: 78,
-};
 
 export class WalStream {
   readonly #socket: PacedSocket;
@@ -49,9 +37,7 @@ export class WalStream {
   readonly #forData = new Wait();
   readonly #forRoom = new Wait();
   readonly #betweenReads = new Wait();
-  #received = new ByteWriter();
-  /** The start of the first unread frame in `#received`. */
-  #at = 0;
+  readonly #frames = new FrameReader();
   #confirmedLsn: bigint;
   #confirmedAtMs = systemClock.monotonicMs();
   /** The highest LSN of the messages that were read. */
@@ -87,12 +73,12 @@ export class WalStream {
     const kept = Math.exp((this.#countedAtMs - nowMs) / postgresBusyWindowMs);
     this.#recentChanges = this.#recentChanges * kept + changes;
     this.#countedAtMs = nowMs;
-    if (this.#isBusy && !this.#hasFrame && !this.#failure) {
+    if (this.#isBusy && !this.#frames.hasFrame && !this.#failure) {
       this.#isGathering = true;
       await this.#forData.start(postgresGatherMs);
       this.#isGathering = false;
     }
-    while (!this.#hasFrame) {
+    while (!this.#frames.hasFrame) {
       if (this.#failure) throw this.#failure;
       await this.#forData.start(waitMs);
       if (waitMs) return;
@@ -101,27 +87,25 @@ export class WalStream {
 
   /** Visits the received messages. Returns false if the server has only sent other frames. */
   read(visit: WalVisitor): boolean {
-    const { view, bytes } = this.#received;
+    const frames = this.#frames, { view } = frames;
     let lastAt = 0;
-    for (let hasRoom = true; hasRoom && this.#hasFrame;) {
-      const start = this.#at + headBytes;
-      const type = bytes[this.#at];
-      this.#at += 1 + view.getUint32(this.#at + 1);
-      if (type === frame.data) {
-        hasRoom = visit(view, start);
-        lastAt = start;
-      } else if (type === frame.done || type === frame.complete) this.#end();
+    for (let hasRoom = true; hasRoom && frames.hasFrame;) {
+      const type = frames.next();
+      if (type === frame.copyData) hasRoom = visit(view, lastAt = frames.start);
+      else if (type === frame.copyDone || type === frame.complete) this.#end();
+      else if (type === frame.notice) this.#onNotice(errorOf(frames.body));
       else if (type === frame.error) {
         // The server's reason replaces the error of a closed connection.
-        this.#end(this.#failure = errorOf(bytes.subarray(start, this.#at)));
-      } else if (type === frame.notice) {
-        this.#onNotice(errorOf(bytes.subarray(start, this.#at)));
+        this.#end(this.#failure = errorOf(frames.body));
       }
     }
     // Changes and keepalives have their LSN in the same place.
     const lsn = lastAt > 0 ? view.getBigUint64(lastAt + 1) : 0n;
     if (lsn > this.#readLsn) this.#readLsn = lsn;
-    if (!this.#hasFrame) this.#makeRoom();
+    if (!frames.hasFrame) {
+      frames.drop();
+      this.#forRoom.end();
+    }
     return lastAt > 0;
   }
 
@@ -134,7 +118,7 @@ export class WalStream {
 
   /** True if the server has sent more than is confirmed, and the confirmed position stands still. */
   get isStuck(): boolean {
-    return (this.#isFull || this.#readLsn > this.#confirmedLsn) &&
+    return (this.#frames.isFull || this.#readLsn > this.#confirmedLsn) &&
       systemClock.monotonicMs() - this.#confirmedAtMs > postgresLeaveMs;
   }
 
@@ -150,13 +134,13 @@ export class WalStream {
     })();
     yield { kind: "end" };
     this.#tick();
-    this.#send(frame.done, new Uint8Array(0));
+    this.#send(frame.copyDone, new Uint8Array(0));
     await dropping;
   }
 
   /** A server that waits to send a change holds a snapshot, which stops vacuum and CREATE INDEX CONCURRENTLY. */
   readonly giveWay = ({ isBlocked }: Hold): void => {
-    if (isBlocked && this.#isFull) this.fail(new Error(leftBlocked));
+    if (isBlocked && this.#frames.isFull) this.fail(new Error(leftBlocked));
   };
 
   /** Ends the stream. `ready` throws the error when the received frames are read. */
@@ -165,46 +149,19 @@ export class WalStream {
     this.#socket.close();
   }
 
-  get #hasFrame(): boolean {
-    const { view, length } = this.#received;
-    const size = length - this.#at;
-    return size >= headBytes && size > view.getUint32(this.#at + 1);
-  }
-
-  get #isFull(): boolean {
-    return this.#received.length >= postgresReadAheadBytes && this.#hasFrame;
-  }
-
   get #isBusy(): boolean {
     return this.#recentChanges >= postgresBusyChanges;
   }
 
   #receive(bytes: Uint8Array): void {
     this.#silentMs = 0;
-    const received = this.#received.raw(bytes),
-      left = received.length - this.#at;
-    // One allocation for a large change, with room for the start of the next.
-    const size = left >= headBytes ? received.view.getUint32(this.#at + 1) : 0;
-    if (size > postgresReadAheadBytes && size > left) {
-      received.reserve(size - left + socketReadBytes);
-    }
-    if (!this.#isGathering || this.#isFull) this.#forData.end();
-  }
-
-  #makeRoom(): void {
-    const rest = this.#received.written.subarray(this.#at);
-    // The memory of a very large change is not kept.
-    const large = this.#at > 4 * postgresReadAheadBytes && this.#received;
-    if (large) this.#received = new ByteWriter();
-    this.#at = this.#received.length = 0;
-    this.#received.raw(rest);
-    if (large) large.free();
-    this.#forRoom.end();
+    this.#frames.add(bytes);
+    if (!this.#isGathering || this.#frames.isFull) this.#forData.end();
   }
 
   #pace(size: number): Promise<void> | undefined {
     if (this.#failure) return undefined;
-    if (this.#isFull) return this.#forRoom.start();
+    if (this.#frames.isFull) return this.#forRoom.start();
     if (!this.#isBusy || size >= postgresSmallReadBytes) return undefined;
     return this.#recentChanges >= postgresFloodChanges
       ? sleepThread(postgresThreadSleepMs)
@@ -221,7 +178,7 @@ export class WalStream {
 
   /** Sends the status. A healthy server answers, unless the stream is full and asks for no answer. */
   #tick(): void {
-    const wantsAnswer = !this.#isFull;
+    const wantsAnswer = !this.#frames.isFull;
     if (wantsAnswer) this.#silentMs += this.#statusMs;
     if (this.#silentMs > postgresSilenceMs) {
       return this.fail(
@@ -236,15 +193,11 @@ export class WalStream {
     const micros = Math.floor(systemClock.nowMs()) * 1_000;
     view.setBigInt64(25, BigInt(micros - epochMicros));
     status[33] = Number(wantsAnswer);
-    this.#send(frame.data, status);
+    this.#send(frame.copyData, status);
   }
 
   #send(type: number, body: Uint8Array): void {
-    const bytes = new Uint8Array(headBytes + body.length);
-    bytes[0] = type;
-    viewOf(bytes).setUint32(1, bytes.length - 1);
-    bytes.set(body, headBytes);
-    this.#socket.write(bytes);
+    this.#socket.write(frameOf(type, body));
   }
 }
 
@@ -278,17 +231,4 @@ async function sleepThread(ms: number): Promise<void> {
 
 function ended(): Error {
   return new Error("the server ended the replication");
-}
-
-/** Each field of an error or notice is a letter, a text and a zero byte. */
-export function errorOf(body: Uint8Array): postgres.PostgresError {
-  const fields = new TextDecoder().decode(body).split("\0");
-  const field = (letter: string): string =>
-    fields.find((text) => text[0] === letter)?.slice(1) ?? "";
-  return new postgres.PostgresError({
-    code: field("C"),
-    message: field("M"),
-    detail: field("D"),
-    routine: field("R"),
-  });
 }
