@@ -98,3 +98,27 @@ testOrSkip(
     assert(server.link.roundTrips > 0);
   },
 );
+
+testOrSkip(
+  postgresMissing ?? pgbouncerMissing,
+  "a mirror into PgBouncer, with migrations and verify",
+  async () => {
+    await using server = await PostgresServer.start({
+      pgbouncer: { poolSize: 1 },
+    });
+    await using router = await EmbeddedRouter.start();
+    await using trial = await Trial.start(server, router, "pooled");
+    await trial.source.unsafe(`${orders};
+      create table lines (id int primary key, sku text not null);
+      insert into lines select n, 'a' || n from generate_series(1, 3000) n;
+      create table notes (id int primary key); insert into notes values (1)`);
+    await trial.apply();
+    await trial.equal();
+    await trial.source.unsafe(`update orders set total = 0 where id > 40;
+      truncate notes; alter table notes rename to remarks;
+      alter table lines drop constraint lines_pkey, add primary key (sku);
+      delete from lines where id > 10`);
+    await trial.equal();
+    await trial.ctl("verify", trial.id);
+  },
+);

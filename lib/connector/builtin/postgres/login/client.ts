@@ -47,6 +47,8 @@ export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
       1_000,
     // Poolers do not keep prepared statements.
     prepare: false,
+    // Some poolers take the server away at the answer to a Sync, although more was sent. `sql.batch` has one Sync.
+    max_pipeline: 1,
     fetch_types: false,
     onnotice: () => {},
     ...extras,
