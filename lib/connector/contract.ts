@@ -20,6 +20,7 @@ import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { DataType } from "../table/data_type.ts";
+import type { SinksBehind } from "./facts.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
 import type { TargetKeys } from "./target_keys.ts";
@@ -47,8 +48,8 @@ export interface StageContext extends StageName {
   readonly targetKeys?: TargetKeys;
   readonly feed?: MirrorFeed;
   readonly types?: PipelineTypes;
-  /** True if each sink behind this source is a mirror. */
-  readonly feedsOnlyMirrors?: () => Promise<boolean>;
+  /** For a source. An edit of the pipeline can change the answer while it runs. */
+  readonly sinksBehind?: () => Promise<SinksBehind>;
 }
 
 /** The types that the cluster keeps for a pipeline until it is deleted. Each call can throw Unavailable. */

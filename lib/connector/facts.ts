@@ -29,6 +29,15 @@ export interface Facts extends SourceFacts, SinkFacts {
   readonly subjectMetadata?: string;
 }
 
+/** What holds for all sinks that the records of a source reach. */
+export interface SinksBehind {
+  readonly areMirrors: boolean;
+  /** True if each is a mirror with `hasTransactions`. */
+  readonly areSqlMirrors: boolean;
+  /** True if no stage on the way can change the rows. */
+  readonly isDirect: boolean;
+}
+
 export interface LocalFiles {
   /** The folder that has all of its files. It has no pattern and no placeholder. */
   readonly folder: string;
@@ -99,6 +108,8 @@ interface SinkFacts {
     readonly isReplaced: boolean;
   };
   readonly needsJson?: boolean;
+  /** True if its mirror writes several tables in one transaction of SQL. */
+  readonly hasTransactions?: boolean;
   /** True if it writes all metadata, though no option names it. */
   readonly writesMetadata?: boolean;
   /** Names the only payloads that it takes. */

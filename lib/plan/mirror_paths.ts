@@ -4,6 +4,7 @@
  */
 import { type FieldViolation, quote } from "../base/errors.ts";
 import { connectors } from "../connector/builtin/connectors.ts";
+import type { SinksBehind } from "../connector/facts.ts";
 import { isMirror } from "../mirror/options.ts";
 import {
   readerSuffix,
@@ -13,6 +14,7 @@ import { Faults } from "../records/pipeline/faults.ts";
 import { reachable, reversed } from "../records/pipeline/graph.ts";
 import { targetsOf } from "../records/pipeline/route.ts";
 import type { CompiledStage } from "../records/pipeline/types.ts";
+import { stagesBehind } from "./edge_checks.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -33,6 +35,22 @@ export function mirrorStages({ running }: Plan): ReadonlySet<string> {
   return new Set(
     pathsOf(running).flatMap(({ path }) => path.map(({ id }) => id)),
   );
+}
+
+/** A buffer counts as a part of its source. */
+export function sinksBehind(plan: Plan, sourceId: string): SinksBehind {
+  const own = [sourceId, sourceId + writerSuffix, sourceId + readerSuffix];
+  const all = stagesBehind(plan, own).filter(({ id }) => !own.includes(id));
+  const sinks = all.filter(({ index }) =>
+    plan.pipeline?.stages[index]?.kind === "sink"
+  );
+  const areMirrors = sinks.every(({ options }) => isMirror(options));
+  return {
+    areMirrors,
+    areSqlMirrors: areMirrors && sinks.length > 0 &&
+      sinks.every(({ facts }) => facts.hasTransactions),
+    isDirect: sinks.length === all.length,
+  };
 }
 
 export function mirrorFaults(plan: Plan): readonly FieldViolation[] {

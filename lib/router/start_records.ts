@@ -30,7 +30,7 @@ import { logOpenGaps } from "./hosted/gap_log.ts";
 import { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
 import { HostedStages } from "./hosted/hosted_stages.ts";
 import { lateWritesOf, targetKeyOf } from "./hosted/late_writes.ts";
-import { feedOf, feedsOnlyMirrors } from "./hosted/mirror_copies.ts";
+import { feedOf, storedSinksBehind } from "./hosted/mirror_copies.ts";
 import { gapMetric } from "./hosted/open_gaps.ts";
 import type { ConnectorHost } from "./hosted/remote_driver.ts";
 import { replicatedCursors } from "./hosted/replicated_cursors.ts";
@@ -255,8 +255,8 @@ async function openTargets(
       new ReplicatedMemory(replicated, nodeId, stage),
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
-    feedsOnlyMirrors: (stage: StageName) =>
-      feedsOnlyMirrors(replicated.state, stage),
+    sinksBehind: (stage: StageName) =>
+      storedSinksBehind(replicated.state, stage),
   };
   const { messageBytesMax } = dial;
   const pullsChanged = (): void => pulls().changed();

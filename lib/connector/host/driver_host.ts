@@ -115,8 +115,7 @@ export class DriverHost implements DriverCalls {
           isDirect: () => this.#router.call("isFeedDirect", undefined),
         },
         types: new StageTypes(stageId, log, memory),
-        feedsOnlyMirrors: () =>
-          this.#router.call("feedsOnlyMirrors", undefined),
+        sinksBehind: () => this.#router.call("sinksBehind", undefined),
       },
       hide: secretHider(secrets),
     };
@@ -127,15 +126,16 @@ export class DriverHost implements DriverCalls {
   }
 
   async check(
-    { source, sinks, holdsPort }: CheckRequest,
+    { source, sinks, holdsPort, behind }: CheckRequest,
   ): Promise<readonly string[]> {
     const { driver, options, setup, stage, hide } = this.#loaded;
     const { listens } = this.#definition[setup.role]!.facts(options, stage);
     const after = sinks.map((each) =>
       resolveDefined(this.#definition, { ...each, role: "sink" })
     );
+    const planned = { ...stage, sinksBehind: () => Promise.resolve(behind) };
     return [
-      ...await driver.check?.(options, stage, source, after) ?? [],
+      ...await driver.check?.(options, planned, source, after) ?? [],
       ...holdsPort ? [] : portWarnings(listens),
     ].map(hide);
   }

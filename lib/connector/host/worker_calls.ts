@@ -26,6 +26,7 @@ import type {
   MirrorInspector,
   SourceInspector,
 } from "../inspection.ts";
+import type { SinksBehind } from "../facts.ts";
 import type { Lag } from "../lag.ts";
 import type { Move, MoveSettings } from "../move.ts";
 import type { Secrets } from "../references/secret_references.ts";
@@ -100,6 +101,8 @@ export interface CheckRequest {
   readonly sinks: readonly ConnectorConfig[];
   /** True if the running version of the pipeline listens on the port of this stage. */
   readonly holdsPort: boolean;
+  /** Of the pipeline that is checked, which is not stored yet. */
+  readonly behind: SinksBehind;
 }
 
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */
@@ -200,7 +203,7 @@ export interface RouterCalls {
   /** As in `MirrorFeed`. */
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
   isFeedDirect(): Promise<boolean>;
-  feedsOnlyMirrors(): boolean;
+  sinksBehind(): SinksBehind;
 }
 
 export type PartitionCursor = SavedCursor & { readonly partition: number };

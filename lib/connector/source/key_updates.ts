@@ -6,12 +6,12 @@ import type { StageContext, TableName } from "../contract.ts";
 export type KeyUpdateWarning = (table: TableName) => void;
 
 export function keyUpdateWarning(
-  { log, feedsOnlyMirrors }: StageContext,
+  { log, sinksBehind }: StageContext,
 ): KeyUpdateWarning {
   const warnings = new RareWarnings(systemClock, {
     // An edit of the pipeline can add a sink while the source runs, so each warning asks again.
     warn: async (message, fields) => {
-      if (await feedsOnlyMirrors?.().catch(() => false)) return;
+      if ((await sinksBehind?.().catch(() => {}))?.areMirrors) return;
       log.warn(message, fields);
     },
   });

@@ -5,13 +5,13 @@ import type {
   Recopy,
   StageName,
 } from "../../connector/contract.ts";
-import { isMirror } from "../../mirror/options.ts";
-import { stagesBehind } from "../../plan/edge_checks.ts";
+import type { SinksBehind } from "../../connector/facts.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import {
   mirrorSource,
   mirrorStages,
   pathsOf,
+  sinksBehind,
 } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
@@ -71,15 +71,13 @@ export function feedOf(
   };
 }
 
-/** True if each sink behind a source is a mirror, in the present version of its pipeline. */
-export function feedsOnlyMirrors(
+/** In the present version of the source's pipeline. */
+export function storedSinksBehind(
   { pipelines }: GapState,
   { pipelineId, stageId }: StageName,
-): boolean {
+): SinksBehind {
   const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
-  return stagesBehind(plan, [stageId]).every(({ index, options }) =>
-    plan.pipeline?.stages[index]?.kind !== "sink" || isMirror(options)
-  );
+  return sinksBehind(plan, stageId);
 }
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */

@@ -21,7 +21,7 @@ import {
   advanceCursor,
   type CursorStore,
 } from "../../connector/cursor/cursor_store.ts";
-import type { Facts } from "../../connector/facts.ts";
+import type { Facts, SinksBehind } from "../../connector/facts.ts";
 import { Link } from "../../connector/host/link.ts";
 import type {
   DriverCalls,
@@ -66,7 +66,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly gaps: ReplicatedGaps;
   readonly memoryOf: (stage: StageName) => StageMemory;
   readonly feedOf?: (stage: StageName) => MirrorFeed;
-  readonly feedsOnlyMirrors?: (stage: StageName) => boolean;
+  readonly sinksBehind?: (stage: StageName) => SinksBehind;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   /** The time that is left of a lease of this router. */
@@ -193,7 +193,7 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
-      feedsOnlyMirrors: () => host.feedsOnlyMirrors?.(stage) ?? false,
+      sinksBehind: () => host.sinksBehind!(stage),
       admit: (batches) => {
         this.#acks.release();
         return this.#admit(batches);

@@ -15,7 +15,7 @@ import {
   type HostedStage,
   hostedStages,
 } from "../../plan/hosted_stages.ts";
-import { mirrorSource } from "../../plan/mirror_paths.ts";
+import { mirrorSource, sinksBehind } from "../../plan/mirror_paths.ts";
 import { isNamedFor, placingOf, Presence } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
@@ -78,6 +78,7 @@ async function checkStage(
     const warnings = await runStep(host, stage, "check", {
       source: await tablesFor(plan, stage, host),
       sinks: ownSinks(plan, stageId),
+      behind: sinksBehind(plan, stageId),
       holdsPort: !!before && holdsPort(before, plan, stage),
     });
     const presence = host.peers && placingOf(plan, stageId).folder

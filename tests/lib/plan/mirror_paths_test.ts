@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
 import { runnable } from "../../../lib/plan/compile.ts";
+import { sinksBehind } from "../../../lib/plan/mirror_paths.ts";
 
 const url = 'url: "postgres://127.0.0.1/a"';
 const source = `{ postgres: { ${url}, tables: [a], existing_rows: true } }`;
@@ -55,4 +56,17 @@ Deno.test("runnable() marks only the stages that lead to a mirror, also through 
     stages.filter((stage) => stage.stopsAtFailure).map(({ id }) => id),
     ["in", "in.to-buffer", "in.from-buffer", "mask", "out"],
   );
+});
+
+Deno.test("sinksBehind() looks through a buffer, but not through a function", () => {
+  const plan = read({ top: buffer("partitions: 1") });
+  for (const each of [plan, plan.running]) {
+    assertEquals(
+      ["in", "mask"].map((id) => sinksBehind(each, id)),
+      [
+        { areMirrors: false, areSqlMirrors: false, isDirect: false },
+        { areMirrors: true, areSqlMirrors: true, isDirect: true },
+      ],
+    );
+  }
 });

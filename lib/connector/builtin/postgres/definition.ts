@@ -241,18 +241,14 @@ export const postgresSink: Spec<SinkOptions> = {
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options) => {
-    const { url, table, mirror } = options;
+    const { url, table, mirror } = options, maxBytes = postgresBatchBytes;
     return {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
       ...replaceFacts(options, url),
       ...serverFacts(options),
       replacesBy: [],
-      ...!mirror && {
-        batch: {
-          maxRecords: postgresBatchRecords,
-          maxBytes: postgresBatchBytes,
-        },
-      },
+      hasTransactions: true,
+      ...!mirror && { batch: { maxRecords: postgresBatchRecords, maxBytes } },
       // A mirror asks the servers whether it is in a loop.
       writes: mirror ? undefined : { servers: databasesOf(url), name: table },
     };

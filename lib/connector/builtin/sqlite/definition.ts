@@ -81,6 +81,7 @@ export const sqliteSink: Spec<SinkOptions> = {
     ),
     ...replaceFacts(options, resolve(options.path)),
     replacesBy: [],
+    hasTransactions: true,
     ...fileFacts(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
   }),
