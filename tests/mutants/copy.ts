@@ -1,7 +1,12 @@
 /** A copy of the source, in which one bug after another is planted. */
 import { cpSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
-import { type Outcome, quoted, runJob } from "../runner/run_job.ts";
+import {
+  type Outcome,
+  quoted,
+  runFolderVariable,
+  runJob,
+} from "../runner/run_job.ts";
 import type { Edit } from "./mutant.ts";
 
 const root = new URL("../../", import.meta.url);
@@ -61,7 +66,8 @@ export class Copy implements Disposable {
     const command = [Deno.execPath(), ...args].map(quoted).join(" ");
     return await runJob(
       `cd ${quoted(this.#folder)} && ${command}`,
-      {},
+      // The bundle of a run lacks the planted bug.
+      { [runFolderVariable]: "" },
       `${this.#folder}/output.log`,
     );
   }

@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { laneCount } from "./limits.ts";
 import { type Result, resultLine, summaryOf } from "./report.ts";
-import { runJob } from "./run_job.ts";
+import { runFolderVariable, runJob } from "./run_job.ts";
 import type { Runnable } from "./test_files.ts";
 
 /** In a job or an install, `deno` is the Deno of this process. */
@@ -38,6 +38,7 @@ export async function runQueue(
     const env = {
       PATH,
       CONVEYOR_TEST_SERVERS: serversFolder,
+      [runFolderVariable]: Deno.env.get(runFolderVariable) || folder,
       SEED: `${seed}`,
     };
     const log = `${logs ?? folder}/${job.name.replaceAll("/", "-")}.log`;

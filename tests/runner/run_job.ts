@@ -3,6 +3,9 @@ import { stripVTControlCharacters } from "node:util";
 import type { Cost } from "./job_list.ts";
 import { jobSecondsMax } from "./limits.ts";
 
+/** This variable names a folder that all jobs of a run share, until the run ends. */
+export const runFolderVariable = "CONVEYOR_TEST_RUN";
+
 export interface Outcome extends Cost {
   readonly passed: boolean;
   /** Standard output and standard error, without colours. */

@@ -103,6 +103,7 @@ Deno.test("the command fetches the library of a connector only when it uses that
         );
     const conveyor = (...args: string[]) =>
       runServer(args, {
+        package: new URL("../../../", import.meta.url).pathname,
         script: "clients/ctl/conveyor.ts",
         // The environment can have a proxy or a registry of its own.
         env: { ...Deno.env.toObject(), DENO_DIR: cache },
