@@ -78,7 +78,7 @@ function isGeneratorFunction(value: unknown): boolean {
 const kit = 'of "@conveyor/grpc/connector"';
 const notStored = {
   source:
-    `is an iterable, which a router cannot store. Use runOnce, or serveSource ${kit}`,
+    `is a list or an iterable, which a router cannot store. Name one service, or use runOnce, or serveSource ${kit}`,
   function:
     `is a closure, which a router cannot store. Use runOnce, code as text, or serveTransform ${kit}`,
   sink:
