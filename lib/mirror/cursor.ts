@@ -1,6 +1,7 @@
 /** The place of a mirror in its batch. The engine and the target share it. */
 import type { ConveyorError } from "../base/errors.ts";
 import type { BatchView } from "../data/batch_view.ts";
+import type { SourceTable } from "../data/table_change.ts";
 import { shownKeyBytesMax } from "../records/limits.ts";
 import { ChangeReader } from "./changes/change_reader.ts";
 import {
@@ -12,6 +13,7 @@ import { mirrorStop, recopyCommand, tableLabel, TableWait } from "./stops.ts";
 
 export class ChangeCursor extends ChangeReader {
   index = 0;
+  #lastIndexes: Map<SourceTable, number> | undefined;
 
   /** `timeoutMs` is the time for the batch. */
   constructor(batch: BatchView, readonly timeoutMs: number) {
@@ -27,6 +29,20 @@ export class ChangeCursor extends ChangeReader {
       }, which lacks the metadata "conveyor.position" or "conveyor.table". ` +
         "Let each service before the mirror keep the metadata",
     );
+  }
+
+  /** The tables that have records from the cursor on. The first call costs a pass over the batch. */
+  *tablesAhead(): Generator<SourceTable> {
+    if (!this.#lastIndexes) {
+      const reader = new ChangeReader(this.batch);
+      this.#lastIndexes = new Map();
+      for (let i = 0; i < this.batch.count && reader.read(i); i++) {
+        this.#lastIndexes.set(reader.table, i);
+      }
+    }
+    for (const [table, last] of this.#lastIndexes) {
+      if (last >= this.index) yield table;
+    }
   }
 
   /** Reads the payload. Stops the mirror if it is no change. */

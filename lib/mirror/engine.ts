@@ -63,8 +63,15 @@ export class MirrorEngine {
       await this.target
         .write(changes, () => this.#apply(changes, origin, first, skipped))
         .catch((error) => this.#fail(changes, error));
-      await waits.keep();
+      await this.#keep();
     }
+  }
+
+  /** Stores what the cluster must know of the records that are now durable. */
+  async #keep(): Promise<void> {
+    const { history, waits } = this.session;
+    await this.#migrator.descriptions.keep();
+    await Promise.all([history.keep(), waits.keep()]);
   }
 
   /** Passes on the records from the cursor on that have this origin. It ends early before a migration. */
@@ -74,14 +81,21 @@ export class MirrorEngine {
     first: number,
     skipped: Set<string>,
   ): Promise<void> {
-    const { target } = this, { count } = changes.batch;
+    const { target } = this, migrator = this.#migrator;
+    const { count } = changes.batch;
     const writers: Writers = new Map(), opened = new Set<string>();
     for (; changes.index < count; changes.index++) {
       const { table, notice } = changes.moveTo(changes.index);
       let writer = notice ? undefined : writers.get(table);
       if (!writer && table.origin !== origin) break;
       // A read announces its tables at its first position, which the target may have passed.
-      if (notice?.kind !== "table" && target.hasPassed?.(changes)) continue;
+      if (notice?.kind !== "table" && target.hasPassed?.(changes)) {
+        // A crash can come between the commit of a copy's start and `#keep`.
+        if (notice?.kind !== "copy") continue;
+        await this.#load(changes);
+        this.session.history.beganCopy(changes.position);
+        continue;
+      }
       if (!writer) {
         const id = idOf(table);
         if (announcesCopy(notice)) skipped.delete(id);
@@ -91,13 +105,14 @@ export class MirrorEngine {
           await flush(writers);
           opened.clear();
         }
-        if (
-          notice?.kind === "table" &&
-          await this.#migrator.isDue(changes, notice)
-        ) {
-          if (changes.index > first) break;
-          await this.#migrator.follow(changes, notice);
-          this.#copies.clear();
+        if (notice?.kind === "table") {
+          await migrator.describeIfNew(changes, notice);
+          if (await migrator.isDue(changes, notice)) {
+            if (changes.index > first) break;
+            await migrator.descriptions.keep();
+            await migrator.follow(changes, notice);
+            this.#copies.clear();
+          }
         }
         const copy = await this.#enter(changes, id);
         if (!copy) skipped.add(id);
@@ -117,26 +132,33 @@ export class MirrorEngine {
     await flush(writers);
   }
 
+  /** Another router may have written before a read that announces its tables. */
+  async #load(changes: ChangeCursor): Promise<void> {
+    const { table: { origin }, notice } = changes;
+    const isDue = notice?.kind === "table" && !this.#hasLoaded;
+    if (!isDue && this.#origin === origin) return;
+    const { history, waits } = this.session, { descriptions } = this.#migrator;
+    descriptions.forget();
+    await Promise.all([
+      history.load(origin),
+      waits.load(),
+      descriptions.loadAll(changes.tablesAhead()),
+    ]);
+    this.#origin = origin;
+    this.#hasLoaded = true;
+  }
+
   /** False for a repeat from before a migration, and for a table that waits. A later notice tries that table again. */
   async #isWanted(changes: ChangeCursor, id: string): Promise<boolean> {
-    const { table, notice } = changes, { history, waits } = this.session;
-    const { descriptions } = this.#migrator;
-    // Another router may have written before a read that announces its tables.
-    const isDue = notice?.kind === "table" && !this.#hasLoaded;
-    if (isDue || this.#origin !== table.origin) {
-      await Promise.all([history.load(table.origin), waits.load()]);
-      descriptions.forget();
-      this.#origin = table.origin;
-      this.#hasLoaded = true;
-    }
+    const { table, notice } = changes, { descriptions } = this.#migrator;
+    await this.#load(changes);
     this.#tables.set(nameKey(table), table);
-    const wait = waits.get(id);
+    const wait = this.session.waits.get(id);
     if (
       wait?.origin === table.origin &&
       (notice?.kind !== "table" || changes.position <= wait.position)
     ) return false;
-    const entry = await descriptions.get(id, table.origin);
-    return !entry || !changes.isBefore(entry.at);
+    return !changes.isBefore(await descriptions.reachedOf(id, table.origin));
   }
 
   /** Checks the table before a notice, or before its first row. Undefined if it waits for a new copy. */
@@ -168,7 +190,7 @@ export class MirrorEngine {
         return await this.#fit(changes, copy, notice);
       case "copy":
         await copy.beginCopy?.(changes);
-        return await this.session.history.beganCopy(changes.position);
+        return this.session.history.beganCopy(changes.position);
       case "copied":
         return await this.#sweep(changes, copy, notice.since);
       default:
@@ -227,6 +249,7 @@ export class MirrorEngine {
     if (!table || !stage.feed || !await isLevelOpen(4, stage)) {
       throw mirrorStop(error.message, error);
     }
+    await this.#migrator.descriptions.keep(idOf(table));
     await waits.load();
     await waits.add(table, position, error.reason);
     throw error;

@@ -34,6 +34,7 @@ export class History {
   #saved = "";
   #sent = "";
   #saving: Promise<void> | undefined;
+  #hasBegunCopy = false;
   /** The last accepted gap, with the start of the first copy after it once that is known. */
   #accepted: { readonly origin: string; copyStart?: string } | undefined;
 
@@ -78,10 +79,17 @@ export class History {
     this.#saving ??= this.#keepSaving();
   }
 
-  beganCopy(position: string): Promise<void> {
-    this.#raise("since", position);
+  /** `keep` stores it, so the copies of one batch share a save. */
+  beganCopy(position: string): void {
+    if (!this.#raise("since", position)) return;
     if (this.#accepted) this.#accepted.copyStart ??= position;
-    return this.save();
+    this.#hasBegunCopy = true;
+  }
+
+  /** Resolves when the cluster knows the start of the last copy. */
+  async keep(): Promise<void> {
+    if (this.#hasBegunCopy) await this.save();
+    this.#hasBegunCopy = false;
   }
 
   /**

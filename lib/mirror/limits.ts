@@ -3,6 +3,8 @@
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
 export const mirrorBatchRecords = 10_000;
 export const mirrorBatchBytes = 8 * 1024 * 1024;
+/** Tables that a mirror looks up or describes in one step. More take further steps. */
+export const mirrorTablesAtOnce = 100;
 /** A mirror reads at most these keys and bytes of its target at once. It splits a batch that needs more. */
 export const mirrorReadKeysMax = 2_000;
 export const mirrorReadBytesMax = 8 * 1024 * 1024;

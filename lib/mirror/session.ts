@@ -11,6 +11,8 @@ export class MirrorSession {
   readonly replacesRows: boolean;
   /** The step that `takeTime` waits for. */
   longStep: string | undefined;
+  /** One step can contain another. */
+  #longSteps = 0;
 
   constructor(
     { replace_rows }: MirrorOptions,
@@ -33,6 +35,9 @@ export class MirrorSession {
    */
   takeTime<T>(step: string, work: Promise<T>): Promise<T> {
     this.longStep = step;
-    return work.finally(() => this.longStep = undefined);
+    this.#longSteps++;
+    return work.finally(() => {
+      if (--this.#longSteps === 0) this.longStep = undefined;
+    });
   }
 }

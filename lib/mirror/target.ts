@@ -97,6 +97,6 @@ export interface TableWriter {
   truncate(): Promise<void>;
   /** Gives `reader` a column for a field that a function has added. */
   addField(name: string): Soon<void>;
-  /** Writes the changes that were added. It may also write the changes of other tables. */
+  /** Puts the changes that were added before all later ones. They need be durable only at the end of `write`. */
   flush(): Promise<void>;
 }

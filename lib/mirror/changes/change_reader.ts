@@ -18,7 +18,8 @@ export class ChangeReader {
   notice: Notice | undefined;
   /** The digits of the position start here in the bytes of the batch. */
   positionAt = 0;
-  readonly #tables: KnownTable[] = [];
+  /** By the hash of their text. A text whose hash is taken gets the next number. */
+  readonly #tables = new Map<number, KnownTable>();
   #known: KnownTable | undefined;
   #hasTable = false;
   /** The record whose entries were parsed last, if it is a copied row. The rest of its chunk repeats them. */
@@ -86,20 +87,28 @@ export class ChangeReader {
     const { bytes, view } = this.batch, tables = this.#tables;
     let known = this.#known;
     for (
-      let n = 0;
+      let hash = -1;
       known?.size !== size || !sameRange(view, start, view, known.start, size);
-      n++
     ) {
-      known = tables[n] ??= {
-        start,
-        size,
-        table: JSON.parse(textIn(bytes, start, start + size)),
-      };
+      hash = hash < 0 ? hashOf(view, start, start + size) : hash + 1;
+      known = tables.get(hash);
+      if (known) continue;
+      const table = JSON.parse(textIn(bytes, start, start + size));
+      tables.set(hash, known = { start, size, table });
     }
     this.#known = known;
     this.table = known.table;
     this.#hasTable = true;
   }
+}
+
+/** Leaves out the last bytes, in which descriptions hardly differ. */
+function hashOf(view: DataView, start: number, end: number): number {
+  let hash = 0;
+  for (let at = start; at + 4 <= end; at += 4) {
+    hash = Math.imul(hash ^ hash >>> 15 ^ view.getInt32(at), 0x01000193);
+  }
+  return hash >>> 2;
 }
 
 /** A description, and the place where the batch had it first. */

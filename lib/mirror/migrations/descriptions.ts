@@ -2,6 +2,7 @@
 import type { StageMemory, TableName } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
 import type { SourceTable, TableNotice } from "../../data/table_change.ts";
+import { mirrorTablesAtOnce } from "../limits.ts";
 import type { Description, MigrationStep } from "./steps.ts";
 
 /** Under this name, the memory of a stage gives a digest of all its entries. */
@@ -35,6 +36,8 @@ export interface OpenMigration {
 export class Descriptions {
   readonly #memory: StageMemory | undefined;
   readonly #texts = new Map<string, unknown>();
+  /** The first entries of new tables, by their ids, until `keep` stores them. */
+  readonly #unkept = new Map<string, Entry>();
 
   constructor(memory: StageMemory | undefined) {
     this.#memory = memory;
@@ -50,13 +53,46 @@ export class Descriptions {
     return entry?.origin === origin ? entry : undefined;
   }
 
+  /** Loads together what `get` and `holderOf` need for these tables. */
+  loadAll(tables: Iterable<SourceTable>): Promise<void> {
+    return inGroups([...tables], async (table) => {
+      if (await this.get(idOf(table), table.origin)) return;
+      await this.holderOf(table, table.origin);
+    });
+  }
+
+  /** Gives a new table its first entry and its name. Only `keep` stores them. */
+  add(entry: Entry): void {
+    this.#unkept.set(entry.id, entry);
+    this.#texts.set(entryName(entry.id), entry)
+      .set(holderName(entry.description), entry.id);
+  }
+
+  /** The position before which the target has all changes of the table. */
+  async reachedOf(id: string, origin: string): Promise<string> {
+    return !this.#unkept.has(id) && (await this.get(id, origin))?.at || "";
+  }
+
+  /** The target has what was written so far, or skips it. With `only`, that holds just for this table. */
+  async keep(only?: string): Promise<void> {
+    const entries = [...this.#unkept.values()];
+    await inGroups(
+      entries.filter(({ id }) => id === (only ?? id)),
+      async (entry) => {
+        await this.#save(holderName(entry.description), entry.id);
+        await this.set(entry);
+        this.#unkept.delete(entry.id);
+      },
+    );
+  }
+
   set(entry: Entry): Promise<void> {
     return this.#save(entryName(entry.id), entry);
   }
 
   /** The table whose copy has this name. */
   async holderOf(table: TableName, origin: string): Promise<Entry | undefined> {
-    const id = await this.#load<string>(entryName(nameKey(table), "name-"));
+    const id = await this.#load<string>(holderName(table));
     const entry = id === undefined ? undefined : await this.get(id, origin);
     return entry && !entry.isReplaced &&
         nameKey(entry.description) === nameKey(table)
@@ -65,7 +101,7 @@ export class Descriptions {
   }
 
   hold(table: SourceTable): Promise<void> {
-    return this.#save(entryName(nameKey(table), "name-"), idOf(table));
+    return this.#save(holderName(table), idOf(table));
   }
 
   async #load<T>(name: string): Promise<T | undefined> {
@@ -89,6 +125,19 @@ export function idOf(table: TableName & Pick<SourceTable, "id">): string {
 
 export function nameKey({ schema, name }: TableName): string {
   return `${schema}\0${name}`;
+}
+
+async function inGroups<T>(
+  all: readonly T[],
+  work: (each: T) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < all.length; at += mirrorTablesAtOnce) {
+    await Promise.all(all.slice(at, at + mirrorTablesAtOnce).map(work));
+  }
+}
+
+function holderName(table: TableName): string {
+  return entryName(nameKey(table), "name-");
 }
 
 function entryName(id: string, prefix = entryPrefix): string {

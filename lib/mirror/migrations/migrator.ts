@@ -31,6 +31,20 @@ export class Migrator {
     this.#target = target;
   }
 
+  /** Describes a new table that needs no step. That can wait for the end of the write, so new tables share it. */
+  async describeIfNew(
+    { table, position: at }: ChangeCursor,
+    notice: TableNotice,
+  ): Promise<void> {
+    const { descriptions } = this, { origin } = table, id = idOf(table);
+    if (
+      !notice.details || await descriptions.get(id, origin) ||
+      await descriptions.holderOf(table, origin)
+    ) return;
+    const { steps, after: description } = planStart(table, notice);
+    if (steps.length === 0) descriptions.add({ id, origin, at, description });
+  }
+
   /** True if `follow` would store something. All earlier changes must be durable by then. */
   async isDue(changes: ChangeCursor, notice: TableNotice): Promise<boolean> {
     const { table } = changes;

@@ -8,6 +8,10 @@ export const postgresCopyPieceBytes = 256 * 1024;
 export const postgresCopySliceRows = 1_000;
 /** Batches that are inserted after a COPY has failed, as for an existing row. Then COPY is tried again. */
 export const postgresCopyPauseBatches = 32;
+/** Notices that share a transaction of a mirror. Each takes a few of the server's locks. More go into the next. */
+export const postgresSharedNoticesMax = 300;
+/** Size of a table at a mirror's target up to which the start and the end of its copy share a transaction. */
+export const postgresSmallTableBytes = 1024 * 1024;
 /** Time for a host to accept a connection, unless the URL has `connect_timeout`. Then it counts as unavailable. */
 export const postgresConnectTimeoutMs = 5_000;
 /** Silence after which TCP probes the server, unless the URL has `keepalives_idle`. */

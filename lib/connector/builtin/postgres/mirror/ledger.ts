@@ -17,6 +17,7 @@ import {
   postgresLockTimeoutMs,
   postgresStatementTimeoutMs,
 } from "../limits.ts";
+import { literal } from "./sql_names.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
 
 /** A row of `conveyor.mirror_tables`. */
@@ -330,7 +331,9 @@ export async function claimOf(
   target: string,
 ): Promise<Claim | undefined> {
   const [claim] = await sql<Claim[]>`
-    select * from conveyor.mirror_tables where target = ${target}`;
+    select * from conveyor.mirror_tables where target = ${
+    textParameter(sql, target)
+  }`;
   return claim;
 }
 
@@ -344,6 +347,19 @@ export async function takeClaim(
     insert into conveyor.mirror_tables as t (target, source, mirror) values (${target}, ${source}, ${mirror})
     on conflict (target) do update set mirror = t.mirror returning *`;
   return claim!;
+}
+
+/** The statement that gives a claim these values. */
+export function claimUpdate(
+  { target }: Claim,
+  change: Partial<Claim>,
+): string {
+  const settings = Object.entries(change).map(([name, value]) =>
+    `${name} = ${typeof value === "string" ? literal(value) : value}`
+  );
+  return `update conveyor.mirror_tables set ${settings} where target = ${
+    literal(target)
+  }`;
 }
 
 export function oldKeysOf({ id }: Claim): string {

@@ -71,7 +71,7 @@ export async function makeWay(
     (alteration) => relax(alteration, refusal, source.key),
     (reason, error) => waitFor(`${shownWords(refusal)}. ${reason}`, error),
   );
-  target.epoch++;
+  target.forgetTables();
   const step = `migrating table ${tableLabel(source)}`;
   if (await session.takeTime(step, relaxing)) return;
   throw waitFor(reasonOf(refusal), refusal);

@@ -15,14 +15,15 @@ import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import { tableLabel, tableStop } from "../../../../mirror/stops.ts";
 import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { postgresSmallTableBytes } from "../limits.ts";
 import type { Alteration } from "./alteration.ts";
-import { type Claim, oldKeysOf } from "./ledger.ts";
+import { type Claim, claimUpdate, oldKeysOf } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
 import { isClaimedBy, type Place } from "./place.ts";
 import { beginRebuild, finishRebuild } from "./rebuild.ts";
 import { isOfRow, refusedWork, unknownField } from "./refusals.ts";
 import { unprovenChecks } from "./rules.ts";
-import { sqlNameOf } from "./sql_names.ts";
+import { literal, sqlNameOf } from "./sql_names.ts";
 import { fitTable } from "./table_fit.ts";
 import { rowsSql } from "./table_plan.ts";
 import { including } from "./table_state.ts";
@@ -72,8 +73,8 @@ export class PostgresCopy implements TableCopy {
 
   async foreignRows(): Promise<string | undefined> {
     const { table, claim } = this.#place;
-    if (claim || !table) return undefined;
     const target = this.#target;
+    if (claim || !table || target.known.isEmpty(this.#place)) return undefined;
     if (!await target.atNotice(hasRows(target.sql, table))) return undefined;
     return `Table ${table.sqlName} of the target has rows that this mirror did not write, and a copy would remove them. ` +
       'Empty the table, change the option "table", or set replace_rows: true';
@@ -111,9 +112,11 @@ export class PostgresCopy implements TableCopy {
     notice: TableNotice,
   ): Promise<void | "copy"> {
     const target = this.#target, place = this.#place, id = place.claim?.id ?? 0;
-    const refusal = target.session.waits.get(idOf(changes.table)) &&
-      target.refusals.get(id);
+    const waits = target.session.waits.get(idOf(changes.table)) !== undefined;
+    const refusal = waits && target.refusals.get(id);
     this.#epoch = undefined;
+    // The wait may end here, so the cursor must not go back to the changes that were skipped.
+    if (waits) await target.transactions!.commit();
     if (refusal && notice.hasCopy && await refusal.holds(target, place)) {
       throw refusal.wait;
     }
@@ -129,28 +132,43 @@ export class PostgresCopy implements TableCopy {
     ) {
       return;
     }
+    const { known, transactions } = this.#target;
     const oldKeys = oldKeysOf(claim), key = source.key.map(identifier);
+    const changeOf = (hasOld: boolean) => ({
+      origin: source.origin,
+      since: position,
+      lost_changes: false,
+      old_key: hasOld ? keyText(source) : null,
+    });
+    const textsOf = (hasOld: boolean): string[] => [
+      `drop table if exists ${oldKeys}`,
+      ...hasOld
+        ? [
+          `create table ${oldKeys} as select ${key} from ${alone(table)}`,
+          `create index on ${oldKeys} (${key})`,
+          `analyze ${oldKeys}`,
+        ]
+        : [],
+      claimUpdate(claim, changeOf(hasOld)),
+      // An earlier target of this table gets no more changes, also if the option "table" names it again.
+      `update conveyor.mirror_tables set lost_changes = true
+        where mirror = ${literal(claim.mirror)} and source = ${
+        literal(claim.source)
+      } and id <> ${claim.id}`,
+    ];
+    const hasKey = keyIndexOf(table, source.key) !== undefined;
+    if (
+      hasKey && !place.state.rebuild && this.#isSmall &&
+      transactions!.takesNotices
+    ) {
+      const hasOld = !known.isEmpty(place);
+      return await this.#share(textsOf(hasOld), changeOf(hasOld));
+    }
     await this.#change(position, async (alteration) => {
-      const { sql, state } = alteration;
-      const rebuilds = state.rebuild || !keyIndexOf(table, source.key);
-      const hasOld = !rebuilds && await hasRows(sql, table);
-      await alteration.write(`drop table if exists ${oldKeys}`);
+      const rebuilds = alteration.state.rebuild || !hasKey;
+      const hasOld = !rebuilds && await hasRows(alteration.sql, table);
+      await alteration.write(textsOf(hasOld).join("; "));
       if (rebuilds) await beginRebuild(alteration, source);
-      if (hasOld) {
-        await alteration.write(
-          `create table ${oldKeys} as select ${key} from ${alone(table)};
-          create index on ${oldKeys} (${key}); analyze ${oldKeys}`,
-        );
-      }
-      await sql.batch([
-        sql`update conveyor.mirror_tables
-          set origin = ${source.origin}, since = ${position}, lost_changes = false,
-            old_key = ${hasOld ? keyText(source) : null}
-          where id = ${claim.id}`,
-        // An earlier target of this table gets no more changes, also if the option "table" names it again.
-        sql`update conveyor.mirror_tables set lost_changes = true
-          where mirror = ${claim.mirror} and source = ${claim.source} and id <> ${claim.id}`,
-      ]);
     });
   }
 
@@ -175,22 +193,28 @@ export class PostgresCopy implements TableCopy {
         (alteration) => finishRebuild(alteration, source, kept, known),
       );
     }
+    const isOld = index && isOfThisCopy && tracksKey(claim, source) &&
+      `exists(select from ${oldKeys} o where ${
+        sameKey(table, index, "t", "o")
+      })`;
+    const removal = isOld &&
+      `delete from ${alone(table)} t where ${isOld} and not ${rowsSql(kept)}`;
+    const ending = claim.old_key === null
+      ? []
+      : [`drop table ${oldKeys}`, claimUpdate(claim, { old_key: null })];
+    const isPlain = !removal ||
+      this.#isSmall && !known && place.state.triggers.length === 0;
+    if (
+      isPlain && !place.hasSetAside && this.#target.transactions!.takesNotices
+    ) {
+      return await this.#share([...removal ? [removal] : [], ...ending], {
+        old_key: null,
+      });
+    }
     await this.#change(position, async (alteration) => {
-      if (index && isOfThisCopy && tracksKey(claim, source)) {
-        const isOld = `exists(select from ${oldKeys} o where ${
-          sameKey(table, index, "t", "o")
-        })`;
-        if (known) await saveOldRows(alteration, table, isOld, known);
-        await alteration.write(
-          `delete from ${alone(table)} t where ${isOld} and not ${
-            rowsSql(kept)
-          }`,
-        );
-      }
-      if (claim.old_key !== null) {
-        await alteration.write(`drop table ${oldKeys};
-          update conveyor.mirror_tables set old_key = null where id = ${claim.id}`);
-      }
+      if (isOld && known) await saveOldRows(alteration, table, isOld, known);
+      if (removal) await alteration.write(removal);
+      if (ending.length > 0) await alteration.write(ending.join("; "));
       await alteration.restore("of this table");
     });
   }
@@ -208,6 +232,7 @@ export class PostgresCopy implements TableCopy {
       return skippingWriter(changes);
     }
     await target.requireNoTriggers(table);
+    target.known.noteWrite(place);
     const transactions = target.transactions!;
     const fields = table.columns.filter(({ name }) =>
       state.fields.includes(name) && !source.columns.some(([it]) => it === name)
@@ -229,7 +254,7 @@ export class PostgresCopy implements TableCopy {
       isReplica: target.isReplica,
       muted: table.isOwned ? sourceTriggers(table, state) : [],
       add: (op) => transactions.add(writer, op),
-      flush: () => transactions.commit(),
+      flush: () => Promise.resolve(transactions.finishRows()),
       truncate: () =>
         transactions.truncate(writer, [
           `${table.isReferenced ? "delete from" : "truncate"} ${alone(table)}`,
@@ -285,7 +310,19 @@ export class PostgresCopy implements TableCopy {
       });
       return wait;
     });
-    target.epoch++;
+    target.forgetTables();
+  }
+
+  get #isSmall(): boolean {
+    return this.#place.bytes <= postgresSmallTableBytes;
+  }
+
+  /** Adds the work of a notice to the open transaction. `change` is what it does to the claim. */
+  #share(texts: readonly string[], change: Partial<Claim>): Promise<void> {
+    const { known, transactions } = this.#target, place = this.#place;
+    this.#epoch = undefined;
+    known.set({ ...place, claim: { ...place.claim!, ...change } });
+    return transactions!.addNotice(texts);
   }
 
   /** By default a refusal stops the whole mirror, because the table could go on only with another copy. */

@@ -1,26 +1,30 @@
-/** Creates a table of the target, or makes it fit a notice of the source. A table that fits costs no transaction. */
+/** Creates a table of the target, or makes it fit a notice of the source. Only an ALTER costs a transaction. */
 import {
   announcesCopy,
+  type SourceTable,
   type TableNotice,
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import { TableWait } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { ownerAdvice } from "./advice.ts";
 import type { Alteration } from "./alteration.ts";
 import { resetCollation, widenColumn } from "./columns.ts";
+import { claimUpdate } from "./ledger.ts";
 import { fitPartitions, hasPartitions } from "./partitions.ts";
 import type { Place } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { followRules } from "./rules.ts";
-import { sqlNameOf } from "./sql_names.ts";
+import { literal, sqlNameOf } from "./sql_names.ts";
 import {
   columnSql,
   planColumns,
   planRules,
   tableCreation,
 } from "./table_plan.ts";
+import type { TableState } from "./table_state.ts";
 import type { PostgresTarget } from "./target.ts";
 import {
   keyIndexOf,
@@ -34,14 +38,22 @@ export async function fitTable(
   changes: ChangeCursor,
   notice: TableNotice,
 ): Promise<void | "copy"> {
-  const { table: source, position } = changes;
+  const { table: source } = changes, transactions = target.transactions!;
   // The target has seen later changes, so it may rightly differ.
-  const isOld = position < target.ledger.position;
+  const isOld = transactions.hasPassed();
   if (await target.fitTypes(place, notice.types, isOld ? "add" : "hold")) {
     place = await target.placeOf(source);
   }
   let lacksValues = false;
-  if (!await fits(target, place, changes, notice, isOld)) {
+  const state = await stateWithoutAlter(target, place, changes, notice, isOld);
+  const isSettled = place.table && place.claim && !place.claim.lost_changes &&
+    JSON.stringify(state) === JSON.stringify(place.state);
+  const mayShare = transactions.takesNotices && !place.state.rebuild &&
+    !target.session.waits.get(idOf(source));
+  if (!isSettled && state && mayShare) {
+    target.known.forget(place);
+    await transactions.addNotice(taking(target, place, source, notice, state));
+  } else if (!isSettled) {
     // A new partition can move rows.
     if (place.table?.isPartitioned) await target.requireNoTriggers(place.table);
     lacksValues = await target.alter(place, "", async (alteration) => {
@@ -77,19 +89,14 @@ async function requireOwner(
   );
 }
 
-async function fits(
+/** The state after the notice. Undefined unless the table fits the notice, or need only be created. */
+async function stateWithoutAlter(
   target: PostgresTarget,
-  { table, next, claim, state }: Place,
+  { table, next, state, isPartition }: Place,
   { table: source }: ChangeCursor,
   notice: TableNotice,
   isOld: boolean,
-): Promise<boolean> {
-  if (!table || !claim || claim.lost_changes) return false;
-  const { added, widened, freed, misfits, loose } = planColumns(
-    source,
-    notice,
-    next ?? table,
-  );
+): Promise<TableState | undefined> {
   const { dropped, renamed, optional, state: after } = planRules(
     source,
     notice,
@@ -97,11 +104,17 @@ async function fits(
     state,
     isOld || target.keepsRules(state),
   );
+  if (dropped.length + renamed.length + optional.length > 0) return undefined;
+  if (!table) return isPartition ? undefined : after;
+  const { added, widened, freed, misfits, loose } = planColumns(
+    source,
+    notice,
+    next ?? table,
+  );
   const { partitioning } = notice;
-  return [added, widened, freed, misfits, loose, dropped, renamed, optional]
+  const fits = [added, widened, freed, misfits, loose]
     .every(({ length }) => length === 0) &&
     keyIndexOf(next ?? table, source.key) !== undefined &&
-    JSON.stringify(after) === JSON.stringify(state) &&
     (state.rebuild !== "running" || next !== undefined) &&
     (!partitioning || !table.isPartitioned ||
       await hasPartitions(
@@ -110,6 +123,33 @@ async function fits(
         partitioning,
         target.nameOf,
       ));
+  return fits ? after : undefined;
+}
+
+/** The statements that claim a place, and create its table if it is missing. They fail if another mirror was faster. */
+function taking(
+  { session }: PostgresTarget,
+  { name, table, claim, hasSchema }: Place,
+  source: SourceTable,
+  { serials = [] }: TableNotice,
+  state: TableState,
+): string[] {
+  const sqlName = sqlNameOf(name);
+  const claiming = claim
+    ? claimUpdate(claim, { lost_changes: false })
+    : `insert into conveyor.mirror_tables (target, source, mirror)
+      values (${[sqlName, sqlNameOf(source), session.name].map(literal)})`;
+  return [
+    `with claim as (${claiming} returning id)
+      insert into conveyor.table_states select id, ${
+      literal(JSON.stringify(state))
+    } from claim
+      on conflict (id) do update set state = excluded.state`,
+    ...hasSchema
+      ? []
+      : [`create schema if not exists ${identifier(name.schema)}`],
+    ...table ? [] : [tableCreation(sqlName, source, serials)],
+  ];
 }
 
 async function create(

@@ -40,11 +40,18 @@ export const newState: TableState = {
 
 export async function stateOf(
   sql: Queries,
-  { id, since }: Claim,
+  claim: Claim,
 ): Promise<TableState> {
   const [row] =
-    await sql`select state from conveyor.table_states where id = ${id}`;
-  return { ...newState, ...row?.state ?? { isInherited: since !== null } };
+    await sql`select state from conveyor.table_states where id = ${claim.id}`;
+  return stateFrom(row?.state, claim);
+}
+
+export function stateFrom(
+  stored: Partial<TableState> | null | undefined,
+  { since }: Claim,
+): TableState {
+  return { ...newState, ...stored ?? { isInherited: since !== null } };
 }
 
 export async function saveState(

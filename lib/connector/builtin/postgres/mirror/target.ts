@@ -6,6 +6,7 @@ import type {
   TableNotice,
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
+import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
 import type { MirrorSession } from "../../../../mirror/session.ts";
 import {
@@ -28,6 +29,7 @@ import {
 import type { SinkOptions } from "../definition.ts";
 import { migrationAdvice, userOf } from "./advice.ts";
 import { Alteration, isRefusal, shownWords } from "./alteration.ts";
+import { KnownPlaces } from "./known_places.ts";
 import {
   claimOf,
   hasLedger,
@@ -36,7 +38,7 @@ import {
   requireLedgerRights,
   takeClaim,
 } from "./ledger.ts";
-import { isClaimedBy, type Place, readPlace } from "./place.ts";
+import { isClaimedBy, type Place, readPlaces } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import type { Refusals } from "./refusals.ts";
 import { sqlNameOf, targetOf } from "./sql_names.ts";
@@ -45,7 +47,7 @@ import { PostgresCopy } from "./table_copy.ts";
 import { renameTable } from "./table_rename.ts";
 import { saveState, stateOf, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
-import { fitTypes, hasTypes } from "./target_types.ts";
+import { fitTypes } from "./target_types.ts";
 import { Transactions } from "./transactions.ts";
 import { type TypeGoal, typesOf } from "./type_plan.ts";
 
@@ -66,6 +68,8 @@ export class PostgresTarget implements MirrorTarget {
   ledger!: Ledger;
   /** Set only during a write, because it holds the batch. */
   transactions: Transactions | undefined;
+  /** Each write begins without knowledge. At `apply`, the tables of the source are ahead. */
+  known: KnownPlaces = this.#knownAtRest();
   /** True if writes fire no triggers, so foreign keys are not checked. */
   isReplica = false;
   /** Grows when the tables must be read again. */
@@ -126,8 +130,12 @@ export class PostgresTarget implements MirrorTarget {
     changes: ChangeCursor,
     apply: () => Promise<void>,
   ): Promise<void> {
-    const { origin } = changes.table;
+    const { origin } = changes.table, { waits } = this.session;
     const transactions = this.transactions = new Transactions(this, changes);
+    this.known = new KnownPlaces(
+      this,
+      () => changes.tablesAhead().filter((it) => !waits.get(idOf(it))),
+    );
     this.copyPause--;
     try {
       do await this.#openLedger(origin); while (
@@ -137,6 +145,7 @@ export class PostgresTarget implements MirrorTarget {
       throw serverFault(this.#options, error);
     } finally {
       this.transactions = undefined;
+      this.known = this.#knownAtRest();
     }
   }
 
@@ -145,18 +154,33 @@ export class PostgresTarget implements MirrorTarget {
     step: MigrationStep,
   ): Promise<"done" | "copy"> {
     // A step can reach other tables, by inheritance and by foreign keys.
-    this.epoch++;
+    this.forgetTables();
     return this.atNotice(this.#migrate(changes, step));
   }
 
-  placeOf(source: TableName): Promise<Place> {
+  /** All tables must be read again. */
+  forgetTables(): void {
+    this.epoch++;
+    this.known.clear();
+  }
+
+  async placeOf(source: TableName): Promise<Place> {
+    return (await this.placesOf([source]))[0]!;
+  }
+
+  /** Reads the places as they are now. */
+  async placesOf(sources: readonly TableName[]): Promise<Place[]> {
+    await this.transactions?.commitNotices();
     const ledger = this.ledger
       ? "open"
       : this.#hasLedger
       ? "closed"
       : "missing";
-    const name = this.nameOf(source);
-    return readPlace(this.sql, { source, name }, this.session.name, ledger);
+    const wanted = sources.map((source) => ({
+      source,
+      name: this.nameOf(source),
+    }));
+    return await readPlaces(this.sql, wanted, this.session.name, ledger);
   }
 
   /**
@@ -171,6 +195,9 @@ export class PostgresTarget implements MirrorTarget {
   ): Promise<T> {
     const { source, name } = place, { name: mirror, stage } = this.session;
     let alteration: Alteration | undefined;
+    await this.transactions!.commit();
+    // The work can reach other tables, such as partitions.
+    this.known.clear();
     try {
       const result = await this.ledger.transact(position, async (sql) => {
         const claim = place.claim ??
@@ -206,9 +233,9 @@ export class PostgresTarget implements MirrorTarget {
     types: readonly SourceType[],
     goal: TypeGoal,
   ): Promise<boolean> {
-    if (await hasTypes(this.sql, types, goal)) return false;
+    if (await this.known.hasTypes(types, goal)) return false;
     await this.alter(place, "", (it) => fitTypes(it, types, goal));
-    this.epoch++;
+    this.forgetTables();
     return true;
   }
 
@@ -218,7 +245,7 @@ export class PostgresTarget implements MirrorTarget {
     await this.transactions!.commit();
     await session.requestCopy(table);
     await this.alter(await this.placeOf(table), "", awaitRebuild);
-    this.epoch++;
+    this.forgetTables();
     session.stage.log.warn(
       `Copying table ${tableLabel(table)} again: the target ${reason}`,
     );
@@ -263,14 +290,19 @@ export class PostgresTarget implements MirrorTarget {
   async #find(source: TableName, notice?: Notice): Promise<TableCopy> {
     const { sql } = this, name = this.nameOf(source);
     const sqlName = sqlNameOf(name), sourceName = sqlNameOf(source);
-    if (notice?.kind === "table") {
+    if (
+      notice?.kind === "table" &&
+      notice.database === await this.known.databaseId()
+    ) {
       const isWritten = sqlName === sourceName ||
         (await claimOf(sql, sourceName))?.mirror === this.session.name;
-      if (isWritten && notice.database === await databaseIdOf(sql)) {
-        throw loopStop(source, name);
-      }
+      if (isWritten) throw loopStop(source, name);
     }
-    return new PostgresCopy(this, await this.placeOf(source));
+    return new PostgresCopy(this, await this.known.get(source));
+  }
+
+  #knownAtRest(): KnownPlaces {
+    return new KnownPlaces(this, () => this.#source?.tables ?? []);
   }
 
   async #migrate(
@@ -309,7 +341,7 @@ export class PostgresTarget implements MirrorTarget {
     if (this.ledger?.origin === origin && !this.ledger.isOvertaken) return;
     this.ledger = await Ledger.open(this.sql, this.session, origin);
     this.isReplica = this.ledger.isReplica;
-    this.epoch++;
+    this.forgetTables();
   }
 }
 

@@ -1,7 +1,7 @@
 /** Describes a table of the target. The description has qualified names, quoted for SQL. */
 import type postgres from "postgres";
 import type { TableName } from "../../../contract.ts";
-import { lockTimeoutOf, type Queries } from "../database.ts";
+import { lockTimeoutOf, type Queries, textParameter } from "../database.ts";
 import type { TableState } from "./table_state.ts";
 
 export interface TargetTable {
@@ -95,6 +95,64 @@ export async function readCatalog<T extends readonly object[]>(
   return rows;
 }
 
+/** A lateral subquery with the `TargetTable` of `wanted.name`. No part reads a whole catalog for each table. */
+export const targetTableSql = `
+  select c.oid::bigint::float8 as id, wanted.name as "sqlName", relkind = 'p' as "isPartitioned",
+    pg_has_role(relowner, 'usage') as "isOwned",
+    (
+      select json_build_object('schema', nspname, 'name', root.relname)
+      from pg_class root join pg_namespace n on n.oid = root.relnamespace
+      where c.relispartition and root.oid = pg_partition_root(c.oid)
+    ) as "partitionOf",
+    (select bool_or(member in (select confrelid from pg_constraint)) from unnest(family) member) as "isReferenced",
+    relhasrules or exists(
+      select from pg_trigger where tgrelid = any(family) and tgenabled = 'O'
+    ) as "hasTriggers",
+    to_json(array(
+      select json_build_object(
+        'name', tgname, 'off', format('alter table only %s disable trigger %I', tgrelid::regclass, tgname),
+        'on', format('alter table only %s enable %s trigger %I',
+          tgrelid::regclass, case tgenabled when 'A' then 'always' else 'replica' end, tgname))
+      from pg_trigger where tgrelid = any(family) and tgenabled in ('A', 'R')
+      order by (select count(*) from pg_partition_ancestors(tgrelid))
+    )) as "replicaTriggers",
+    exists(select from pg_index where indrelid = any(family) and num_nonnulls(indexprs, indpred) > 0) or
+      exists(select from pg_attribute where attrelid = c.oid and attgenerated <> '') as "hasExpressions",
+    to_json(array(
+      select json_build_object(
+        'name', attname, 'type', format_type(atttypid, atttypmod),
+        'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
+        'isLoose', attcollation in (select oid from pg_collation where not collisdeterministic),
+        'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
+        'isAlwaysIdentity', attidentity = 'a')
+      from pg_attribute, lateral (
+        with recursive bases(plain, depth) as (
+          select atttypid, 0
+          union all select typbasetype, depth + 1 from bases, pg_type t
+          where t.oid = plain and typtype = 'd'
+        ) select plain from bases order by depth desc limit 1
+      ) base
+      where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
+    )) as columns,
+    to_json(array(
+      select json_build_object(
+        'name', (select relname from pg_class where oid = indexrelid), 'isPrimary', indisprimary,
+        'findsRows', indisvalid and indimmediate and indpred is null,
+        'parts', array(
+          select json_build_object(
+            'column', attname, 'sql', pg_get_indexdef(indexrelid, k + 1, false),
+            'schema', opcnamespace::regnamespace::text)
+          from generate_series(0, indnkeyatts - 1) k
+          join pg_opclass o on o.oid = indclass[k]
+          left join pg_attribute on attrelid = indrelid and attnum = indkey[k]
+          order by k))
+      from pg_index where indrelid = c.oid and indisunique order by indisprimary desc
+    )) as "uniqueKeys"
+  from pg_class c, lateral (
+    select array(select c.oid union select relid::oid from pg_partition_tree(c.oid)) as family offset 0
+  ) members
+  where c.oid = to_regclass(wanted.name) and relkind in ('r', 'p')`;
+
 /** Undefined if there is no such table. */
 export async function readTarget(
   sql: Queries,
@@ -102,64 +160,12 @@ export async function readTarget(
 ): Promise<TargetTable | undefined> {
   const [table] = await readCatalog(
     sql,
-    sql<TargetTable[]>`
-      with family(member) as (
-        select to_regclass(${sqlName}) union select relid from pg_partition_tree(to_regclass(${sqlName}))
-      )
-      select c.oid::bigint::float8 as id, relkind = 'p' as "isPartitioned",
-        pg_has_role(relowner, 'usage') as "isOwned",
-        (
-          select json_build_object('schema', nspname, 'name', root.relname)
-          from pg_class root join pg_namespace n on n.oid = root.relnamespace
-          where c.relispartition and root.oid = pg_partition_root(c.oid)
-        ) as "partitionOf",
-        exists(select from pg_constraint, family where confrelid = member) as "isReferenced",
-        relhasrules or exists(
-          select from pg_trigger, family where tgrelid = member and tgenabled = 'O'
-        ) as "hasTriggers",
-        to_json(array(
-          select json_build_object(
-            'name', tgname, 'off', format('alter table only %s disable trigger %I', member, tgname),
-            'on', format('alter table only %s enable %s trigger %I',
-              member, case tgenabled when 'A' then 'always' else 'replica' end, tgname))
-          from pg_trigger, family where tgrelid = member and tgenabled in ('A', 'R')
-          order by (select count(*) from pg_partition_ancestors(member))
-        )) as "replicaTriggers",
-        exists(select from pg_index, family where indrelid = member and num_nonnulls(indexprs, indpred) > 0) or
-          exists(select from pg_attribute where attrelid = c.oid and attgenerated <> '') as "hasExpressions",
-        to_json(array(
-          select json_build_object(
-            'name', attname, 'type', format_type(atttypid, atttypmod),
-            'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
-            'isLoose', attcollation in (select oid from pg_collation where not collisdeterministic),
-            'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
-            'isAlwaysIdentity', attidentity = 'a')
-          from pg_attribute, lateral (
-            with recursive bases(plain, depth) as (
-              select atttypid, 0
-              union all select typbasetype, depth + 1 from bases, pg_type t
-              where t.oid = plain and typtype = 'd'
-            ) select plain from bases order by depth desc limit 1
-          ) base
-          where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
-        )) as columns,
-        to_json(array(
-          select json_build_object(
-            'name', (select relname from pg_class where oid = indexrelid), 'isPrimary', indisprimary,
-            'findsRows', indisvalid and indimmediate and indpred is null,
-            'parts', array(
-              select json_build_object(
-                'column', attname, 'sql', pg_get_indexdef(indexrelid, k + 1, false),
-                'schema', opcnamespace::regnamespace::text)
-              from generate_series(0, indnkeyatts - 1) k
-              join pg_opclass o on o.oid = indclass[k]
-              left join pg_attribute on attrelid = indrelid and attnum = indkey[k]
-              order by k))
-          from pg_index where indrelid = c.oid and indisunique order by indisprimary desc
-        )) as "uniqueKeys"
-      from pg_class c where c.oid = to_regclass(${sqlName}) and relkind in ('r', 'p')`,
+    sql.unsafe<TargetTable[]>(
+      `select found.* from (select $1) wanted(name), lateral (${targetTableSql}) found`,
+      [textParameter(sql, sqlName)],
+    ),
   );
-  return table && { ...table, sqlName };
+  return table;
 }
 
 /** The name for statements that must not touch the tables that inherit from this one. */

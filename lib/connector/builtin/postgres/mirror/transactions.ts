@@ -1,9 +1,11 @@
 /**
- * Commits the changes of one batch, in order. The changes between two notices are one transaction, in which
- * each key is written once. If the server refuses that, as when two rows swap a unique value, the
- * changes are applied in halves. `makeWay` handles a change that is refused alone.
+ * Commits the records of one batch, in order. Their statements are collected, and sent as one transaction in
+ * one round trip. Between two notices, each key is written once. If the server refuses that, as when two rows
+ * swap a unique value, each notice gets a transaction of its own, and the changes are applied in halves.
+ * `makeWay` handles a change that is refused alone.
  */
 import { ConveyorError } from "../../../../base/errors.ts";
+import type { SourceTable } from "../../../../data/table_change.ts";
 import {
   MalformedChange,
   type RowOperation,
@@ -14,12 +16,18 @@ import {
   postgresCopyPauseBatches,
   postgresCopyRowsMin,
   postgresKeptBytesMax,
+  postgresSharedNoticesMax,
 } from "../limits.ts";
 import { reasonOf } from "./advice.ts";
 import { isRefusal } from "./alteration.ts";
 import { Overtaken } from "./ledger.ts";
 import { makeWay } from "./refusals.ts";
-import { muting, type TablePair, TableStatements } from "./table_statements.ts";
+import {
+  muting,
+  type Statement,
+  type TablePair,
+  TableStatements,
+} from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
 import { readTarget } from "./target_table.ts";
 
@@ -31,12 +39,16 @@ const uniqueViolation = "23505";
 export class Transactions {
   readonly #target: PostgresTarget;
   readonly changes: ChangeCursor;
-  /** The open transaction, with the indexes of its first and last record. */
+  /** The open transaction: its statements, the rows that follow them, and the indexes of its first and last record. */
+  #statements: Statement[] = [];
   readonly #tables = new Map<TablePair, TableStatements>();
   #first = -1;
   #last = -1;
+  #notices = 0;
+  /** 0 if the open transaction leaves the position as it is. */
   #lastPositionAt = 0;
-  #wasCopied = false;
+  /** Set if the last record is a copied row. */
+  #copiedTable: SourceTable | undefined;
   /** The most records of the next transaction. */
   #size: number;
   #hasFailed = false;
@@ -55,6 +67,7 @@ export class Transactions {
         if (error instanceof ConveyorError) await this.commit();
         throw error;
       });
+      await this.commit();
       return true;
     } catch (error) {
       if (error instanceof Refused || error instanceof Overtaken) return false;
@@ -64,19 +77,54 @@ export class Transactions {
 
   /** A buffer can repeat records in the middle of a batch. */
   hasPassed(): boolean {
-    return this.#first < 0
+    return this.#lastPositionAt === 0
       ? this.changes.isBefore(this.#target.ledger.position)
       : this.changes.isBeforeDigits(this.#lastPositionAt);
   }
 
+  /** False after a refusal. Only a transaction of its own can tell which notice was refused. */
+  get takesNotices(): boolean {
+    return !this.#hasFailed;
+  }
+
+  /** Adds the statements of the notice at the cursor. The notice of a table can be older than the position. */
+  async addNotice(texts: readonly string[]): Promise<void> {
+    this.finishRows();
+    this.#statements.push(...texts.map((text) => ({ text })));
+    this.#include(this.changes.notice!.kind !== "table");
+    if (++this.#notices >= postgresSharedNoticesMax) await this.commit();
+  }
+
+  /** Adds statements that carry out the record at the cursor, behind all earlier changes. */
+  addStatements(statements: readonly Statement[]): Promise<void> | undefined {
+    this.finishRows();
+    this.#statements.push(...statements);
+    return this.#added();
+  }
+
+  /** Turns the rows that were added into statements. */
+  finishRows(): void {
+    for (const table of this.#tables.values()) {
+      for (const statement of table.finish()) this.#statements.push(statement);
+    }
+    this.#tables.clear();
+  }
+
+  /** Lets queries see the work of the notices so far. */
+  async commitNotices(): Promise<void> {
+    if (this.#notices > 0) await this.commit();
+  }
+
   add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
-    const { batch, index, isCopied } = this.changes, isFirst = this.#first < 0;
+    const { batch, index, isCopied, table } = this.changes;
+    const isFirst = this.#tables.size === 0;
     if (this.#hasFailed) return this.#add(pair, op);
     if (
       isFirst && op !== "delete" &&
       batch.payload(index).length > postgresKeptBytesMax
     ) return this.#replaceLarge(pair, op);
-    return isCopied && (isFirst || !this.#wasCopied) && op === "insert" &&
+    return isCopied && (isFirst || table !== this.#copiedTable) &&
+        op === "insert" &&
         this.#startsCopy(pair)
       ? this.#copyRows(pair)
       : this.#add(pair, op);
@@ -98,13 +146,17 @@ export class Transactions {
   async commit(): Promise<void> {
     const changes = this.changes, first = this.#first, last = this.#last;
     if (first < 0) return;
-    const statements = [...this.#tables.values()].flatMap((it) => it.finish());
-    const position = changes.positionIn(this.#lastPositionAt);
-    this.#tables.clear();
+    this.finishRows();
+    const statements = this.#statements, hasNotices = this.#notices > 0;
+    const at = this.#lastPositionAt,
+      position = at ? changes.positionIn(at) : "";
+    this.#statements = [];
     this.#first = -1;
+    this.#notices = this.#lastPositionAt = 0;
     try {
-      const { timeoutMs } = changes;
-      await this.#target.ledger.commit({ position, statements, timeoutMs });
+      const { ledger, session } = this.#target, { timeoutMs } = changes;
+      const work = ledger.commit({ position, statements, timeoutMs });
+      await (hasNotices ? session.takeTime("preparing tables", work) : work);
       this.#size = Math.min(changes.batch.count, 2 * this.#size);
     } catch (error) {
       changes.moveTo(first);
@@ -113,9 +165,9 @@ export class Transactions {
         if (first === last) {
           await makeWay(this.#target, changes, error, statements);
         } else this.#size = last - first + 1 >> 1;
-      } else if (error.code !== uniqueViolation) {
-        // The target may have been migrated.
-        this.#target.epoch++;
+      } else if (hasNotices || error.code !== uniqueViolation) {
+        // The target may have been migrated, and lacks the work of the notices.
+        this.#target.forgetTables();
       }
       this.#hasFailed = true;
       throw new Refused();
@@ -123,22 +175,34 @@ export class Transactions {
   }
 
   #add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
-    const { batch, index, positionAt, isCopied } = this.changes;
+    const { batch } = this.changes;
     let table = this.#tables.get(pair);
     if (!table) {
       table = new TableStatements(batch, pair, this.#hasFailed);
       this.#tables.set(pair, table);
     }
     table.add(op);
+    return this.#added();
+  }
+
+  #added(): Promise<void> | undefined {
+    this.#include(true);
+    const isFull = this.#last - this.#first + 1 >= this.#size;
+    return isFull ? this.commit() : undefined;
+  }
+
+  /** Makes the record at the cursor the last one of the open transaction. */
+  #include(movesPosition: boolean): void {
+    const { index, positionAt, isCopied, table } = this.changes;
     if (this.#first < 0) this.#first = index;
     this.#last = index;
-    this.#lastPositionAt = positionAt;
-    this.#wasCopied = isCopied;
-    return index - this.#first + 1 >= this.#size ? this.commit() : undefined;
+    if (movesPosition) this.#lastPositionAt = positionAt;
+    this.#copiedTable = isCopied ? table : undefined;
   }
 
   /** Writes a large row with little memory, if that loses no value. */
   async #replaceLarge(pair: TablePair, op: RowOperation): Promise<void> {
+    await this.commit();
     const { batch, position, timeoutMs } = this.changes;
     const { sql, ledger } = this.#target;
     // The target may have got a column of its own.
