@@ -22,6 +22,9 @@ export interface TableReport {
   readonly isBlocked?: boolean;
 }
 
+/** The name of the text in which a source lists the tables that it has sent and no longer sends, as JSON. */
+export const unfollowedName = "unfollowed";
+
 /** The name of the text in which a mirror lists the tables that it skips, as JSON. */
 export const waitsName = "waits";
 

@@ -31,6 +31,10 @@ export const mirrorRetryFirstMs = 1_000;
 export const mirrorRetryMsMax = 30_000;
 /** Dropped columns that one entry of `exclude_columns` remembers. The entry forgets the oldest. */
 export const goneExclusionsMax = 100;
+/** Partitions and child tables that an excluded column remembers, also after they have left its table. It forgets the oldest. */
+export const heldPartsMax = 2_000;
+/** Copies that the status names because their source no longer sends them. It forgets the oldest. */
+export const unfollowedTablesMax = 20;
 /** Columns that are compared between a new table and the table of an excluded column. Later columns do not count. */
 export const siblingNamesMax = 32;
 /** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */

@@ -729,6 +729,11 @@ export interface MirrorStatus {
   heldBytes: bigint;
   /** When the source reported this, by the clock of its router. */
   reportedAt?: Timestamp | undefined;
+  /**
+   * Tables that the source has sent and no longer has. Their copies keep the
+   * old rows.
+   */
+  unfollowed: string[];
 }
 
 /** One table of a mirror. */

@@ -62,6 +62,22 @@ export const leakMutants: readonly Mutant[] = [{
     to: "column.name === name",
   }],
 }, {
+  name: "mirror sends an excluded column under the name of a new parent",
+  job: "connectors/mirror/source_migrations",
+  edits: [{
+    file: "lib/connector/builtin/postgres/copy/catalog.ts",
+    from: "[...tree.slice(1), ...ancestors]",
+    to: "[...tree.slice(0, 0), ...ancestors]",
+  }],
+}, {
+  name: "mirror sends the changes of an excluded partition that came and went",
+  job: "connectors/mirror/source_migrations",
+  edits: [{
+    file: "lib/connector/builtin/postgres/copy/stream_tables.ts",
+    from: "catalog.withhold(table);",
+    to: "",
+  }],
+}, {
   // Undoes a fix of 1d9fa99b.
   name: "mysql sends the shadow table of an excluded table",
   job: "lib/connector/builtin/mysql/changes/selection",

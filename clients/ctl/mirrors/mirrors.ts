@@ -27,7 +27,7 @@ export async function recopy({ session, words, say }: Call): Promise<void> {
 /** `stage` is `pipeline/stage`. Without `listsAll`, tables that only follow changes are counted. */
 export function mirrorText(
   stage: string,
-  { tables, tableCount, heldBytes, reportedAt }: MirrorStatus,
+  { tables, tableCount, heldBytes, reportedAt, unfollowed }: MirrorStatus,
   listsAll: boolean,
 ): string {
   const ageMs = systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
@@ -50,7 +50,13 @@ export function mirrorText(
     waitsFor,
   ]);
   const head = ["TABLE", "PHASE", "ROWS", "WAITS FOR"];
-  return `\n${printable(summary)}\n${
-    rows.length > 0 ? tableOf([head, ...rows]) : ""
-  }`.trimEnd();
+  const reminders = unfollowed.map((name) =>
+    `The copy of table ${name} is no longer followed, and keeps its old rows. To end this reminder, name it in "exclude"`
+  );
+  return [
+    "",
+    printable(summary),
+    ...rows.length > 0 ? [tableOf([head, ...rows]).trimEnd()] : [],
+    ...reminders.map(printable),
+  ].join("\n");
 }

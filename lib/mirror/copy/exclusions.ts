@@ -10,7 +10,7 @@ import {
   type LetterCase,
   matcherOf,
 } from "../../connector/names/table_patterns.ts";
-import { goneExclusionsMax, siblingNamesMax } from "../limits.ts";
+import { goneExclusionsMax, heldPartsMax, siblingNamesMax } from "../limits.ts";
 
 export interface ExclusionOptions {
   readonly exclude_columns?: readonly string[] | undefined;
@@ -22,6 +22,9 @@ export interface Table extends TableName {
   readonly id: number;
   readonly last: number;
   readonly streamed: readonly Column[];
+  /** The table and its partitions, and the tables that it inherits from. */
+  readonly tree?: readonly { readonly id: number }[];
+  readonly ancestors?: readonly { readonly id: number }[];
 }
 
 interface Column {
@@ -55,6 +58,8 @@ interface Held extends TableName {
   readonly newest: number;
   /** Names of the table's other columns. */
   readonly siblings: readonly string[];
+  /** The ids of the partitions and child tables that the table has had. */
+  readonly parts?: readonly number[] | undefined;
   /** True if the column is gone, and no doubt came with that. */
   readonly isGone?: true;
 }
@@ -190,7 +195,7 @@ function heldNow(
     for (const { name: own, number, kind } of streamed) {
       const column = { name: own, number, kind };
       if (!isHeld(table, column)) continue;
-      const { first = own, last = table.last, newest = highest } =
+      const { first = own, last = table.last, newest = highest, parts } =
         all.get(`${id}/${number}`) ?? {};
       const siblings = streamed.flatMap((it) => it.name === own ? [] : it.name)
         .slice(0, siblingNamesMax);
@@ -203,10 +208,24 @@ function heldNow(
         last,
         newest,
         siblings,
+        parts: partsOf(table, tables, parts),
       });
     }
   }
   return [...all.values()];
+}
+
+function partsOf(
+  { id, tree = [] }: Table,
+  tables: readonly Table[],
+  before: readonly number[] = [],
+): number[] | undefined {
+  const children = tables.filter(({ ancestors }) =>
+    ancestors?.some((it) => it.id === id)
+  );
+  const now = new Set([...tree.slice(1), ...children].map((it) => it.id));
+  const all = [...before.filter((it) => !now.has(it)), ...now];
+  return all.length > 0 ? all.slice(-heldPartsMax) : undefined;
 }
 
 /** The tables that may have the column of a pattern that matches none. */

@@ -76,7 +76,7 @@ export async function checkExclusions(
     }
     return `${entry}, whose column ${
       isGone
-        ? "was dropped"
+        ? "was dropped, or is no longer in a table of the mirror"
         : `is now ${quote(`${name}.${column.name}`)}. It stays excluded`
     }`;
   });

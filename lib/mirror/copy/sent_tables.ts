@@ -1,6 +1,8 @@
-/** Warns of each table that a source no longer sends, because its copy then looks current and is not. */
+/** Notes each table that a source no longer sends, because its copy then looks current and is not. */
 import type { Log } from "../../base/log.ts";
 import type { StageMemory, TableName } from "../../connector/contract.ts";
+import { unfollowedName } from "../copy_report.ts";
+import { unfollowedTablesMax } from "../limits.ts";
 import type { CopyProgress } from "./progress.ts";
 
 /** The name of the text in the memory of the stage. */
@@ -34,15 +36,27 @@ export class SentTables {
       ...found.map(({ id, schema, name }) => [id, `${schema}.${name}`]),
     ]);
     const taken = new Set(Object.values(now)), text = JSON.stringify(now);
-    for (const [id, table] of before) {
-      if (id in now || taken.has(table)) continue;
+    const left = before.flatMap(([id, table]) =>
+      id in now || taken.has(table) ? [] : table
+    );
+    for (const table of left) {
       this.#log.warn(
         "Table was dropped or has left the mirror: its copy keeps the old rows",
         { table },
       );
     }
-    if (text !== stored) await this.#memory?.save(sentName, text);
+    if (text !== stored) {
+      await this.#noteUnfollowed(left, taken);
+      await this.#memory?.save(sentName, text);
+    }
     this.#text = text;
     this.#followed = tables;
+  }
+
+  async #noteUnfollowed(left: string[], sent: Set<string>): Promise<void> {
+    const stored = await this.#memory?.load(unfollowedName) ?? "[]";
+    const names = new Set([...JSON.parse(stored), ...left]).difference(sent);
+    const text = JSON.stringify([...names].slice(-unfollowedTablesMax));
+    if (text !== stored) await this.#memory?.save(unfollowedName, text);
   }
 }

@@ -8,23 +8,21 @@ import { systemClock } from "../../base/clock.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
+import { matcherOf } from "../../connector/names/table_patterns.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import {
   type CopyReport,
   type StoredWait,
   type TableReport,
+  unfollowedName,
   waitsName,
 } from "../../mirror/copy_report.ts";
 import { listed } from "../../mirror/cutover/names.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
+import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
-import {
-  gapEntryIn,
-  gapKey,
-  gapKeysOf,
-  type GapState,
-} from "./gap_checkpoints.ts";
+import { gapKey, gapKeysOf, type GapState, noteIn } from "./gap_checkpoints.ts";
 
 export interface StoredReport extends CopyReport {
   readonly stageId: string;
@@ -94,11 +92,8 @@ export function copyReports(
 export function waitsOf(state: GapState, pipelineId: string): StoredWait[] {
   const pipeline = state.pipelines.get(pipelineId);
   const all = (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
-    ({ mirror: { id: stageId } }): StoredWait[] => {
-      const key = gapKey({ pipelineId, stageId }, `note-${waitsName}`);
-      const entry = gapEntryIn(state, state.checkpoints.get(key));
-      return entry && "note" in entry ? JSON.parse(entry.note) : [];
-    },
+    ({ mirror: { id: stageId } }): StoredWait[] =>
+      JSON.parse(noteIn(state, { pipelineId, stageId }, waitsName) ?? "[]"),
   );
   const entries = all.length > 0 ? entriesOf(state, pipelineId) : [];
   return all.filter(({ schema, name }) =>
@@ -160,8 +155,35 @@ export function mirrorStatuses(
       tableCount: report.tableCount,
       heldBytes: BigInt(report.heldBytes),
       reportedAt: timestampOf(report.atMs),
+      unfollowed: unfollowedOf(state, pipelineId, report),
     }]),
   );
+}
+
+/** A table that waits is in the report. */
+function unfollowedOf(
+  state: GapState,
+  pipelineId: string,
+  { stageId, tables }: StoredReport,
+): string[] {
+  const source = pathsOf(storedPlan(state.pipelines.get(pipelineId)!))
+    .flatMap(({ path }) => path).find(({ id }) => id === stageId);
+  const note = noteIn(state, { pipelineId, stageId }, unfollowedName);
+  return (source ? unfollowedIn(note, source) : [])
+    .filter((name) => !tables.some((table) => table.name === name));
+}
+
+/** The tables whose copies get no changes any more. An operator ends the reminder with `exclude`. */
+export function unfollowedIn(
+  note: string | undefined,
+  { selector: { hosted } }: CompiledStage,
+): string[] {
+  const options = hosted?.kind === "connector" ? hosted.options : "{}";
+  const isExcluded = matcherOf(JSON.parse(options).exclude);
+  return (JSON.parse(note ?? "[]") as string[]).filter((table) => {
+    const [schema, ...name] = table.split(".");
+    return !isExcluded(schema!, name.join("."));
+  });
 }
 
 function entriesOf(state: GapState, pipelineId: string): Entry[] {

@@ -84,5 +84,19 @@ export function gapEntryIn(
   return createdAtMs === entry.createdAtMs ? entry : undefined;
 }
 
+/** A text of a stage's memory, as this router knows it. */
+export function noteIn(
+  state: GapState,
+  stage: StageName,
+  name: string,
+): string | undefined {
+  const entry = gapEntryIn(state, state.checkpoints.get(noteKey(stage, name)));
+  return entry && "note" in entry ? entry.note : undefined;
+}
+
+export function noteKey(stage: StageName, name: string): string {
+  return gapKey(stage, name === "note" ? name : `note-${name}`);
+}
+
 /** A checkpoint in the state is replaced, and never changed. */
 const parsed: WeakMap<object, GapEntry> = new WeakMap();

@@ -16,7 +16,7 @@ import type { Share } from "../../records/pull/stored_share.ts";
 import type { OnLateWrite } from "../router_options.ts";
 import { exactlyOnce } from "../service_directory.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
-import { noteIn } from "./replicated_memory.ts";
+import { noteIn } from "./gap_checkpoints.ts";
 
 type State = ReplicatedState["state"];
 

@@ -23,6 +23,8 @@ import {
   gapEntryIn,
   gapKey,
   gapKeysOf,
+  noteIn,
+  noteKey,
 } from "./gap_checkpoints.ts";
 import { replicatedCursors } from "./replicated_cursors.ts";
 import { noPipeline } from "./replicated_gaps.ts";
@@ -100,18 +102,4 @@ export class ReplicatedMemory implements StageMemory {
     if (name === typesName) return gapKey(this.#stage, `type-${this.#nodeId}`);
     return noteKey(this.#stage, name);
   }
-}
-
-/** A text of a stage's memory, as this router knows it. */
-export function noteIn(
-  state: ReplicatedState["state"],
-  stage: StageName,
-  name: string,
-): string | undefined {
-  const entry = gapEntryIn(state, state.checkpoints.get(noteKey(stage, name)));
-  return entry && "note" in entry ? entry.note : undefined;
-}
-
-function noteKey(stage: StageName, name: string): string {
-  return gapKey(stage, name === "note" ? name : `note-${name}`);
 }

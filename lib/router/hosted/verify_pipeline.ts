@@ -12,6 +12,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { InspectorCalls } from "../../connector/host/worker_calls.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { unfollowedName } from "../../mirror/copy_report.ts";
 import { catchUp } from "../../mirror/verify/catch_up.ts";
 import {
   checkMirror,
@@ -26,6 +27,7 @@ import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { verifyCallMs } from "../limits.ts";
+import { unfollowedIn } from "./copy_reports.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 import { remoteMethods } from "./remote_methods.ts";
@@ -127,7 +129,15 @@ export async function partsOf(
     target: { keys: target.keys, compare: (it) => target.compare(it.bytes) },
     tables: source.tables,
     leftOut: source.leftOut,
-    notMirrored: source.notMirrored,
+    notMirrored: async () => {
+      const note = await run.host.memoryOf({ pipelineId, stageId: path[0]!.id })
+        .load(unfollowedName);
+      const names = unfollowedIn(note, path[0]!).join(", ");
+      return [
+        ...names ? [`copies that are no longer followed: ${names}`] : [],
+        ...await source.notMirrored(),
+      ];
+    },
     recopy: source.recopy,
     expected: (table, rows) => expectedRows(functions, table, rows, signal),
     catchUp: (writers) =>

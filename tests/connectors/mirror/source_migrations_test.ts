@@ -112,6 +112,83 @@ testOrSkip(
     );
 
     await t.step(
+      "keeps excluded values out of the tables that get their rows",
+      async () => {
+        await using trial = await Trial.start(server, router, "kin");
+        const { source } = trial;
+        const roots = ["sales", "brief", "logs", "kept"];
+        const attach = (root: string, table: string) =>
+          `alter table ${root} attach partition ${table} for values from (0) to (9);`;
+        await source.unsafe(
+          `create table old (id int primary key, card text); insert into old values (1, 'secret');
+          ${
+            ["visitor", "audit"].map((name) =>
+              `create table ${name} (like old including all); insert into ${name} table old;`
+            ).join("")
+          } create table child (like old including all); ${
+            roots.map((name) =>
+              `create table ${name} (like old including all) partition by range (id);
+              create table ${name}_9 partition of ${name} for values from (9) to (99);`
+            ).join("")
+          } create table sales_0 partition of sales for values from (0) to (9) partition by range (id)`,
+        );
+        const exclude_columns = ["old.card", "visitor.card"];
+        const options = { exclude_columns, old_partitions: "keep" };
+        await trial.apply({ source: { ...options, exclude: ["audit"] } });
+        await shows(trial, "select * from old, visitor", "1 1");
+        await untilEqual(router, () => roots.map(copies), [1, 1, 1, 1]);
+        await source.unsafe(
+          `${attach("sales_0", "old")} insert into old values (2, 'secret')`,
+        );
+        await trial.shown('shares rows with table "old", whose column "card"');
+        // An archive would keep each row that passes, also if a copy follows.
+        await stopped("kin", async () => {
+          await source.unsafe(`${attach("brief", "visitor")}
+            insert into visitor values (2, 'secret'); insert into brief values (9, 'open');
+            insert into visitor values (3, 'secret')`);
+          await source.unsafe(`alter table brief detach partition visitor;
+            ${attach("logs", "audit")} insert into audit values (2, 'secret');
+            alter table child inherit visitor; insert into child values (1, 'secret');
+            insert into kept values (9, 'open')`);
+        });
+        await trial.shown('its partition "audit" was kept out');
+        await trial.shown('shares rows with table "visitor"');
+        await shows(trial, "table brief", "9 open");
+        await source`insert into brief values (10, 'open')`;
+        await shows(trial, "table brief order by 1", "9 open", "10 open");
+        await shows(trial, "table kept", "9 open");
+        await shows(trial, "table sales union table logs union table child");
+        assertMatch(
+          await said(router, "status", "kin"),
+          /The copy of table public.old is no longer followed/,
+        );
+
+        await source`alter table logs detach partition audit`;
+        await source`insert into logs values (9, 'open')`;
+        await shows(trial, "table logs", "9 open");
+        exclude_columns.push("sales.card", "child.card");
+        await trial.apply({ source: { ...options, exclude: ["audit"] } });
+        await shows(trial, "select * from sales order by 1", "1 ", "2 ");
+        assertMatch(
+          await said(router, "verify", "kin"),
+          /copies that are no longer followed: public.old\n/,
+        );
+        await trial.apply({
+          source: { ...options, exclude: ["audit", "old"] },
+        });
+        await untilEqual(
+          router,
+          async () =>
+            /public.old|tables copied/.exec(
+              (await said(router, "status", "kin")).split("\n").toReversed()
+                .join(),
+            )?.[0],
+          "tables copied",
+        );
+      },
+    );
+
+    await t.step(
       "copies no row for a new column, a rename or an old partition",
       async () => {
         await using trial = await Trial.start(server, router, "cheap");

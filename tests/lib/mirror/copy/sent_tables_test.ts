@@ -19,4 +19,7 @@ Deno.test("SentTables names a dropped table once, but no renamed, replaced or al
   await read({ 1: "other", 4: "replaced" });
   assertEquals(logged.length, 1);
   assertStringIncludes(logged[0]!, "s.altered");
+  assertEquals(await memory.load("unfollowed"), '["s.altered"]');
+  await read({ 1: "other", 5: "altered" });
+  assertEquals(await memory.load("unfollowed"), '["s.replaced"]');
 });

@@ -5,10 +5,11 @@
 import { systemClock } from "../../../../base/clock.ts";
 import { pollMs } from "../../../../base/poll.ts";
 import {
+  excludedDoubt,
   type ExcludedTables,
   excludedTables,
   excludedTablesName,
-  renamedDoubt,
+  type ListedTable,
 } from "../../../../mirror/copy/excluded_tables.ts";
 import {
   type Excluder,
@@ -17,6 +18,11 @@ import {
   exclusionsName,
   review,
 } from "../../../../mirror/copy/exclusions.ts";
+import {
+  type Relative,
+  type RelativeCheck,
+  relativeCheckOf,
+} from "../../../../mirror/copy/relatives.ts";
 import type { StageContext } from "../../../contract.ts";
 import {
   databaseIdOf,
@@ -24,6 +30,8 @@ import {
   type Settings,
   type Sql,
 } from "../database.ts";
+import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
+import type { Relation } from "../wire/pgoutput.ts";
 import type { SourceOptions } from "../definition.ts";
 import {
   postgresCatalogCheckMs,
@@ -81,7 +89,14 @@ export class Catalog {
   database = "";
   dueMs = 0;
   isExcluded: Excluder = () => false;
+  /** True if the options exclude tables or columns. */
+  readonly isGuarded: boolean;
+  /** By the id of the table. The second map has the doubts about columns alone. */
   #doubts: ReadonlyMap<number, string> = new Map();
+  #columnDoubts: ReadonlyMap<number, string> = new Map();
+  #checkRelatives: RelativeCheck = () => undefined;
+  /** By the id of the table: the LSN up to which its changes may be those of an excluded partition. */
+  readonly #withheld = new Map<number, { untilLsn: number }>();
   /** What was copied before this read. */
   copied: CopyState["tables"] = {};
   readonly options: SourceOptions;
@@ -108,11 +123,12 @@ export class Catalog {
     this.options = options;
     this.#publication = options.publication ?? slot;
     this.#stage = stage;
+    this.isGuarded = Boolean(options.exclude ?? options.exclude_columns);
   }
 
   async refresh(): Promise<void> {
     const sql = this.#sql, options = this.options;
-    const startMs = systemClock.monotonicMs();
+    const startMs = systemClock.monotonicMs(), withheld = [...this.#withheld];
     this.database ||= await databaseIdOf(sql);
     this.#labelSum = await this.#readLabelSum();
     this.#published = await publishedTables(
@@ -123,10 +139,15 @@ export class Catalog {
       if (error.code === lockTimeout && this.#published) return this.#published;
       throw error;
     });
+    const all = await catalogTables(sql, options, this.#published);
     await this.#holdTables();
-    const found = this.#sendable(withoutPartitions(
-      await this.#exclude(await catalogTables(sql, options, this.#published)),
-    ));
+    const found = this.#sendable(await this.#exclude(all));
+    for (const [id, span] of withheld) {
+      if (span.untilLsn < Infinity || this.doubtOf(id)) continue;
+      const [now] =
+        await sql`select (pg_current_wal_insert_lsn() - '0/0')::float8 as lsn`;
+      span.untilLsn = now!.lsn;
+    }
     const used = [
       ...found.flatMap((it) => it.columns),
       ...this.#ofStream.values(),
@@ -165,8 +186,12 @@ export class Catalog {
     if (await this.#readLabelSum() !== this.#labelSum) await this.refresh();
   }
 
-  /** False if the table was renamed since the last refresh, or a column was altered. It runs for each chunk. */
+  /**
+   * False if the table was renamed since the last refresh, or a column was altered. It runs for each chunk.
+   * With exclusions, a new partition counts too, because the chunk may have its rows.
+   */
   async isCurrent(table: KnownTable): Promise<boolean> {
+    const tree = this.isGuarded ? table.tree : [];
     const [now] = await this.#sql`
       select nspname as schema, relname as name, (
         select sum(xmin::text::bigint)::float8 from pg_attribute
@@ -174,10 +199,41 @@ export class Catalog {
           and (attgenerated = '' or attgenerated = 's' and ${
       table.sendsGenerated === true
     })
-      ) as altered
+      ) as altered, (
+        with recursive tree(id) as (
+          select c.oid where ${tree.length > 0}
+          union all select inhrelid from tree join pg_inherits on inhparent = id
+        ) select coalesce(sum(id::bigint), 0)::float8 from tree
+      ) as tree
       from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = ${table.id}::oid`;
     return now?.schema === table.schema && now.name === table.name &&
-      now.altered === table.altered;
+      now.altered === table.altered &&
+      now.tree === tree.reduce((sum, { id }) => sum + id, 0);
+  }
+
+  /** True if a partition that no look has found in this table may have excluded values. */
+  suspects(table: Relation, partition: Relative): boolean {
+    const excluded = this.#excludedTables?.[partition.id];
+    const isLikeOthers = excluded && hasWildcard(excluded) &&
+      this.tables.get(table.id)?.tree.slice(1).some(({ schema, name }) =>
+        matcherOf([excluded])(schema, name)
+      );
+    return Boolean(
+      excluded && !isLikeOthers ||
+        this.#checkRelatives(table, table.columns, [partition]),
+    );
+  }
+
+  /** Leaves the table's changes to a copy, until the stream has passed a later look that finds no doubt. */
+  withhold(id: number): void {
+    this.#withheld.set(id, { untilLsn: Infinity });
+    this.dueMs = 0;
+  }
+
+  /** True if the table's changes that commit at this LSN must make no records. */
+  withholds(id: number, lsn: number): boolean {
+    return this.#doubts.has(id) ||
+      lsn <= (this.#withheld.get(id)?.untilLsn ?? -1);
   }
 
   isPartition(id: number): boolean {
@@ -200,7 +256,7 @@ export class Catalog {
     // Without patterns, the cluster must still forget the columns of earlier ones.
     if (!options.exclude_columns && this.#exclusions === "{}") return tables;
     const reviewed = JSON.stringify(
-      tables.map((it) => [it.id, it.shape, it.altered]),
+      tables.map((it) => [it.id, it.shape, it.altered, relativesOf(it)]),
     );
     if (reviewed !== this.#reviewed) await this.#review(tables);
     // Only the running source knows that the cluster has nothing newer.
@@ -226,20 +282,26 @@ export class Catalog {
     const text = JSON.stringify(exclusions);
     if (text !== stored) await stage.save?.(exclusionsName, text);
     if (stage.save) this.#exclusions = text;
-    this.#doubts = doubts;
+    const check = this.#checkRelatives = relativeCheckOf(exclusions, options);
+    this.#columnDoubts = new Map(tables.flatMap((it) => {
+      const doubt = check(it, it.streamed, relativesOf(it)) ??
+        doubts.get(it.id);
+      return doubt ? [[it.id, doubt]] : [];
+    }));
     this.isExcluded = excluderOf(exclusions, options);
   }
 
-  /** Runs after the publication is read, so it knows each table there. */
+  /** Runs after the tables are read, so it knows each of them and their partitions. */
   async #holdTables(): Promise<void> {
     const { options } = this, stage = this.#stage, sent = this.#sentNames;
     if (!options.exclude) return;
     const before: ExcludedTables = stage.save && this.#excludedTables ||
       JSON.parse(await stage.load(excludedTablesName) ?? "{}");
-    const all = await this.#sql<{ id: number; schema: string; name: string }[]>`
-      select c.oid::bigint::float8 as id, nspname as schema, relname as name
+    const all = await this.#sql<ListedTable[]>`
+      select c.oid::bigint::float8 as id, nspname as schema, relname as name,
+        case when relispartition then pg_partition_root(c.oid)::oid::bigint::float8 end as root
       from pg_class c join pg_namespace n on n.oid = relnamespace
-      where relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+      where relkind in ('r', 'p') and relpersistence <> 't'
         and nspname not in ('pg_catalog', 'information_schema')`;
     for (const table of this.tables.values()) sent.add(nameSum(table));
     for (const seen of Object.values(this.copied)) {
@@ -260,14 +322,19 @@ export class Catalog {
 
   /** Why the table waits, if it may have excluded values. */
   doubtOf(id: number): string | undefined {
-    const pattern = this.#excludedTables?.[id];
-    return pattern ? renamedDoubt(pattern) : this.#doubts.get(id);
+    const excluded = this.#excludedTables ?? {};
+    return this.#doubts.get(id) ?? excludedDoubt(excluded, id, []);
   }
 
   /** Returns the tables that have a key and no doubt, and notes the others. */
   #sendable(tables: readonly CatalogTable[]): CatalogTable[] {
     const before = this.leftOut, leftOut = this.leftOut = new Map();
-    return tables.filter((table) => {
+    this.#doubts = new Map(tables.flatMap(({ id, tree }) => {
+      const doubt = excludedDoubt(this.#excludedTables ?? {}, id, tree) ??
+        this.#columnDoubts.get(id);
+      return doubt ? [[id, doubt]] : [];
+    }));
+    return withoutPartitions(tables).filter((table) => {
       const name = `${table.schema}.${table.name}`;
       const reason = this.doubtOf(table.id) ?? keyObstacle(table);
       if (!reason) return true;
@@ -278,4 +345,9 @@ export class Catalog {
       return false;
     });
   }
+}
+
+function relativesOf({ tree, ancestors }: CatalogTable): Relative[] {
+  return [...tree.slice(1), ...ancestors]
+    .map(({ id, schema, name }) => ({ id, schema, name }));
 }

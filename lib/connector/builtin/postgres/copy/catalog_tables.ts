@@ -4,6 +4,7 @@ import {
   type Excluder,
   excluderOf,
 } from "../../../../mirror/copy/exclusions.ts";
+import type { Relative } from "../../../../mirror/copy/relatives.ts";
 import { matcherOf } from "../../../names/table_patterns.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
@@ -40,6 +41,8 @@ export interface CatalogTable
   readonly ruled: number;
   /** Empty unless the table is partitioned. */
   readonly tree: readonly TreeNode[];
+  /** The tables that it inherits from, at any depth. */
+  readonly ancestors: readonly Relative[];
   /** The replica identity, or else the primary key. */
   readonly key: readonly string[];
   /** The quoted schemas of the operators that order the key. */
@@ -137,6 +140,11 @@ export async function catalogTables(
       ) + (
         select coalesce(sum(hashtext(tgname)), 0) from pg_trigger where tgrelid = any(f.ids) and tgenabled in ('A', 'R')
       ))::float8 as ruled,
+      (
+        with recursive up(id) as (select c.oid union select inhparent from up join pg_inherits on inhrelid = up.id)
+        select coalesce(json_agg(json_build_object('id', up.id::bigint, 'schema', s.nspname, 'name', t.relname)), '[]')
+        from up join pg_class t on t.oid = up.id join pg_namespace s on s.oid = t.relnamespace where up.id <> c.oid
+      ) as ancestors,
       coalesce(k.key, '[]') as key, coalesce(k.schemas, '[]') as "keySchemas",
       has_any_column_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage')
         and not row_security_active(c.oid) as "isReadable"

@@ -48,6 +48,8 @@ export class StreamTables implements ChangeObserver {
   readonly #relations = new Map<number, Relation>();
   /** A table has no entry if its changes cannot be read. */
   readonly #tables = new Map<number, DescribedTable>();
+  /** The tables that have no entry because of a doubt, which can end without a new description. */
+  readonly #doubted = new Set<number>();
   #table: DescribedTable | undefined;
   #facts = noFacts();
   /** The LSN of the open transaction's commit plus the offset, and the count of its messages. */
@@ -91,8 +93,16 @@ export class StreamTables implements ChangeObserver {
     const isListed = partition in (state.tables[table]?.[5] ?? {}) ||
       catalog.tables.get(table)?.partitions.some(({ id }) => id === partition);
     // The partition has come and gone between two looks, so no notice can name its rows.
-    if (isListed || rulesOf(catalog.options, state).keepsPartitions) return;
-    copier.state = copyAgain(state, table);
+    if (isListed) return;
+    const isArchive = rulesOf(catalog.options, state).keepsPartitions;
+    if (!isArchive) copier.state = copyAgain(state, table);
+    // No later change names its partition, so all changes of the table are withheld.
+    const [parent, own] = [table, partition].map((id) =>
+      this.#relations.get(id)!
+    );
+    if (catalog.isGuarded && (!isArchive || catalog.suspects(parent!, own!))) {
+      catalog.withhold(table);
+    }
   }
 
   message(view: DataView, at: number): void {
@@ -106,8 +116,13 @@ export class StreamTables implements ChangeObserver {
     before?: Tuple,
     after?: Tuple,
   ): boolean {
-    const copier = this.#copier;
-    const table = this.#table = this.#tables.get(id);
+    const copier = this.#copier, catalog = this.#catalog;
+    const isWithheld = catalog.isGuarded &&
+      catalog.withholds(id, this.#commit - copier.state.offset);
+    const table = this.#table = isWithheld ? undefined : this.#tables.get(id);
+    if (!table && !isWithheld && this.#doubted.delete(id)) {
+      this.undescribed = this.#relations.get(id);
+    }
     // Only a copy can bring this change.
     if (!table) copier.state = copyAgain(copier.state, id);
     else copier.change(view, table, before, after);
@@ -172,7 +187,9 @@ export class StreamTables implements ChangeObserver {
     this.undescribed = undefined;
     this.#tables.delete(id);
     const now = catalog.tables.get(id);
-    if (catalog.doubtOf(id) || !now && catalog.isPartition(id)) {
+    if (catalog.doubtOf(id)) this.#doubted.add(id);
+    else this.#doubted.delete(id);
+    if (this.#doubted.has(id) || !now && catalog.isPartition(id)) {
       return relation;
     }
     // If this form came and went between two looks at the catalog, nothing else would announce the present one.
