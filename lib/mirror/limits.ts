@@ -43,6 +43,9 @@ export const chunkBytesMax = 6 * 1024 * 1024;
 /** Rows of a table's first chunk, and of any chunk. More go into the next. */
 export const chunkFirstRows = 1_000;
 export const chunkRowsMax = 50_000;
+/** Tables that are copied together, and their rows by the server's estimate. Further tables wait for the next group. */
+export const copyGroupTables = 100;
+export const copyGroupRows = 20_000;
 /** Pause after a chunk has failed. Changes flow meanwhile. */
 export const chunkRetryMs = 500;
 /** Time for a chunk or a look at the catalog. Then the source reconnects. */

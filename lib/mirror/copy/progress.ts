@@ -5,7 +5,7 @@
  */
 import type { TableName } from "../../connector/contract.ts";
 import type { Backlog } from "../../connector/inspection.ts";
-import { againKeysMax, chunkBytes } from "../limits.ts";
+import { againKeysMax, copyGroupRows, copyGroupTables } from "../limits.ts";
 
 /** `Seen` is what a source must remember of a table to notice its migrations. */
 export interface CopyProgress<Seen = unknown> {
@@ -19,6 +19,8 @@ export interface CopyProgress<Seen = unknown> {
   readonly tables: { readonly [id: number]: Seen };
   readonly queue: readonly Job[];
   readonly running?: Running | undefined;
+  /** The copies that have begun with that one. A cursor has them in `queue`, so a later read begins them again. */
+  readonly beside?: readonly Running[] | undefined;
   /** Single rows that must be read again. */
   readonly again: readonly RowKey[];
 }
@@ -26,7 +28,7 @@ export interface CopyProgress<Seen = unknown> {
 /** A copy of a table, or only of one new partition. */
 export interface Job {
   readonly table: number;
-  readonly partition?: number;
+  readonly partition?: number | undefined;
 }
 
 export interface Running extends Job {
@@ -45,7 +47,7 @@ export interface RowKey {
   readonly key: Key;
 }
 
-/** A chunk has the next rows of the running copy, or single rows. */
+/** A chunk has the next rows of a running copy, or single rows. */
 export type ChunkRead =
   | {
     readonly of: Running;
@@ -65,7 +67,7 @@ export function afterGap<State extends CopyProgress>(
 ): State {
   // A sink can be ahead of the cursor, but not by this much.
   const offset = state.offset + Math.max(0, lost) + 2 ** 38;
-  return { ...state, ...firstState(state.origin), offset, running: undefined };
+  return withCopies({ ...state, ...firstState(state.origin), offset }, []);
 }
 
 /** Copies a table from its first row. An unknown table is copied when its source finds it. */
@@ -73,9 +75,19 @@ export function copyAgain<State extends CopyProgress>(
   state: State,
   table: number,
 ): State {
-  if (!hasCopy(state, table)) return state;
-  const rest = keeping(state, (job) => job.table !== table);
-  return { ...rest, queue: [...rest.queue, { table }] };
+  return hasCopy(state, table) ? copyEach(state, [table]) : state;
+}
+
+/** The same for many tables, in this order. */
+export function copyEach<State extends CopyProgress>(
+  state: State,
+  tables: readonly number[],
+): State {
+  const due = new Set(tables.filter((table) => hasCopy(state, table)));
+  if (due.size === 0) return state;
+  const rest = keeping(state, ({ table }) => !due.has(table));
+  const jobs = Array.from(due, (table) => ({ table }));
+  return { ...rest, queue: [...rest.queue, ...jobs] };
 }
 
 /** Reads single rows again. With too many, the whole table is copied. */
@@ -92,44 +104,78 @@ export function readAgain<State extends CopyProgress>(
   return { ...state, again: [...state.again, ...added] };
 }
 
+const queuedTables = new WeakMap<readonly Job[], ReadonlySet<number>>();
+
 /** True if a copy of the table has begun, and no other is queued. */
 export function hasCopy(
   { tables, queue }: CopyProgress,
   table: number,
 ): boolean {
-  return table in tables &&
-    !queue.some((job) => job.table === table && !job.partition);
+  if (!queuedTables.has(queue)) queuedTables.set(queue, wholeTables(queue));
+  return table in tables && !queuedTables.get(queue)!.has(table);
+}
+
+/** The copies that run, the oldest first. No two are of the same table. */
+export function copiesOf({ running, beside = [] }: CopyProgress): Running[] {
+  return running ? [running, ...beside] : [];
+}
+
+export function copyOf(
+  state: CopyProgress,
+  table: number,
+): Running | undefined {
+  return copiesOf(state).find((it) => it.table === table);
 }
 
 /** True if a target may lack a row of the table that no queued copy will bring. */
 export function mayLackRows(state: CopyProgress, table: number): boolean {
-  return state.running?.table === table ||
+  return copyOf(state, table) !== undefined ||
     state.again.some((each) => each.table === table);
 }
 
-/** Starts the next copy of the queue at the position `since`. */
+/** The next copies, if none runs. Small tables begin together. Without an estimate of its rows, a table must wait. */
+export function nextGroup(
+  { running, queue }: CopyProgress,
+  rowsOf: (table: number) => number | undefined,
+): Job[] {
+  const group = new Map<number, Job>();
+  let rows = 0;
+  for (const job of running ? [] : queue.slice(0, copyGroupTables)) {
+    const estimate = rowsOf(job.table);
+    if (estimate === undefined || group.has(job.table)) break;
+    if ((rows += estimate) > copyGroupRows && group.size > 0) break;
+    group.set(job.table, job);
+  }
+  return [...group.values()];
+}
+
+/** Starts the next `count` copies of the queue at the position `since`. */
 export function begin<State extends CopyProgress>(
   state: State,
   since: string,
+  count = 1,
 ): State {
-  const [job, ...queue] = state.queue;
-  if (state.running || !job) return state;
-  return { ...state, queue, running: { ...job, since, rows: 0 } };
+  const jobs = state.queue.slice(0, count);
+  if (state.running || jobs.length === 0) return state;
+  return withCopies(
+    { ...state, queue: state.queue.slice(count) },
+    jobs.map((job) => ({ ...job, since, rows: 0 })),
+  );
 }
 
 /** Copies all tables from their first rows. */
 export function copyAll<State extends CopyProgress>(state: State): State {
-  return Object.keys(state.tables).map(Number).reduce(copyAgain, state);
+  return copyEach(state, Object.keys(state.tables).map(Number));
 }
 
 /** False if `recopy` has restarted the copy since this chunk was read. */
 export function isWanted(
-  { running, again }: CopyProgress,
+  state: CopyProgress,
   read: ChunkRead,
 ): boolean {
   return "of" in read
-    ? read.of === running
-    : read.asked.some((key) => again.includes(key));
+    ? read.of === copyOf(state, read.of.table)
+    : read.asked.some((key) => state.again.includes(key));
 }
 
 /** The pipeline has got the `count` rows of this chunk. */
@@ -145,21 +191,11 @@ export function afterRead<State extends CopyProgress>(
     };
   }
   const { of, last: after, isLast } = read;
-  return {
-    ...state,
-    running: isLast ? undefined : { ...of, after, rows: of.rows + count },
-  };
-}
-
-/** The rows to ask for after a chunk that had `count` rows in `bytes`, and was asked for `limit`. */
-export function nextChunkRows(
-  limit: number,
-  count: number,
-  bytes: number,
-  rowsMax: number,
-): number {
-  const fitting = Math.ceil(count * chunkBytes / bytes) || 1;
-  return Math.min(fitting, 8 * limit, rowsMax);
+  const next = isLast ? [] : { ...of, after, rows: of.rows + count };
+  return withCopies(
+    state,
+    copiesOf(state).flatMap((it) => it === of ? next : it),
+  );
 }
 
 /** What `verify` must wait for, if a copy is due. */
@@ -179,7 +215,7 @@ const texts = new WeakMap<CopyProgress, string>();
 
 /** JSON has no line break, so the first one ends the state. */
 export function cursorWith(state: CopyProgress, streamCursor: string): string {
-  if (!texts.has(state)) texts.set(state, JSON.stringify(state));
+  if (!texts.has(state)) texts.set(state, JSON.stringify(storedOf(state)));
   return `${texts.get(state)}\n${streamCursor}`;
 }
 
@@ -204,11 +240,26 @@ export function keeping<State extends CopyProgress>(
   state: State,
   stays: (job: Job) => boolean,
 ): State {
-  const { queue, running, again } = state;
-  return {
-    ...state,
-    queue: queue.filter(stays),
-    running: running && stays(running) ? running : undefined,
-    again: again.filter(stays),
-  };
+  const queue = state.queue.filter(stays), again = state.again.filter(stays);
+  return withCopies({ ...state, queue, again }, copiesOf(state).filter(stays));
+}
+
+function withCopies<State extends CopyProgress>(
+  state: State,
+  [running, ...beside]: readonly Running[],
+): State {
+  return { ...state, running, beside: beside[0] && beside };
+}
+
+/** Only the oldest copy keeps its progress. The others have had few rows. */
+function storedOf({ beside, ...state }: CopyProgress): CopyProgress {
+  if (!beside) return state;
+  const jobs = beside.map(({ table, partition }) => ({ table, partition }));
+  const whole = wholeTables(jobs);
+  const again = state.again.filter(({ table }) => !whole.has(table));
+  return { ...state, queue: [...jobs, ...state.queue], again };
+}
+
+function wholeTables(jobs: readonly Job[]): ReadonlySet<number> {
+  return new Set(jobs.flatMap((job) => job.partition ? [] : job.table));
 }

@@ -10,12 +10,13 @@ import { CopyTrial } from "./copy.ts";
 
 shortenPolls();
 
-/** Runs `work` once, between the query of the next chunk and its marker. */
-function afterChunk(work: () => Promise<unknown>): void {
-  const { range } = ChunkReader.prototype;
-  ChunkReader.prototype.range = async function (...given) {
-    ChunkReader.prototype.range = range;
-    const rows = await range.apply(this, given);
+/** Runs `work` once, between the query of the `nth` chunk from now and its marker. */
+function afterChunk(work: () => Promise<unknown>, nth = 1): void {
+  const { ranges } = ChunkReader.prototype;
+  ChunkReader.prototype.ranges = async function (...given) {
+    const rows = await ranges.apply(this, given);
+    if (--nth > 0) return rows;
+    ChunkReader.prototype.ranges = ranges;
     await work();
     return rows;
   };
@@ -53,6 +54,15 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
   }
   const hasUpdate = (copy: CopyTrial) =>
     copy.seen.some(({ payload }) => payload.startsWith('{"op":"update"'));
+  /** Such a commit passes with the first chunk, and changes a row of the last one. */
+  async function passHiddenCommit(copy: CopyTrial) {
+    let show!: () => Promise<void>;
+    afterChunk(async () => {
+      show = await hiddenCommit("update items set n = 1 where id = 9999");
+    });
+    await copy.until(() => hasUpdate(copy) && hasChunk(copy));
+    return show;
+  }
   /** Gives the source the time to read the other chunks, if it does not wait. */
   const waitsOrEnds = (copy: CopyTrial, pauses = copy.pauses) =>
     copy.until(() =>
@@ -63,9 +73,7 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
     "visible: a chunk waits for a commit that has passed",
     async () => {
       await using copy = await trial();
-      await copy.until(() => hasChunk(copy));
-      const show = await hiddenCommit("update items set n = 1 where id = 9999");
-      await copy.until(() => hasUpdate(copy));
+      const show = await passHiddenCommit(copy);
       await waitsOrEnds(copy);
       await show();
       await copy.equals("items");
@@ -76,9 +84,7 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
     "start: also for a commit that an earlier read passed",
     async () => {
       await using copy = await trial();
-      await copy.until(() => hasChunk(copy));
-      const show = await hiddenCommit("update items set n = 1 where id = 9999");
-      await copy.until(() => hasUpdate(copy) && hasChunk(copy)![0] === "9000");
+      const show = await passHiddenCommit(copy);
       await copy.stop();
       await waitsOrEnds(copy, copy.pauses + 1);
       await show();
@@ -124,8 +130,8 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
     "again: such an update moves a row behind the copy",
     async () => {
       await using copy = await trial();
-      await copy.until(() => hasChunk(copy)?.[0] === "9000");
-      afterChunk(() => sql`update items set id = -1 where id = 9500`);
+      afterChunk(() => sql`update items set id = -1 where id = 9500`, 3);
+      await copy.until(() => hasChunk(copy));
       await copy.until(() => !stateOf(copy.cursor)!.running);
       // The copy is complete but for this key, and the row moves on.
       await copy.stop();

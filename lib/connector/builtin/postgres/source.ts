@@ -30,7 +30,7 @@ import { ChangeRecords } from "./changes/change_records.ts";
 import { changeType } from "./changes/change_type.ts";
 import { forkGap, stateAtStart } from "./copy/copy_start.ts";
 import type { CopyState } from "./copy/copy_state.ts";
-import { MirrorRead, type Stream } from "./copy/mirror_read.ts";
+import { PostgresRead, type Stream } from "./copy/mirror_read.ts";
 import { requestCopy } from "./copy/recopy.ts";
 import {
   cursorGap,
@@ -138,7 +138,7 @@ class SlotReader implements Reader {
   #latest: {
     readonly origin: string;
     readonly wal: WalStream;
-    readonly mirror: MirrorRead | undefined;
+    readonly mirror: PostgresRead | undefined;
   } | undefined;
 
   constructor(options: SourceOptions, stage: StageContext) {
@@ -209,12 +209,12 @@ class SlotReader implements Reader {
     const { origin, start, slotStart, checksText, copy } = prepared;
     const slot = this.#slot;
     const { primaryKeys } = this.#keeper;
-    const mirror = copy && new MirrorRead(
+    const mirror = copy && new PostgresRead(
       this.#options,
       this.#stage,
       { ...mirrorText, ...checksText && { client_encoding: "SQL_ASCII" } },
       copy,
-      signal,
+      read,
     );
     const changes = new ChangeRecords(
       this.#stage,

@@ -8,12 +8,16 @@ import {
   cursorWith,
   firstState,
   isWanted,
-  nextChunkRows,
+  nextGroup,
   progressOf,
   readAgain,
   streamCursorOf,
 } from "../../../../lib/mirror/copy/progress.ts";
-import { againKeysMax, chunkBytes } from "../../../../lib/mirror/limits.ts";
+import {
+  againKeysMax,
+  copyGroupRows,
+  copyGroupTables,
+} from "../../../../lib/mirror/limits.ts";
 
 const running = begin<CopyProgress>({
   ...firstState("o"),
@@ -37,7 +41,7 @@ Deno.test("afterGap() keeps positions rising when the server went back", () => {
 Deno.test("a cursor has the state and the position in the stream", () => {
   const cursor = cursorWith(running, "a\nb@1:2:3");
   assertEquals([progressOf(cursor), streamCursorOf(cursor)], [
-    running,
+    JSON.parse(JSON.stringify(running)),
     "a\nb@1:2:3",
   ]);
   assertEquals([progressOf("a@1"), streamCursorOf("a\nb@1")], [
@@ -65,11 +69,40 @@ Deno.test("a chunk moves its copy on, unless the copy has been restarted", () =>
   ]);
 });
 
-Deno.test("nextChunkRows() follows the size of the rows, and grows by steps", () => {
+const queued: CopyProgress = {
+  ...firstState("o"),
+  tables: { 1: 0, 2: 0, 3: 0 },
+  queue: [{ table: 1 }, { table: 2 }, { table: 3, partition: 30 }],
+};
+
+Deno.test("nextGroup() takes small tables together, and a large one alone", () => {
+  const sizeOf = (rows: (number | undefined)[], state = queued) =>
+    nextGroup(state, (id) => rows[id - 1]).length;
+  const twice = [{ table: 3, partition: 30 }, { table: 3, partition: 31 }];
+  const many = Array.from({ length: 500 }, (_, table) => ({ table }));
   assertEquals([
-    nextChunkRows(10, 10, 10, 500),
-    nextChunkRows(100, 100, 10, 500),
-    nextChunkRows(100, 100, 4 * chunkBytes, 500),
-    nextChunkRows(100, 0, 0, 500),
-  ], [80, 500, 25, 1]);
+    sizeOf([0, 0, 0]),
+    sizeOf([copyGroupRows, 0, 1]),
+    sizeOf([copyGroupRows + 1, 0, 0]),
+    sizeOf([0, undefined, 0]),
+    sizeOf([0, 0, 0], begin(queued, "p")),
+    sizeOf([0, 0, 0], { ...queued, queue: twice }),
+    nextGroup({ ...queued, queue: many }, () => 0).length,
+  ], [3, 2, 1, 1, 0, 1, copyGroupTables]);
+});
+
+Deno.test("a cursor has the later copies of a group in its queue, as each release reads it", () => {
+  const group = readAgain(begin(queued, "p", 3), 2, [["5"]]);
+  assertEquals(progressOf(cursorWith(group, "")), {
+    ...queued,
+    running: { table: 1, since: "p", rows: 0 },
+    queue: queued.queue.slice(1),
+  });
+  const next = afterRead(group, { of: group.running!, isLast: true }, 1);
+  assertEquals(progressOf(cursorWith(next, "")), {
+    ...queued,
+    running: { table: 2, since: "p", rows: 0 },
+    queue: queued.queue.slice(2),
+    again: [{ table: 2, key: ["5"] }],
+  });
 });

@@ -59,7 +59,7 @@ export class Chunk implements CopiedRows {
   #index: Map<string, number> | undefined;
   #at = 0;
 
-  /** The chunk uses `out` until its rows are records. */
+  /** The chunk adds to `out`, and uses it until its rows are records. */
   constructor({ columns, key }: Layout, out: ByteWriter = new ByteWriter()) {
     this.#columns = columns;
     this.#labels = columns.map(({ name }, n) => {
@@ -74,15 +74,15 @@ export class Chunk implements CopiedRows {
     this.#members = new Int32Array(columns.length + 1);
     this.changed = columns.map(() => 0);
     this.#out = out;
-    out.length = 0;
   }
 
   get count(): number {
     return this.#borders.length / 3;
   }
 
+  /** Must be asked before any change. */
   get bytes(): number {
-    return this.#out.length;
+    return (this.#borders.at(-1) ?? 0) - (this.#borders[0] ?? 0);
   }
 
   /** Adds the row of the text protocol at `start`. Returns the place of any further values. */

@@ -4,9 +4,12 @@
  */
 import type { Buffer } from "node:buffer";
 import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
-import { type Key, nextChunkRows } from "../../../../mirror/copy/progress.ts";
-import { chunkBytesMax, chunkFirstRows } from "../../../../mirror/limits.ts";
+import { ChunkSizes } from "../../../../mirror/copy/chunk_sizes.ts";
+import type { Key, Running } from "../../../../mirror/copy/progress.ts";
+import { chunkBytesMax } from "../../../../mirror/limits.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { Connection, quoted } from "../connection.ts";
+import { isServerError } from "../faults.ts";
 import { mysqlChunkLockSeconds } from "../limits.ts";
 import type { ServerOptions } from "../server_options.ts";
 import type { CatalogTable } from "./catalog.ts";
@@ -28,53 +31,72 @@ interface Packet {
 }
 type RowHandler = (packet: Packet, connection: unknown) => unknown;
 
+/** A query, and the further values that it selects behind the table's. */
+interface Query {
+  readonly table: CatalogTable;
+  readonly more: readonly string[];
+  readonly rest: string;
+}
+
+interface Answer {
+  readonly chunk: Chunk;
+  /** The further values of the last row. */
+  readonly last: Key | undefined;
+  readonly isCut: boolean;
+}
+
 export class ChunkReader {
   readonly #options: ServerOptions;
-  readonly #rowsMax: number;
-  readonly #out = new ByteWriter();
+  readonly #sizes: ChunkSizes;
+  /** Requests take turns, so the chunks of one stay valid during the next. */
+  readonly #memory = [new ByteWriter(), new ByteWriter()];
   #connection: Connection | undefined;
-  /** The number of rows for the next query of this table. */
-  #next = { table: "", rows: 0 };
 
   /** The rows must come from the server of `control`, which connects them with the binlog. */
   constructor(
     readonly control: Connection,
     options: ServerOptions,
-    rowsMax: number,
+    rowsMax?: number,
   ) {
     this.#options = options;
-    this.#rowsMax = rowsMax;
+    this.#sizes = new ChunkSizes(rowsMax);
   }
 
-  /** The next query reuses the memory of the chunk. */
-  async range(table: CatalogTable, after: Key | undefined): Promise<Range> {
-    const name = quoted(table.schema, table.name), key = keyOf(table);
-    const limit = this.#next.table === name ? this.#next.rows : chunkFirstRows;
-    const { chunk, last, isCut } = await this.#query(
-      table,
-      key.map(boundOf),
-      `${after ? `where ${behind(key, after)}` : ""} order by ${
+  async range(known: CatalogTable, after: Key | undefined): Promise<Range> {
+    return (await this.ranges([{ known, of: { after } }]))[0]!;
+  }
+
+  /** Answers the first of them in one request. It throws only if the first one fails. */
+  async ranges(
+    ranges: readonly { known: CatalogTable; of: Pick<Running, "after"> }[],
+  ): Promise<Range[]> {
+    const names = ranges.map(({ known }) => nameKey(known));
+    const limits = this.#sizes.limits(names);
+    const answers = await this.#request(limits.map((limit, n) => {
+      const { known: table, of: { after } } = ranges[n]!, key = keyOf(table);
+      const rest = `${after ? `where ${behind(key, after)}` : ""} order by ${
         key.map(([, sql]) => sql)
-      } limit ${limit}`,
-    );
-    this.#next = {
-      table: name,
-      rows: nextChunkRows(limit, chunk.count, chunk.bytes, this.#rowsMax),
-    };
-    return { chunk, last, isLast: !isCut && chunk.count < limit };
+      } limit ${limit}`;
+      return { table, more: key.map(boundOf), rest };
+    }));
+    return answers.map(({ chunk, last, isCut }, n) => {
+      const size = { count: chunk.count, bytes: chunk.bytes, isCut };
+      const isLast = this.#sizes.note(names[n]!, limits[n]!, size);
+      return { chunk, last, isLast };
+    });
   }
 
   /** Answers the first of the keys, each with one row. `keyTexts` must have given them. */
   async keys(table: CatalogTable, keys: readonly Key[]): Promise<Chunk> {
     const key = keyOf(table);
-    const { chunk, isCut } = await this.#query(
-      table,
-      [],
-      `where ${
-        keys.map((texts) => equalTo(key, texts)).join(" or ") || "false"
-      }`,
-    );
+    const rest = `where ${
+      keys.map((texts) => equalTo(key, texts)).join(" or ") || "false"
+    }`;
+    const [answer] = await this.#request([{ table, more: [], rest }]);
+    const { chunk, isCut } = answer!;
     if (isCut && keys.length > 1) {
+      // The next request takes the memory of this one.
+      this.#memory.reverse();
       return await this.keys(table, keys.slice(0, Math.ceil(keys.length / 4)));
     }
     chunk.arrange(keys.map((texts) => keyJson(table, texts)));
@@ -82,52 +104,71 @@ export class ChunkReader {
   }
 
   close(): void {
-    this.#connection?.close();
-    this.#connection = undefined;
-    this.#out.free();
+    this.#disconnect();
+    for (const out of this.#memory) out.free();
   }
 
-  /** `last` has the values of `more` in the last row. */
-  async #query(table: CatalogTable, more: readonly string[], rest: string) {
+  /** The server runs no statement behind one that fails. */
+  async #request(queries: readonly Query[]): Promise<Answer[]> {
     const db = this.#connection ?? await this.#connect();
-    const chunk = new Chunk(table, this.#out);
-    const values = table.columns.map((it) => selected(it, quoted(it.name)));
-    const sql = `select ${[...values, ...more]} from ${
-      quoted(table.schema, table.name)
-    } ${rest}`;
+    const out = this.#memory.reverse()[0]!, answers: Answer[] = [];
+    if (out.length > 2 * chunkBytesMax) out.free();
+    out.length = 0;
+    let chunk = new Chunk(queries[0]!.table, out), isCut = false;
     let bytes: Buffer | undefined, view: DataView, moreAt = 0;
-    const isCut = await db.call<unknown>((done) => {
-      const query = db.client.query(sql, done) as unknown as {
+    const end = (): void => {
+      const { length } = queries[answers.length]!.more;
+      const last = bytes && textsAt(bytes, moreAt, length);
+      if (!isCut || bytes) answers.push({ chunk, last, isCut });
+      const next = queries[answers.length];
+      if (next) chunk = new Chunk(next.table, out);
+      bytes = undefined;
+    };
+    await db.call((done) => {
+      const script = queries.map(selectOf).join(";");
+      const query = db.client.query(script, done) as unknown as {
         row: RowHandler;
       };
       const handleEnd = query.row.bind(query);
       query.row = (packet, connection) => {
-        if (packet.isEOF()) return handleEnd(packet, connection);
-        if (chunk.bytes >= chunkBytesMax) done(null, true);
-        else {
+        if (packet.isEOF()) {
+          if (!isCut) end();
+          return handleEnd(packet, connection);
+        }
+        if (out.length < chunkBytesMax) {
           if (bytes !== packet.buffer) view = viewOf(bytes = packet.buffer);
           moreAt = chunk.add(view, packet.offset);
+        } else if (!isCut) {
+          isCut = true;
+          end();
+          done(null);
         }
         return query.row;
       };
-    }) === true;
-    if (isCut) {
-      db.close();
-      this.#connection = undefined;
-    }
-    return { chunk, isCut, last: bytes && textsAt(bytes, moreAt, more.length) };
+    }).catch((error) => {
+      if (answers.length === 0 || !isServerError(error)) throw error;
+    });
+    if (isCut) this.#disconnect();
+    return answers;
+  }
+
+  #disconnect(): void {
+    this.#connection?.close();
+    this.#connection = undefined;
   }
 
   async #connect(): Promise<Connection> {
-    const db = this.#connection = new Connection(this.#options, {
-      lock_wait_timeout: mysqlChunkLockSeconds,
-    });
+    const db = this.#connection = new Connection(
+      this.#options,
+      { lock_wait_timeout: mysqlChunkLockSeconds },
+      true,
+    );
     try {
       await db.ready();
       db.requireServer(this.control.serverId);
       await db.query("set session transaction isolation level read committed");
     } catch (error) {
-      this.close();
+      this.#disconnect();
       throw error;
     }
     return db;
@@ -139,6 +180,13 @@ export function keyTexts(table: CatalogTable, key: Key): Key | undefined {
   if (key.length !== table.key.length) return undefined;
   const texts = keyOf(table).map(([column], n) => recordText(column, key[n]!));
   return texts.every((it) => it !== undefined) ? texts : undefined;
+}
+
+function selectOf({ table, more, rest }: Query): string {
+  const values = table.columns.map((it) => selected(it, quoted(it.name)));
+  return `select ${[...values, ...more]} from ${
+    quoted(table.schema, table.name)
+  } ${rest}`;
 }
 
 function keyOf({ key, columns }: CatalogTable): KeyPart[] {

@@ -1,18 +1,15 @@
-/**
- * Copies tables in chunks while their changes flow. A step waits until queries see what the stream has passed, and
- * reads the catalog, a chunk and the end of the binlog. It arrives when the stream has reached that end.
- */
+/** What the loop of a copy needs of MySQL. The source never writes, so its barrier is the end of the binlog. */
 import { systemClock } from "../../../../base/clock.ts";
 import { pollMs } from "../../../../base/poll.ts";
-import { exclusionsName } from "../../../../mirror/copy/exclusions.ts";
-import { type ChunkRead, isWanted } from "../../../../mirror/copy/progress.ts";
-import type { Wait } from "../../../../mirror/copy/reporter.ts";
-import type { ArrivedStep } from "../../../../mirror/copy/steps.ts";
 import {
-  chunkRetryMs,
-  chunkRowsMax,
-  copyLateMs,
-} from "../../../../mirror/limits.ts";
+  Copier,
+  type Followed,
+  type Pause,
+  type Range,
+  type Read,
+} from "../../../../mirror/copy/copier.ts";
+import { exclusionsName } from "../../../../mirror/copy/exclusions.ts";
+import type { RowKey } from "../../../../mirror/copy/progress.ts";
 import type { StageContext, TableName } from "../../../contract.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
 import { alterationOf } from "../binlog/alteration.ts";
@@ -20,6 +17,7 @@ import type { GtidSet } from "../binlog/gtid_set.ts";
 import { changeOf } from "../binlog/statement.ts";
 import type { Words } from "../binlog/words.ts";
 import { isDate } from "../changed_values.ts";
+import type { ChangeStream } from "../changes/change_stream.ts";
 import type { Connection } from "../connection.ts";
 import { isServerError, wordsOf } from "../faults.ts";
 import {
@@ -48,34 +46,22 @@ import { logEnd, Visibility } from "./log_marks.ts";
 import { hasRequests, takeRequests } from "./requests.ts";
 
 export type KnownTable = Admitted<CatalogTable>;
-type Read = ChunkRead & { readonly known: KnownTable; readonly rows: Chunk };
-export type Arrival =
-  & Pick<
-    ArrivedStep<KnownTable, DescribedTable>,
-    "settled" | "before" | "hasNewCatalog"
-  >
-  & {
-    readonly read: Read | undefined;
-  };
 
-interface Step {
-  readonly end: GtidSet;
-  readonly beganMs: number;
-  /** The tables and databases that statements have named since the step began. */
-  readonly altered: Set<string>;
-  read: Read | undefined;
+export interface MySqlForms {
+  readonly state: CopyState;
+  readonly known: KnownTable;
+  readonly table: DescribedTable;
+  readonly rows: Chunk;
 }
 
 const lockTimeout = 1205;
 
-export class Copier {
-  readonly toAnnounce = new Set<number>();
+export class MySqlCopier extends Copier<MySqlForms> {
   /** The tables of the last step, and why others are not sent. */
   known: ReadonlyMap<number, KnownTable> = new Map();
   leftOut: ReadonlyMap<string, string> = new Map();
-  /** True if the last `advance` has found nothing to do. */
-  isDone = false;
   graph: CascadeGraph = new CascadeGraph();
+  stream!: Pick<ChangeStream, "cursor" | "isInTransaction">;
   readonly #db: Connection;
   readonly #rules: Rules;
   readonly #stage: StageContext;
@@ -86,117 +72,37 @@ export class Copier {
   #savedExclusions = "";
   /** The tables of the state when it had followed that catalog. */
   #followed: CopyState["tables"] | undefined;
-  #step: Step | undefined;
+  /** The barrier of the last step. */
+  #end!: GtidSet;
+  /** The tables and databases that statements have named since the step began. */
+  readonly #altered = new Set<string>();
+  /** True while work waits for the end of a transaction. */
+  #isAwaiting = false;
   #hasRequests = false;
-  #waitsFor: string | undefined;
-  #wasRange = false;
-  readonly #dueMs = { catalog: 0, requests: 0, chunk: 0, stale: 0 };
+  readonly #dueMs = { catalog: 0, requests: 0, stale: 0 };
 
   constructor(
-    public state: CopyState,
+    state: CopyState,
     db: Connection,
     options: ServerOptions,
     rules: Rules,
     stage: StageContext,
   ) {
+    super(state, stage.log);
     this.#db = db;
     this.#rules = rules;
     this.#stage = stage;
-    this.#reader = new ChunkReader(db, options, chunkRowsMax);
+    this.#reader = new ChunkReader(db, options);
     this.#visibility = new Visibility(db);
   }
 
-  get waitsFor(): Wait | undefined {
-    const step = this.#step, waitsFor = this.#waitsFor;
-    if (step && systemClock.monotonicMs() - step.beganMs > copyLateMs) {
-      return { waitsFor: "earlier changes to be read" };
-    }
-    return waitsFor ? { waitsFor, isBlocked: true } : undefined;
+  get hasArrived(): boolean {
+    return !this.stream.isInTransaction && this.#isAt(this.stream.cursor.done);
   }
 
-  /** True if `advance` has work. */
-  get isDue(): boolean {
-    if (this.#step) return false;
-    const { catalog, requests, chunk } = this.#dueMs,
-      { running, again } = this.state;
-    const dueMs = this.#needsStep
-      ? 0
-      : Math.min(catalog, requests, running || again[0] ? chunk : Infinity);
-    return systemClock.monotonicMs() >= dueMs;
-  }
-
-  /** Begins a step behind these transactions, if one is needed. Returns false if no change may pass until a further call. */
-  async advance(passed: GtidSet): Promise<boolean> {
-    const due = this.#dueMs, nowMs = systemClock.monotonicMs();
-    this.isDone = false;
-    if (this.#step) return true;
-    if (nowMs >= due.requests) {
-      this.#hasRequests = await hasRequests(this.#stage.memory, this.state);
-      due.requests = nowMs + mysqlRequestPollMs;
-    }
-    const hasRows = Boolean(this.state.running ?? this.state.again[0]);
-    if (hasRows && due.stale > 0) due.stale = nowMs + mysqlCascadePauseMs;
-    const reads = hasRows && nowMs >= due.chunk;
-    if (reads || this.#needsStep || nowMs >= due.catalog) {
-      this.#waitsFor = await this.#visibility.sees(passed)
-        ? undefined
-        : "a replica to confirm a transaction";
-      if (this.#waitsFor) return false;
-    }
-    if (nowMs >= due.catalog) await this.#refresh();
-    const read = reads ? await this.#read() : undefined;
-    if (read || this.#needsStep) {
-      this.#step = {
-        end: await logEnd(this.#db),
-        beganMs: nowMs,
-        altered: new Set(),
-        read,
-      };
-    } else if (!hasRows) {
-      this.isDone = true;
-      this.#reader.close();
-    }
-    return true;
-  }
-
-  hasArrived(passed: GtidSet): boolean {
-    return this.#step !== undefined && passed.covers(this.#step.end);
-  }
-
-  /** Lets the state follow the catalog and the requests. A table that was altered meanwhile waits for the next step. */
-  async arrive(): Promise<Arrival> {
-    const { altered, read } = this.#step!,
-      before = this.state,
-      { memory } = this.#stage;
-    const hasNewCatalog = this.#isOutdated;
-    this.#step = undefined;
-    if (hasNewCatalog) {
-      this.#follow((it) => altered.has(nameKey(it)) || altered.has(it.schema));
-    }
-    const exclusions = JSON.stringify(this.state.exclusions ?? {});
-    // `apply` has no cursor, and must know a renamed column too.
-    if (exclusions !== this.#savedExclusions) {
-      await memory?.save(exclusionsName, exclusions);
-    }
-    this.#savedExclusions = exclusions;
-    if (altered.size > 0) this.#followed = undefined;
-    else if (this.#hasRequests) {
-      this.state = await takeRequests(memory!, this.state, this.toAnnounce);
-      this.#hasRequests = false;
-    }
-    if (this.#isStaleDue) {
-      this.state = queueStale(this.state);
-      this.#dueMs.stale = systemClock.monotonicMs() + mysqlCascadePauseMs;
-    }
-    this.state = withoutLeftOut(this.state);
-    const isCurrent = read && isWanted(this.state, read) &&
-      this.known.has(read.known.id);
-    return {
-      settled: [...this.known.values()],
-      before,
-      hasNewCatalog,
-      read: isCurrent ? read : undefined,
-    };
+  /** True if no change may pass after these transactions. */
+  pausesAt(done: GtidSet): boolean {
+    return this.#isAwaiting || this.#isAt(done);
   }
 
   /** `tag` names the statement's transaction. */
@@ -227,9 +133,9 @@ export class Copier {
         ...droppedSchema ? [droppedSchema] : [],
       ]
     ) {
-      this.#step?.altered.add(name);
+      if (this.step) this.#altered.add(name);
     }
-    if (this.#step?.altered.size) this.#followed = undefined;
+    if (this.#altered.size > 0) this.#followed = undefined;
   }
 
   noteZeroKey(table: number): void {
@@ -243,10 +149,9 @@ export class Copier {
     this.graph = (await readCatalog(this.#db, this.#rules)).graph;
   }
 
-  /** The waiting chunk, if it is one of this table. */
+  /** The waiting chunk of this table. */
   chunkOf(table: number): Chunk | undefined {
-    const read = this.#step?.read;
-    return read?.known.id === table ? read.rows : undefined;
+    return this.step?.reads.get(table)?.rows;
   }
 
   describe(table: KnownTable): DescribedTable {
@@ -256,15 +161,122 @@ export class Copier {
   /** Goes on from this state after a gap. */
   restart(state: CopyState): void {
     this.state = state;
-    this.#step = undefined;
+    this.step = undefined;
+    this.#altered.clear();
     this.#dueMs.catalog = 0;
   }
 
-  close(): void {
-    this.#reader.close();
+  /** Also the catalog must show all that has passed. */
+  protected async look(hasWork: boolean): Promise<Pause | undefined> {
+    const due = this.#dueMs, nowMs = systemClock.monotonicMs();
+    const { isInTransaction, cursor } = this.stream;
+    this.#isAwaiting = !this.step && isInTransaction &&
+      (hasWork || nowMs >= Math.min(due.catalog, due.requests));
+    if (this.step || isInTransaction) return { ms: 0 };
+    if (nowMs >= due.requests) {
+      this.#hasRequests = await hasRequests(this.#stage.memory, this.state);
+      due.requests = nowMs + mysqlRequestPollMs;
+    }
+    if ((this.state.running ?? this.state.again[0]) && due.stale > 0) {
+      due.stale = nowMs + mysqlCascadePauseMs;
+    }
+    if (!hasWork && !this.#hasRequests && nowMs < due.catalog) return;
+    if (!await this.#visibility.sees(cursor.done)) {
+      const waitsFor = "a replica to confirm a transaction";
+      return { ms: 0, holds: true, waitsFor };
+    }
+    if (nowMs >= due.catalog) await this.#refresh();
   }
 
-  get #isOutdated(): boolean {
+  protected get isOutdated(): boolean {
+    return this.#hasNewCatalog || this.#hasRequests || this.#isStaleDue;
+  }
+
+  protected readable(table: number): KnownTable | undefined {
+    const known = this.known.get(table);
+    const now = known && this.#catalog.get(nameKey(known));
+    if (known && isFollowed(this.state, known, now)) return known;
+    return this.#followed = undefined;
+  }
+
+  protected unseen(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
+  protected async readRanges(
+    ranges: Range<MySqlForms>[],
+  ): Promise<Read<MySqlForms>[]> {
+    const answers = await this.#reader.ranges(ranges);
+    return answers.flatMap(({ chunk, ...end }, at) => {
+      const { known, of } = ranges[at]!;
+      const hasZeroKey = known.columns.some((it, n) =>
+        chunk.changed[n]! > 0 && isDate(it) && known.key.includes(it.name)
+      );
+      if (hasZeroKey) this.noteZeroKey(known.id);
+      return hasZeroKey ? [] : { ...this.#readOf(known, chunk), of, ...end };
+    });
+  }
+
+  protected async readKeys(
+    known: KnownTable,
+    keys: RowKey[],
+  ): Promise<Read<MySqlForms>> {
+    const possible = keys.filter(({ key }) => keyTexts(known, key));
+    const chunk = await this.#reader.keys(
+      known,
+      possible.map(({ key }) => keyTexts(known, key)!),
+    );
+    const later = new Set(possible.slice(chunk.count));
+    const asked = keys.filter((it) => !later.has(it));
+    return { ...this.#readOf(known, chunk), asked };
+  }
+
+  protected refused(error: unknown): string | undefined {
+    if (!isServerError(error)) return undefined;
+    return error.errno === lockTimeout ? "lock" : wordsOf(error);
+  }
+
+  protected async setBarrier(): Promise<void> {
+    this.#end = await logEnd(this.#db);
+  }
+
+  /** The state also follows the requests. */
+  protected async follow(
+    reads: Map<number, Read<MySqlForms>>,
+  ): Promise<Followed<MySqlForms>> {
+    const altered = this.#altered, { memory } = this.#stage;
+    const hasNewCatalog = this.#hasNewCatalog;
+    if (hasNewCatalog) {
+      this.#followCatalog((it) =>
+        altered.has(nameKey(it)) || altered.has(it.schema)
+      );
+    }
+    const exclusions = JSON.stringify(this.state.exclusions ?? {});
+    // `apply` has no cursor, and must know a renamed column too.
+    if (exclusions !== this.#savedExclusions) {
+      await memory?.save(exclusionsName, exclusions);
+    }
+    this.#savedExclusions = exclusions;
+    if (altered.size > 0) this.#followed = undefined;
+    else if (this.#hasRequests) {
+      this.state = await takeRequests(memory!, this.state, this.toAnnounce);
+      this.#hasRequests = false;
+    }
+    if (this.#isStaleDue) {
+      this.state = queueStale(this.state);
+      this.#dueMs.stale = systemClock.monotonicMs() + mysqlCascadePauseMs;
+    }
+    this.state = withoutLeftOut(this.state);
+    altered.clear();
+    for (const id of reads.keys()) if (!this.known.has(id)) reads.delete(id);
+    return { settled: this.known, hasNewCatalog };
+  }
+
+  protected rest(): Promise<void> {
+    return Promise.resolve(this.#reader.close());
+  }
+
+  get #hasNewCatalog(): boolean {
     return this.#followed !== this.state.tables;
   }
 
@@ -274,13 +286,15 @@ export class Copier {
       systemClock.monotonicMs() >= this.#dueMs.stale;
   }
 
-  get #needsStep(): boolean {
-    const { running, queue } = this.state;
-    return this.#isOutdated || this.#hasRequests || this.toAnnounce.size > 0 ||
-      this.#isStaleDue || !running && queue.length > 0;
+  #isAt(done: GtidSet): boolean {
+    return this.step !== undefined && done.covers(this.#end);
   }
 
-  #follow(wasAltered: (table: TableName) => boolean): void {
+  #readOf(known: KnownTable, rows: Chunk) {
+    return { known, table: this.describe(known), rows, bytes: rows.bytes };
+  }
+
+  #followCatalog(wasAltered: (table: TableName) => boolean): void {
     // A router that dies before it stores its cursor must not give these ids to other tables.
     const firstId = 10 * Math.floor(systemClock.nowMs());
     const { state, settled, leftOut } = follow(
@@ -317,47 +331,6 @@ export class Copier {
         pollMs(mysqlCatalogCheckMs),
         (nowMs - startMs) / mysqlCatalogCheckShare,
       );
-  }
-
-  async #read(): Promise<Read | undefined> {
-    const { running, again } = this.state;
-    // Both kinds take turns.
-    const of = again.length === 0 || !this.#wasRange ? running : undefined;
-    const known = this.known.get((of ?? again[0]!).table);
-    this.#wasRange = of !== undefined;
-    if (
-      !known ||
-      !isFollowed(this.state, known, this.#catalog.get(nameKey(known)))
-    ) {
-      return void (this.#followed = undefined);
-    }
-    try {
-      if (!of) return await this.#readAgain(known);
-      const { chunk: rows, ...end } = await this.#reader.range(known, of.after);
-      const hasZeroKey = known.columns.some((it, n) =>
-        rows.changed[n]! > 0 && isDate(it) && known.key.includes(it.name)
-      );
-      if (!hasZeroKey) return { known, rows, of, ...end };
-      this.noteZeroKey(known.id);
-    } catch (error) {
-      if (!isServerError(error)) throw error;
-      const name = `${known.schema}.${known.name}`;
-      this.#waitsFor = error.errno === lockTimeout
-        ? `a lock on ${name}`
-        : `the server to let it read ${name}: ${wordsOf(error)}`;
-      this.#dueMs.chunk = systemClock.monotonicMs() + 4 * chunkRetryMs;
-    }
-  }
-
-  async #readAgain(known: KnownTable): Promise<Read> {
-    const all = this.state.again.filter(({ table }) => table === known.id);
-    const possible = all.filter(({ key }) => keyTexts(known, key));
-    const rows = await this.#reader.keys(
-      known,
-      possible.map(({ key }) => keyTexts(known, key)!),
-    );
-    const later = new Set(possible.slice(rows.count));
-    return { known, rows, asked: all.filter((it) => !later.has(it)) };
   }
 }
 

@@ -6,6 +6,7 @@
 import type { Exclusions } from "../../../../mirror/copy/exclusions.ts";
 import {
   copyAgain,
+  copyOf,
   type CopyProgress,
   hasCopy,
   keeping,
@@ -250,5 +251,5 @@ function afterMoves(
 
 /** A target tracks a running copy by its names, so they must stay. */
 function restarted(state: CopyState, id: number): CopyState {
-  return state.running?.table === id ? copyAgain(state, id) : state;
+  return copyOf(state, id) ? copyAgain(state, id) : state;
 }

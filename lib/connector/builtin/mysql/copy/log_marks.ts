@@ -29,6 +29,7 @@ export async function logEnd(
 /** A commit is in the binlog before queries see it. With a replica that must confirm it, it is there long before. */
 export class Visibility {
   readonly #db: Connection;
+  #seen: string | undefined;
   /** A place in MariaDB's binlog behind these transactions. */
   #awaited: { readonly gtids: string; readonly place: LogPlace } | undefined;
 
@@ -38,8 +39,17 @@ export class Visibility {
 
   /** True if queries see these transactions of the binlog. It waits a short time for that. */
   async sees(gtids: GtidSet): Promise<boolean> {
+    const text = `${gtids}`, db = this.#db;
+    if (text === this.#seen) return true;
+    const sees = db.isMariaDb
+      ? await this.#awaitSnapshot(gtids)
+      : await awaitExecuted(db, gtids);
+    if (sees) this.#seen = text;
+    return sees;
+  }
+
+  async #awaitSnapshot(gtids: GtidSet): Promise<boolean> {
     const db = this.#db;
-    if (!db.isMariaDb) return await awaitExecuted(db, gtids);
     if (this.#awaited?.gtids !== `${gtids}`) {
       this.#awaited = { gtids: `${gtids}`, place: await binlogEndOf(db) };
     }

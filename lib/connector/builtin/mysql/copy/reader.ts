@@ -16,7 +16,7 @@ import { Connection, withConnection } from "../connection.ts";
 import { serverFault } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import type { CopyState } from "./copy_state.ts";
-import { MirrorRead } from "./mirror_read.ts";
+import { MySqlRead } from "./mirror_read.ts";
 import { pipelineName, rulesOf } from "./rules.ts";
 
 export class MirrorReader implements Reader {
@@ -44,21 +44,22 @@ export class MirrorReader implements Reader {
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
     const options = this.#options, stage = this.#stage, { signal } = start;
     const db = new Connection(options);
-    let mirror: MirrorRead | undefined;
+    let mirror: MySqlRead | undefined;
     const close = (): void => {
       db.close();
-      mirror?.copier.close();
+      void mirror?.copier.close();
     };
     signal.addEventListener("abort", close);
     try {
       const { state, cursor } = await this.#resumed(start.cursor);
       await db.ready();
-      mirror = new MirrorRead(
+      mirror = new MySqlRead(
         state,
         db,
         options,
         await rulesOf(db, options),
         stage,
+        start,
       );
       using stream = new ChangeStream(options, stage, signal, mirror.observer);
       const { copier } = mirror;

@@ -15,7 +15,7 @@ import type { StreamTable } from "../changes/stream_table.ts";
 import type { Transaction } from "../changes/transactions.ts";
 import { admit } from "./admission.ts";
 import { starts } from "./cascade_graph.ts";
-import type { Copier } from "./copier.ts";
+import type { MySqlCopier } from "./copier.ts";
 import { type CopyState, type Rules, withStale } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
 import { commitOf } from "./positions.ts";
@@ -41,14 +41,12 @@ const positionEntry = viewOf(
 );
 
 export class StreamTables implements ChangeObserver {
-  /** True while the copier waits for the end of a transaction. */
-  isAwaited = false;
-  readonly #copier: Copier;
+  readonly #copier: MySqlCopier;
   readonly #rules: Rules;
   readonly #sent = new WeakMap<StreamTable, Sent>();
   #facts = noFacts();
 
-  constructor(copier: Copier, rules: Rules, readonly server: number) {
+  constructor(copier: MySqlCopier, rules: Rules, readonly server: number) {
     this.#copier = copier;
     this.#rules = rules;
   }
@@ -122,7 +120,7 @@ export class StreamTables implements ChangeObserver {
   }
 
   pausesAt(done: GtidSet): boolean {
-    return this.isAwaited || this.#copier.hasArrived(done);
+    return this.#copier.pausesAt(done);
   }
 
   takeFacts(): BatchFacts {

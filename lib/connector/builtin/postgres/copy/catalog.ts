@@ -2,6 +2,7 @@
  * The source's picture of its tables and their types. The stream tells of a new column only with the
  * table's next change, and never of a new enum label. So the catalog is read again every few seconds.
  */
+import type { PendingQuery } from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
 import { pollMs } from "../../../../base/poll.ts";
 import {
@@ -29,6 +30,7 @@ import {
   lockTimeout,
   type Settings,
   type Sql,
+  textParameter,
 } from "../database.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import type { Relation } from "../wire/pgoutput.ts";
@@ -187,28 +189,30 @@ export class Catalog {
   }
 
   /**
-   * False if the table was renamed since the last refresh, or a column was altered. It runs for each chunk.
-   * With exclusions, a new partition counts too, because the chunk may have its rows.
+   * Selects the ids of those tables that were renamed since the last refresh, or have an altered column. It follows
+   * each chunk. With exclusions, a new partition counts too, because the chunk may have its rows.
    */
-  async isCurrent(table: KnownTable): Promise<boolean> {
-    const tree = this.isGuarded ? table.tree : [];
-    const [now] = await this.#sql`
-      select nspname as schema, relname as name, (
-        select sum(xmin::text::bigint)::float8 from pg_attribute
-        where attrelid = c.oid and attnum > 0 and not attisdropped
-          and (attgenerated = '' or attgenerated = 's' and ${
-      table.sendsGenerated === true
-    })
-      ) as altered, (
-        with recursive tree(id) as (
-          select c.oid where ${tree.length > 0}
-          union all select inhrelid from tree join pg_inherits on inhparent = id
-        ) select coalesce(sum(id::bigint), 0)::float8 from tree
-      ) as tree
-      from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = ${table.id}::oid`;
-    return now?.schema === table.schema && now.name === table.name &&
-      now.altered === table.altered &&
-      now.tree === tree.reduce((sum, { id }) => sum + id, 0);
+  outdated(tables: readonly KnownTable[]): PendingQuery<{ id: number }[]> {
+    const known = tables.map((it) => ({
+      ...{ id: it.id, schema: it.schema, name: it.name, altered: it.altered },
+      generated: it.sendsGenerated,
+      tree: this.isGuarded ? it.tree.reduce((sum, { id }) => sum + id, 0) : 0,
+    }));
+    return this.#sql`
+      select id::bigint::float8 as id from json_to_recordset(${
+      textParameter(this.#sql, JSON.stringify(known))
+    }::json) t (id oid, schema name, name name, altered float8, generated boolean, tree float8)
+      where not exists(
+        select from pg_class c join pg_namespace n on n.oid = relnamespace
+        where c.oid = id and nspname = schema and relname = name and altered = (
+          select sum(xmin::text::bigint)::float8 from pg_attribute
+          where attrelid = c.oid and attnum > 0 and not attisdropped
+            and (attgenerated = '' or attgenerated = 's' and generated)
+        ) and (tree = 0 or tree = (
+          with recursive below(part) as (
+            select c.oid union all select inhrelid from below join pg_inherits on inhparent = part
+          ) select sum(part::bigint)::float8 from below
+        )) offset 0)`;
   }
 
   /** True if a partition that no look has found in this table may have excluded values. */

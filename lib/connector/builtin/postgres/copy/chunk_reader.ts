@@ -2,18 +2,14 @@
  * Reads the next rows of a table, or single rows by their keys. Only the server orders and compares
  * keys. Each query is a transaction of its own, and its size follows the size of the rows before it.
  */
-import {
-  type Key,
-  nextChunkRows,
-  type Running,
-} from "../../../../mirror/copy/progress.ts";
-import { chunkFirstRows, chunkRowsMax } from "../../../../mirror/limits.ts";
+import { ChunkSizes } from "../../../../mirror/copy/chunk_sizes.ts";
+import type { Key, Running } from "../../../../mirror/copy/progress.ts";
+import { chunkBytesMax } from "../../../../mirror/limits.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Settings } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresChunkLockTimeoutMs } from "../limits.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
-import type { Rows } from "./chunk.ts";
 import { type Answer, RowConnection } from "./row_connection.ts";
 
 const planning = {
@@ -25,50 +21,64 @@ const planning = {
   jit: "off",
 };
 
+type Start = Pick<Running, "partition" | "after">;
+type Range = Answer & { readonly isLast: boolean };
+
 export class ChunkReader {
   readonly #options: ServerOptions;
   readonly #settings: Settings;
-  readonly #rowsMax: number;
+  readonly #sizes: ChunkSizes;
   #connection: RowConnection | undefined;
-  #answer: Answer | undefined;
   #path = "";
-  /** The number of rows for the next query of this table. */
-  #next = { table: 0, rows: 0 };
 
   /** `settings` are those of the stream, so that a value has the same text in both. */
-  constructor(
-    options: ServerOptions,
-    settings: Settings,
-    rowsMax: number = chunkRowsMax,
-  ) {
-    this.#rowsMax = rowsMax;
+  constructor(options: ServerOptions, settings: Settings, rowsMax?: number) {
+    this.#sizes = new ChunkSizes(rowsMax);
     this.#options = options;
     this.#settings = { ...settings, ...planning };
   }
 
-  async range(
-    table: CatalogTable,
-    { partition, after }: Pick<Running, "partition" | "after">,
-  ): Promise<Rows & { readonly isLast: boolean }> {
-    const limit = this.#next.table === table.id
-      ? this.#next.rows
-      : chunkFirstRows;
-    const key = listOf(table.key);
-    const answer = await this.#query(
-      table,
-      `select * from ${rowsOf(table, partition)} ${
-        after ? `where (${key}) > (${parametersOf(table, 0)})` : ""
-      } order by ${key} limit ${limit}`,
-      after ?? [],
-    );
-    const count = answer.starts.length;
-    const rows = nextChunkRows(limit, count, answer.bytes, this.#rowsMax);
-    this.#next = { table: table.id, rows };
-    return { ...answer, isLast: !answer.isCut && count < limit };
+  async range(known: CatalogTable, of: Start): Promise<Range> {
+    return (await this.ranges([{ known, of }]))[0]!;
+  }
+
+  /** Answers the first of them in one request. It throws only if the first one fails. */
+  async ranges(
+    ranges: readonly { known: CatalogTable; of: Start }[],
+  ): Promise<Range[]> {
+    const ids = ranges.map(({ known }) => `${known.id}`);
+    const limits = this.#sizes.limits(ids), answers: Range[] = [];
+    const asked = limits.map((limit, n) => {
+      const { known, of: { partition, after } } = ranges[n]!;
+      const key = listOf(known.key);
+      return this.#query(
+        known,
+        `select * from ${rowsOf(known, partition)} ${
+          after ? `where (${key}) > (${parametersOf(known, 0)})` : ""
+        } order by ${key} limit ${limit}`,
+        after ?? [],
+      );
+    });
+    for (const each of asked) each.catch(() => {});
+    try {
+      for (let n = 0, bytes = 0; asked[n] && bytes < chunkBytesMax; n++) {
+        const answer = await asked[n]!;
+        const size = { ...answer, count: answer.starts.length };
+        const isLast = this.#sizes.note(ids[n]!, limits[n]!, size);
+        answers.push({ ...answer, isLast });
+        bytes += answer.bytes;
+      }
+    } catch (error) {
+      if (answers.length === 0) throw error;
+    } finally {
+      // Nothing else stops the server from sending the rest.
+      if (asked.length > Math.max(1, answers.length)) await this.close();
+    }
+    return answers;
   }
 
   /** Answers the first of the keys, each with one row. Its last value is NULL if the table lacks the key. */
-  async keys(table: CatalogTable, keys: readonly Key[]): Promise<Rows> {
+  async keys(table: CatalogTable, keys: readonly Key[]): Promise<Answer> {
     const values = table.columns.map(({ name }) => {
       const column = identifier(name), n = table.key.indexOf(name);
       return n < 0 ? `t.${column}` : `coalesce(t.${column}, k.k${n})`;
@@ -87,36 +97,30 @@ export class ChunkReader {
     );
   }
 
-  /** The rows of the last answer are no longer needed. */
-  release(): void {
-    this.#answer?.release();
-  }
-
   async close(): Promise<void> {
     const connection = this.#connection;
     this.#connection = undefined;
     await connection?.close();
   }
 
+  /** The queries of one tick share a request. */
   async #query(
     { keySchemas }: CatalogTable,
     text: string,
     values: readonly string[],
   ): Promise<Answer> {
     if (this.#connection?.isClosed !== false) {
-      await this.close();
+      void this.close();
       this.#connection = new RowConnection(this.#options, this.#settings);
       this.#path = "pg_catalog";
     }
     const connection = this.#connection;
     // ORDER BY finds the operators of a type such as citext by itself, but ">" needs their schema.
     const path = [...new Set(["pg_catalog", ...keySchemas])].join();
-    if (path !== this.#path) {
-      await connection.query(`set search_path = ${path}`);
-    }
+    const setting = path !== this.#path &&
+      connection.query(`set search_path = ${path}`);
     this.#path = path;
-    this.release();
-    return this.#answer = await connection.query(text, values);
+    return (await Promise.all([setting, connection.query(text, values)]))[1];
   }
 }
 

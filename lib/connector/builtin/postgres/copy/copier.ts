@@ -1,22 +1,23 @@
-/**
- * Copies tables in chunks while their changes flow. It reads a chunk, writes a marker into the WAL, and
- * gives the rows out when the marker arrives. Everything that the stream does not show takes effect at
- * a marker: a new table, a change of the catalog, and the start and the end of a copy.
- */
+/** What the loop of a copy needs of PostgreSQL. Its barrier is a marker that it writes into the WAL. */
 import postgres from "postgres";
 import { systemClock } from "../../../../base/clock.ts";
-import type { Log } from "../../../../base/log.ts";
 import {
-  type ChunkRead,
-  copyAgain,
+  Copier,
+  type Followed,
+  type Pause,
+  type Range,
+  type Read,
+} from "../../../../mirror/copy/copier.ts";
+import {
   copyAll,
-  isWanted,
+  copyEach,
   mayLackRows,
   readAgain,
-  type Running,
+  type RowKey,
 } from "../../../../mirror/copy/progress.ts";
-import type { Wait } from "../../../../mirror/copy/reporter.ts";
-import { chunkRetryMs, copyLateMs } from "../../../../mirror/limits.ts";
+import type { CopiedRows } from "../../../../mirror/copy/records.ts";
+import type { StageContext } from "../../../contract.ts";
+import { isLevelOpen } from "../../../sink/router_level.ts";
 import { lockTimeout, type Sql } from "../database.ts";
 import { postgresWriterPollMs } from "../limits.ts";
 import { notSent, type Tuple } from "../wire/pgoutput.ts";
@@ -24,33 +25,20 @@ import type { Catalog, KnownTable } from "./catalog.ts";
 import { Chunk, isSameKey, keyOf } from "./chunk.ts";
 import type { ChunkReader } from "./chunk_reader.ts";
 import { type CopyState, follow, withDetails } from "./copy_state.ts";
-import { type DescribedTable, describeKnown } from "./described_table.ts";
+import {
+  copiedRows,
+  type DescribedTable,
+  describeKnown,
+} from "./described_table.ts";
 import { type Message, writeMessage } from "./messages.ts";
+import type { Answer } from "./row_connection.ts";
 import { Visibility } from "./visibility.ts";
 
-/** What waits for a marker. */
-export interface Step {
-  readonly marker: string;
-  /** The catalog as it was before the marker was written. */
-  readonly tables: ReadonlyMap<number, KnownTable>;
-  read?: Read | undefined;
-}
-
-export interface Arrival extends Step {
-  /** The tables that were not altered since. */
-  readonly settled: readonly KnownTable[];
-  readonly before: CopyState;
-}
-
-export type Read = ChunkRead & {
+export interface PostgresForms {
+  readonly state: CopyState;
+  readonly known: KnownTable;
   readonly table: DescribedTable;
-  readonly chunk: Chunk;
-};
-
-/** Says when `advance` must be called again. With `holds`, no change may pass until then. */
-export interface Pause {
-  readonly ms: number;
-  readonly holds?: boolean;
+  readonly rows: CopiedRows & { readonly chunk: Chunk };
 }
 
 export interface CopierParts {
@@ -58,115 +46,53 @@ export interface CopierParts {
   readonly catalog: Catalog;
   readonly reader: ChunkReader;
   readonly slot: string;
-  readonly log: Log;
+  readonly stage: StageContext;
 }
 
-export class Copier {
-  state: CopyState;
-  #waitsFor: string | undefined;
-  #markedMs = 0;
+/** Names a random text in the memory of the stage, which ends with its pipeline. */
+const pipelineName = "pipeline";
+
+export class PostgresCopier extends Copier<PostgresForms> {
   readonly visibility: Visibility;
-  /** The tables whose notice is due, although the catalog has not changed. The next marker clears them. */
-  readonly toAnnounce = new Set<number>();
   readonly #parts: CopierParts;
-  #step: Step | undefined;
-  #arrived: Step | undefined;
-  /** The catalog that `state` is known to fit. */
-  #followed: Step["tables"] | undefined;
-  #hasMarked = false;
-  #isDone = false;
-  #retryMs = 0;
-  #failure: string | undefined;
-  #wasRange = false;
+  /** The last marker, and the catalog as it was before that was written. */
+  #marker:
+    | { readonly id: string; readonly tables: Catalog["tables"] }
+    | undefined;
+  #hasArrived = false;
+  /** The catalog that `state` is known to fit, and that of the last marker that has arrived. */
+  #fitting: Catalog["tables"] | undefined;
+  #arrived: Catalog["tables"] | undefined;
+  #sendsDetails = false;
 
   constructor(parts: CopierParts, state: CopyState) {
+    super(state, parts.stage.log);
     this.#parts = parts;
-    this.state = state;
     this.visibility = new Visibility(parts.sql);
   }
 
-  get waitsFor(): Wait | undefined {
-    const isLate = systemClock.monotonicMs() - this.#markedMs > copyLateMs;
-    if (this.#step && isLate) return { waitsFor: "earlier changes to be read" };
-    const waitsFor = this.#waitsFor;
-    return waitsFor ? { waitsFor, isBlocked: true } : undefined;
-  }
-
-  /** True if the last `advance` found all markers arrived, and nothing to copy. */
-  get isDone(): boolean {
-    return this.#isDone;
-  }
-
   get hasArrived(): boolean {
-    return this.#arrived !== undefined;
+    return this.#hasArrived;
   }
 
-  /** Writes the next marker, if one is needed and none is on its way. */
-  async advance(): Promise<Pause | undefined> {
-    this.#isDone = false;
-    if (this.#step) return undefined;
-    if (this.toAnnounce.size > 0) this.#hasMarked = false;
-    const { catalog, sql } = this.#parts, { state } = this;
-    const { tables } = catalog;
-    const step: Step = { marker: crypto.randomUUID(), tables };
-    const fits = this.#hasMarked && (tables === this.#followed ||
-      follow(state, [...tables.values()], catalog.options) === state);
-    if (fits) this.#followed = tables;
-    if (fits && (state.running || state.again.length > 0)) {
-      const read = await this.#read();
-      if ("ms" in read) return read;
-      step.read = read;
-    } else if (fits && state.queue.length === 0) {
-      this.#waitsFor = undefined;
-      this.#isDone = true;
-      return void await this.#parts.reader.close();
+  /** Notices get details as soon as all routers read them. */
+  async checkLevel(since: CopyState["details"]): Promise<void> {
+    const { stage } = this.#parts, { memory } = stage;
+    if (this.#sendsDetails || !await isLevelOpen(4, stage)) return;
+    if (!await memory?.load(pipelineName)) {
+      await memory?.save(pipelineName, crypto.randomUUID().slice(0, 8));
     }
-    this.#step = step;
-    this.#hasMarked = true;
-    this.#markedMs = systemClock.monotonicMs();
-    this.#waitsFor = undefined;
-    await writeMessage(sql, { marker: step.marker });
-    return undefined;
-  }
-
-  /**
-   * Returns the step whose marker has arrived, once. Its catalog is in `state` then, but for the tables that
-   * were altered meanwhile. Their changes may have passed the marker, so they wait for the next one.
-   */
-  takeArrived(): Arrival | undefined {
-    const arrived = this.#arrived, before = this.state;
-    if (!arrived) return undefined;
-    this.#step = this.#arrived = this.#waitsFor = undefined;
-    const { catalog } = this.#parts, all = [...arrived.tables.values()];
-    const { settled = [], unsettled = [] } = Object.groupBy(
-      all,
-      (it) => isSame(it, catalog.tables.get(it.id)) ? "settled" : "unsettled",
-    );
-    if (arrived.tables !== this.#followed) {
-      const ids = unsettled.map(({ id }) => id);
-      this.state = follow(before, settled, catalog.options, ids);
-      if (this.state !== before) this.visibility.awaitWriters();
-    }
-    const step = { ...arrived, settled, before };
-    return step.read && isWanted(this.state, step.read)
-      ? step
-      : { ...step, read: undefined };
-  }
-
-  /** All routers read the details of notices. */
-  sendDetails(since: CopyState["details"], pipeline: string | undefined): void {
+    const pipeline = await memory?.load(pipelineName);
     this.state = withDetails(this.state, since, pipeline);
-    this.#followed = undefined;
-  }
-
-  /** Copies all tables again. */
-  restart(): void {
-    this.state = copyAll(this.state);
+    this.#fitting = undefined;
+    this.#sendsDetails = true;
   }
 
   message(message: Message): void {
     if ("marker" in message) {
-      if (message.marker === this.#step?.marker) this.#arrived = this.#step;
+      if (!this.step || message.marker !== this.#marker!.id) return;
+      this.#hasArrived = true;
+      this.visibility.excuse();
     } else if (message.slot !== this.#parts.slot) return;
     else if ("keys" in message) {
       if (message.keys.length === 0) {
@@ -176,8 +102,8 @@ export class Copier {
       const keys = message.keys.filter(({ length }) => length === size);
       this.state = readAgain(this.state, message.table, keys);
     } else if (message.tables) {
-      this.state = message.tables.reduce(copyAgain, this.state);
-    } else this.restart();
+      this.state = copyEach(this.state, message.tables);
+    } else this.state = copyAll(this.state);
   }
 
   /** Corrects the waiting chunk by a change. A truncate has no rows. */
@@ -195,10 +121,10 @@ export class Copier {
     if (isPartial && isMoved && mayLackRows(this.state, table.id)) {
       this.state = readAgain(this.state, table.id, [keyOf(view, key, after)]);
     }
-    const step = this.#step;
-    if (step?.read?.table.id !== table.id) return;
-    const { chunk } = step.read;
-    if (!hasSameColumns(step.read.table, table)) step.read = undefined;
+    const read = this.step?.reads.get(table.id);
+    if (!read) return;
+    const { chunk } = read.rows;
+    if (!hasSameColumns(read.table, table)) this.step!.reads.delete(table.id);
     else if (!before && !after) chunk.clear();
     else if (isPartial && !isMoved) chunk.merge(view, table, after);
     else {
@@ -211,59 +137,109 @@ export class Copier {
     return describeKnown(table, this.state, this.#parts.catalog);
   }
 
-  async #read(): Promise<Read | Pause> {
-    const { catalog, log } = this.#parts;
-    const leftMs = this.#retryMs - systemClock.monotonicMs();
-    if (leftMs > 0) return { ms: leftMs };
-    const writer = await this.visibility.earlierWriter();
-    if (writer) {
-      this.#waitsFor = `the end of transaction ${writer}`;
-      return { ms: postgresWriterPollMs };
+  protected async look(): Promise<undefined> {
+    const { catalog } = this.#parts;
+    if (systemClock.monotonicMs() >= catalog.dueMs) {
+      await this.checkLevel("later");
+      await catalog.refresh();
+      // This forgets the transactions that have passed.
+      await this.visibility.hidden();
     }
-    const hidden = await this.visibility.hidden();
-    if (hidden !== undefined) {
-      this.#waitsFor = `a standby to confirm transaction ${hidden}`;
-      return { ms: postgresWriterPollMs, holds: true };
+    const { tables, options } = catalog, { state } = this;
+    // The first marker of a read is always needed.
+    if (this.step || !this.#marker || !this.isOutdated) return;
+    if (follow(state, [...tables.values()], options) === state) {
+      this.#fitting = tables;
     }
-    const { running, again } = this.state;
-    // Both kinds take turns.
-    const range = again.length === 0 || !this.#wasRange ? running : undefined;
-    const table = catalog.tables.get((range ?? again[0]!).table)!;
-    this.#wasRange = range !== undefined;
-    try {
-      const read = await this.#query(table, range);
-      this.#failure = undefined;
-      if (await catalog.isCurrent(table)) return read;
-    } catch (error) {
-      if (!(error instanceof postgres.PostgresError)) throw error;
-      const name = `${table.schema}.${table.name}`;
-      this.#retryMs = systemClock.monotonicMs() + chunkRetryMs;
-      this.#waitsFor = error.code === lockTimeout
-        ? `a lock on ${name}`
-        : `the server to let it read ${name}: ${error.message}`;
-      // The first failure may come from a migration that the catalog does not show yet.
-      if (error.code !== lockTimeout && this.#failure === this.#waitsFor) {
-        log.error(`The copy waits for ${this.#waitsFor}`);
-        this.#retryMs += 10 * chunkRetryMs;
-      }
-      this.#failure = this.#waitsFor;
-    }
-    await catalog.refresh();
-    return { ms: 1 };
   }
 
-  async #query(known: KnownTable, of: Running | undefined): Promise<Read> {
+  protected get isOutdated(): boolean {
+    return this.#parts.catalog.tables !== this.#fitting;
+  }
+
+  protected readable(table: number): KnownTable | undefined {
+    return this.isOutdated ? undefined : this.#fitting!.get(table);
+  }
+
+  protected async unseen(): Promise<Pause | undefined> {
+    const ms = postgresWriterPollMs;
+    const writer = await this.visibility.earlierWriter();
+    if (writer) return { ms, waitsFor: `the end of transaction ${writer}` };
+    const hidden = await this.visibility.hidden();
+    const waitsFor = `a standby to confirm transaction ${hidden}`;
+    return hidden === undefined ? undefined : { ms, waitsFor, holds: true };
+  }
+
+  protected async readRanges(
+    ranges: Range<PostgresForms>[],
+  ): Promise<Read<PostgresForms>[]> {
+    const answers = await this.#parts.reader.ranges(ranges);
+    return answers.map((answer, n) => {
+      const { known, of } = ranges[n]!, read = this.#readOf(known, answer);
+      const last = read.rows.chunk.lastKey();
+      return { ...read, of, last, isLast: answer.isLast };
+    });
+  }
+
+  protected async readKeys(
+    known: KnownTable,
+    keys: RowKey[],
+  ): Promise<Read<PostgresForms>> {
     const { reader } = this.#parts;
-    const table = this.describe(known);
-    if (of) {
-      const rows = await reader.range(known, of);
-      const chunk = new Chunk(rows, table);
-      return { table, chunk, of, last: chunk.lastKey(), isLast: rows.isLast };
+    const answer = await reader.keys(known, keys.map(({ key }) => key));
+    const asked = keys.slice(0, answer.starts.length);
+    return { ...this.#readOf(known, answer), asked };
+  }
+
+  protected refused(error: unknown): string | undefined {
+    if (!(error instanceof postgres.PostgresError)) return undefined;
+    this.#parts.catalog.dueMs = 0;
+    return error.code === lockTimeout ? "lock" : error.message;
+  }
+
+  /** A chunk may be of another table with that name, or have other columns, if the catalog was out of date. */
+  protected async setBarrier(
+    reads: Map<number, Read<PostgresForms>>,
+  ): Promise<void> {
+    const { sql, catalog } = this.#parts, id = crypto.randomUUID();
+    this.#marker = { id, tables: catalog.tables };
+    const [outdated] = await sql.batch([
+      catalog.outdated(Array.from(reads.values(), ({ known }) => known)),
+      writeMessage(sql, { marker: id }),
+    ]);
+    for (const table of outdated) reads.delete(table.id);
+    if (outdated.length > 0) catalog.dueMs = 0;
+  }
+
+  /** The changes of a table that was altered since may have passed the marker. */
+  protected follow(): Promise<Followed<PostgresForms>> {
+    const { catalog } = this.#parts, { tables } = this.#marker!;
+    const { settled = [], unsettled = [] } = Object.groupBy(
+      tables.values(),
+      (it) => isSame(it, catalog.tables.get(it.id)) ? "settled" : "unsettled",
+    );
+    if (tables !== this.#fitting) {
+      const before = this.state, ids = unsettled.map(({ id }) => id);
+      this.state = follow(before, settled, catalog.options, ids);
+      if (this.state !== before) this.visibility.awaitWriters();
     }
-    const all = this.state.again.filter((each) => each.table === known.id);
-    const rows = await reader.keys(known, all.map(({ key }) => key));
-    const asked = all.slice(0, rows.starts.length);
-    return { table, chunk: new Chunk(rows, table), asked };
+    const hasNewCatalog = tables !== this.#arrived;
+    this.#arrived = tables;
+    this.#hasArrived = false;
+    return Promise.resolve({
+      settled: new Map(settled.map((it) => [it.id, it])),
+      hasNewCatalog,
+    });
+  }
+
+  protected rest(): Promise<void> {
+    return this.#parts.reader.close();
+  }
+
+  #readOf(known: KnownTable, answer: Answer) {
+    const table = this.describe(known), chunk = new Chunk(answer, table);
+    const rows = { ...copiedRows(table, chunk), chunk };
+    return { known, table, rows, bytes: answer.bytes, release: answer.release };
   }
 }
 

@@ -1,7 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides which tables and partitions a change of the catalog queues. Each function returns the same state if nothing changes. */
 import {
-  copyAgain,
+  copyEach,
+  copyOf,
   type CopyProgress,
   hasCopy,
   keeping,
@@ -76,32 +77,29 @@ export function follow(
     ),
   ]);
   if (JSON.stringify(tables) === JSON.stringify(state.tables)) return state;
-  let next = keeping(
+  const kept = keeping(
     { ...state, tables },
     ({ table, partition }) =>
       table in tables && (!partition || partition in tables[table]![5]),
   );
-  for (const marks of found) {
-    const { id: table } = marks, seen = state.tables[table];
-    if (!seen || isCopyDue(state, marks, rules)) next = copyAgain(next, table);
-    else if (hasCopy(next, table)) {
-      const jobs = partitionsToCopy(seen, marks, rules)
-        .map((partition) => ({ table, partition }));
-      next = { ...next, queue: [...next.queue, ...jobs] };
-    }
-  }
-  return next;
+  const due = found.filter((marks) => isCopyDue(state, marks, rules));
+  const next = copyEach(kept, due.map(({ id }) => id));
+  const jobs = found.filter(({ id }) => hasCopy(next, id)).flatMap((marks) =>
+    partitionsToCopy(state.tables[marks.id]!, marks, rules)
+      .map((partition) => ({ table: marks.id, partition }))
+  );
+  return { ...next, queue: [...next.queue, ...jobs] };
 }
 
 /** True if `follow` will copy the whole table. A target tracks a running copy by its names, so they must stay. */
 export function isCopyDue(
-  { tables, running }: CopyState,
+  state: CopyState,
   marks: TableMarks,
   rules: MigrationRules,
 ): boolean {
-  const seen = tables[marks.id];
+  const seen = state.tables[marks.id], running = copyOf(state, marks.id);
   return !seen || needsCopy(seen, marks, rules) ||
-    running?.table === marks.id && !running.partition &&
+    running !== undefined && !running.partition &&
       !hasOnlyGrown(seen, marks);
 }
 

@@ -13,11 +13,13 @@ type Mark = readonly [lsn: string, writers: readonly string[]];
 
 export async function writeMark(sql: Sql, writers: boolean): Promise<string> {
   // After this commit, a snapshot lists each transaction that began to write before it.
-  const lsn = await writeMessage(sql, { marker: crypto.randomUUID() });
+  const [written] = await writeMessage(sql, { marker: crypto.randomUUID() });
   const running = writers
     ? await sql`select pg_snapshot_xip(pg_current_snapshot())::text as id`
     : [];
-  return JSON.stringify([lsn, running.map(({ id }) => id)] satisfies Mark);
+  return JSON.stringify(
+    [written!.lsn, running.map(({ id }) => id)] satisfies Mark,
+  );
 }
 
 export async function backlogAt(

@@ -3,6 +3,7 @@
  * the reader of the slot on any router, in order with the changes.
  */
 import { Buffer } from "node:buffer";
+import type { PendingQuery } from "postgres";
 import type { Key } from "../../../../mirror/copy/progress.ts";
 import { type Sql, textParameter } from "../database.ts";
 
@@ -20,16 +21,15 @@ export type Message =
 
 const prefix = "conveyor";
 
-/** Returns the LSN of the message. */
-export async function writeMessage(
+/** Its row has the LSN of the message. */
+export function writeMessage(
   sql: Sql,
   message: Message,
-): Promise<string> {
+): PendingQuery<{ lsn: string }[]> {
   const content = textParameter(sql, JSON.stringify(message));
-  const [row] = await sql`select pg_logical_emit_message(true, ${
+  return sql`select pg_logical_emit_message(true, ${
     textParameter(sql, prefix)
   }, ${content})::text as lsn`;
-  return row!.lsn;
 }
 
 /** Reads a message of pgoutput from its flags on. Undefined if it is one of another program. */

@@ -1,25 +1,20 @@
-/**
- * One read of a source with `existing_rows`. It puts changes, chunks and notices into one order, and
- * gives each a cursor with the state of the copy.
- */
-import { abortable } from "../../../../base/abortable.ts";
-import { systemClock } from "../../../../base/clock.ts";
+/** What a read with `existing_rows` needs of PostgreSQL's stream. */
 import { pause } from "../../../../base/pause.ts";
 import { pollMs } from "../../../../base/poll.ts";
-import type { BatchBuilder } from "../../../../data/batch_builder.ts";
-import { cursorWith } from "../../../../mirror/copy/progress.ts";
-import { CopyRecords, type Place } from "../../../../mirror/copy/records.ts";
+import type { Arrival } from "../../../../mirror/copy/copier.ts";
+import {
+  type BatchFacts,
+  MirrorRead,
+} from "../../../../mirror/copy/mirror_read.ts";
+import { copyAll } from "../../../../mirror/copy/progress.ts";
+import type { Place } from "../../../../mirror/copy/records.ts";
 import { CopyReporter } from "../../../../mirror/copy/reporter.ts";
-import { CopySteps } from "../../../../mirror/copy/steps.ts";
-import { copyStepTimeoutMs } from "../../../../mirror/limits.ts";
-import { answerOf } from "../../../connection/session_writer.ts";
 import type {
   ReadEvent,
   ReadGap,
   ReadStart,
   StageContext,
 } from "../../../contract.ts";
-import { isLevelOpen } from "../../../sink/router_level.ts";
 import type { ChangeRecords } from "../changes/change_records.ts";
 import { changeType } from "../changes/change_type.ts";
 import {
@@ -37,9 +32,9 @@ import type { WalStream } from "../wire/wal_stream.ts";
 import { Announcer } from "./announcer.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { ChunkReader } from "./chunk_reader.ts";
-import { type Arrival, Copier, type Step } from "./copier.ts";
+import { PostgresCopier, type PostgresForms } from "./copier.ts";
 import { type CopyState, rulesOf, stateOf } from "./copy_state.ts";
-import { copiedRows, type DescribedTable } from "./described_table.ts";
+import type { DescribedTable } from "./described_table.ts";
 import { StreamTables } from "./stream_tables.ts";
 import { hasLostPartition } from "./table_marks.ts";
 
@@ -54,28 +49,16 @@ export interface Stream {
   readonly unpublished: () => ReadonlyMap<string, string> | undefined;
 }
 
-/** Names a random text in the memory of the stage, which ends with its pipeline. */
-const pipelineName = "pipeline";
-
-export class MirrorRead {
+export class PostgresRead extends MirrorRead<PostgresForms> {
+  readonly copier: PostgresCopier;
   readonly observer: StreamTables;
   readonly reporter: CopyReporter;
-  readonly #options: SourceOptions;
-  readonly #stage: StageContext;
-  readonly #signal: AbortSignal;
   readonly #sql: Sql;
   readonly #catalog: Catalog;
-  readonly #reader: ChunkReader;
-  readonly #copier: Copier;
-  readonly #records: CopyRecords;
   readonly #announcer: Announcer;
-  #announcedTables: Step["tables"] | undefined;
-  readonly #steps: CopySteps<KnownTable, DescribedTable>;
-  /** The cursor of the last event. Records that are not in the WAL repeat it. */
-  #cursor = "";
-  #place!: Place;
-  #sendsDetails = false;
-  #unpublished: Stream["unpublished"] | undefined;
+  #stream!: Stream;
+  /** The changes of the last `pass`. */
+  #count = 0;
 
   /** `settings` decide the text of values. */
   constructor(
@@ -83,12 +66,11 @@ export class MirrorRead {
     stage: StageContext,
     settings: Settings,
     state: CopyState,
-    signal: AbortSignal,
+    start: ReadStart,
   ) {
+    const progressMs = pollMs(postgresStatusMs);
+    super({ stage, start, server: serverOf(options), progressMs });
     const slot = slotOf(options, stage), { log, memory } = stage;
-    this.#options = options;
-    this.#stage = stage;
-    this.#signal = signal;
     const sql = this.#sql = connect(options, catalogSettings);
     const catalog = this.#catalog = new Catalog(sql, options, slot, {
       log,
@@ -96,190 +78,129 @@ export class MirrorRead {
       save: (name, text) => memory?.save(name, text),
     });
     catalog.copied = state.tables;
-    const reader = this.#reader = new ChunkReader(options, settings);
-    this.#copier = new Copier({ sql, catalog, reader, slot, log }, state);
-    this.observer = new StreamTables(this.#copier, catalog);
-    this.#records = new CopyRecords(stage);
-    this.#announcer = new Announcer(catalog, this.#records);
-    this.#steps = new CopySteps(this.#copier, this.#records, log, memory);
+    const reader = new ChunkReader(options, settings);
+    const parts = { sql, catalog, reader, slot, stage };
+    const copier = this.copier = new PostgresCopier(parts, state);
+    this.observer = new StreamTables(copier, catalog);
+    this.#announcer = new Announcer(catalog, this.records);
     this.reporter = new CopyReporter({
       distance: (cursor) => slotDistance(sql, slot, cursor),
       tables: () => catalog.tables.values(),
-      leftOut: () => [...this.#unpublished?.() ?? [], ...catalog.leftOut],
-      waitsFor: () => this.#copier.waitsFor,
+      leftOut: () => [...this.#stream.unpublished() ?? [], ...catalog.leftOut],
+      waitsFor: () => copier.waitsFor,
     });
   }
 
   async *events(stream: Stream): AsyncGenerator<ReadEvent> {
+    const { copier, reporter } = this, { cursor = "", signal } = stream.start;
     const close = (): Promise<unknown> =>
-      Promise.all([disconnect(this.#sql), this.#reader.close()]);
-    this.#signal.addEventListener("abort", close);
-    const { cursor = "" } = stream.start;
-    this.reporter.cursor = stateOf(cursor)?.offset === this.#copier.state.offset
-      ? cursor
-      : "";
-    this.#unpublished = stream.unpublished;
+      Promise.all([disconnect(this.#sql), copier.close()]);
+    signal.addEventListener("abort", close);
+    this.#stream = stream;
+    if (stateOf(cursor)?.offset === copier.state.offset) {
+      reporter.cursor = cursor;
+    }
     try {
-      yield* this.reporter.during(
-        this.#events(stream),
-        this.#stage.memory,
-        this.#signal,
-      );
+      yield* reporter.during(this.#events(), this.stage.memory, signal);
     } finally {
-      this.#signal.removeEventListener("abort", close);
+      signal.removeEventListener("abort", close);
       await close();
     }
   }
 
-  async *#events(stream: Stream): AsyncGenerator<ReadEvent> {
-    const { wal, changes, slotStart, gaps } = stream;
-    const copier = this.#copier, catalog = this.#catalog;
-    await this.#checkLevel(stateOf(stream.start.cursor) ? "later" : "always");
-    this.#cursor = cursorWith(copier.state, changes.cursor(slotStart));
-    for (let progressDueMs = 0, count = 0; !this.#signal.aborted;) {
-      if (systemClock.monotonicMs() >= catalog.dueMs) {
-        await this.#checkLevel("later");
-        await this.#answer(catalog.refresh());
-        // This forgets the transactions that have passed.
-        await this.#answer(copier.visibility.hidden());
-      }
-      const wait = await this.#answer(copier.advance());
-      // The first marker of this read follows all changes that the server had at its start.
-      if (stream.start.until && copier.isDone && gaps.length === 0) {
-        changes.progress(slotStart);
-        yield this.#progress(stream);
-        return yield* wal.finish();
-      }
-      if (wait?.holds) await pause(wait.ms, this.#signal);
-      else {
-        await wal.ready(count, wait?.ms);
-        wal.read(changes.add);
-        const hasGap = gaps.length > 0;
-        while (gaps.length > 0) yield gaps.shift()!;
-        count = yield* this.#changes(changes);
-        if (hasGap) copier.restart();
-        const relation = this.observer.undescribed;
-        if (relation) yield* this.#describe(changes);
-        const step = copier.takeArrived();
-        if (step) yield* this.#atMarker(step, stream);
-      }
-      if (systemClock.monotonicMs() >= progressDueMs) {
-        progressDueMs = systemClock.monotonicMs() + pollMs(postgresStatusMs);
-        changes.progress(slotStart);
-        yield this.#progress(stream);
-      }
-    }
-  }
-
-  async #checkLevel(since: CopyState["details"]): Promise<void> {
-    const { memory } = this.#stage;
-    if (this.#sendsDetails || !await isLevelOpen(4, this.#stage)) return;
-    if (!await memory?.load(pipelineName)) {
-      await memory?.save(pipelineName, crypto.randomUUID().slice(0, 8));
-    }
-    this.#copier.sendDetails(since, await memory?.load(pipelineName));
-    this.#sendsDetails = true;
-  }
-
-  /** Yields the changes that were read, after the notices that they need. Returns their number. */
-  async *#changes(changes: ChangeRecords): AsyncGenerator<ReadEvent, number> {
+  protected async *pass(waitMs?: number): AsyncGenerator<ReadEvent> {
+    const { wal, changes, gaps } = this.#stream, { copier } = this;
+    await wal.ready(this.#count, waitMs);
+    wal.read(changes.add);
+    const hasGap = gaps.length > 0;
+    while (gaps.length > 0) yield gaps.shift()!;
     const records = changes.take();
-    if (!records) return 0;
-    const { tables, states, position } = this.observer.takeFacts();
-    const { batch, cursorAfter: inStream } = records, { count } = batch;
-    this.#place = placeOf(changes, position);
-    await this.#announce([...tables], states[0]!.state);
-    yield* this.#taken();
-    const cursorAfter = (i: number): string =>
-      cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));
-    this.#cursor = cursorAfter(count - 1);
-    yield { kind: "records", batch, cursorAfter };
-    return count;
+    this.#count = records?.batch.count ?? 0;
+    if (records) yield records;
+    if (hasGap) copier.state = copyAll(copier.state);
+    if (this.observer.undescribed) yield* this.#describe();
   }
 
-  async *#describe(changes: ChangeRecords): AsyncGenerator<ReadEvent> {
+  protected takeFacts(): BatchFacts<PostgresForms> {
+    const { position, ...facts } = this.observer.takeFacts();
+    return { ...facts, place: this.#placeAt(position) };
+  }
+
+  protected streamCursor(): string {
+    const { changes, slotStart } = this.#stream;
+    changes.progress(slotStart);
+    return changes.cursor(slotStart);
+  }
+
+  protected enter(
+    { settled, before }: Arrival<PostgresForms>,
+  ): Promise<() => Place> {
+    const { observer } = this;
+    if (before.tables !== this.copier.state.tables) {
+      const tables = [...settled.values()];
+      observer.describeAgain(tables).forEach(this.#stream.changes.update);
+      this.#warnOfPartitions(tables, before);
+    }
+    let later = 0;
+    return Promise.resolve(() => this.#placeAt(observer.position(++later)));
+  }
+
+  protected async announce(
+    tables: readonly DescribedTable[],
+    state: CopyState,
+    place: Place,
+    settled?: Catalog["tables"],
+  ): Promise<void> {
+    const catalog = this.#catalog;
+    if (tables.some(({ columns }) => catalog.types.hasEnum(columns))) {
+      await this.inTime(catalog.refreshLabels());
+    }
+    const changed = tables.filter((table) =>
+      this.#announcer.announce(table, state, place, settled?.get(table.id))
+    );
+    if (changed.length > 0) {
+      await this.stage.types?.announce(changeType(changed));
+    }
+  }
+
+  protected forget(table: number): void {
+    this.#announcer.forget(table);
+  }
+
+  async *#events(): AsyncGenerator<ReadEvent> {
+    const { wal, changes, slotStart, gaps, start } = this.#stream;
+    await this.copier.checkLevel(stateOf(start.cursor) ? "later" : "always");
+    yield* this.run(changes.cursor(slotStart), () => gaps.length === 0);
+    if (!start.signal.aborted) yield* wal.finish();
+  }
+
+  async *#describe(): AsyncGenerator<ReadEvent> {
     const { observer } = this, relation = observer.undescribed!;
     const catalog = this.#catalog, known = catalog.tables.get(relation.id);
     if (
       observer.isNew(relation) ||
-      known && !await this.#answer(catalog.isCurrent(known))
+      known && (await this.inTime(catalog.outdated([known]))).length > 0
     ) {
       // The transaction that made a type must be visible before the catalog has the type.
-      while (await this.#answer(this.#copier.visibility.hidden())) {
-        await pause(postgresStatusMs / 10, this.#signal);
+      while (await this.inTime(this.copier.visibility.hidden())) {
+        await pause(postgresStatusMs / 10, this.#stream.start.signal);
         yield { kind: "idle" };
       }
-      await this.#answer(catalog.learn(relation.columns));
+      await this.inTime(catalog.learn(relation.columns));
     }
-    changes.replace(observer.describe(relation));
-  }
-
-  async *#atMarker(
-    { tables, settled, before, read }: Arrival,
-    stream: Stream,
-  ): AsyncGenerator<ReadEvent> {
-    const copier = this.#copier;
-    let later = 0;
-    const nextPlace = (): Place =>
-      this.#place = placeOf(stream.changes, this.observer.position(++later));
-    nextPlace();
-    if (before.tables !== copier.state.tables) {
-      this.observer.describeAgain(settled).forEach(stream.changes.update);
-      this.#warnOfPartitions(settled, before);
-    }
-    const batches = this.#steps.recordsOf({
-      settled,
-      before,
-      hasNewCatalog: tables !== this.#announcedTables,
-      read: read && { ...read, rows: copiedRows(read.table, read.chunk) },
-      nextPlace,
-      forget: (id) => this.#announcer.forget(id),
-      announce: (described, areSettled) =>
-        this.#announce(
-          described,
-          copier.state,
-          areSettled ? tables : undefined,
-        ),
-    });
-    this.#announcedTables = tables;
-    for await (const batch of batches) yield this.#event(batch);
-    if (read) this.#reader.release();
-    yield this.#progress(stream);
-  }
-
-  /** Adds a notice for each table whose last one is outdated. */
-  async #announce(
-    tables: readonly DescribedTable[],
-    state = this.#copier.state,
-    atMarker?: Step["tables"],
-  ): Promise<void> {
-    const catalog = this.#catalog;
-    if (tables.some(({ columns }) => catalog.types.hasEnum(columns))) {
-      await this.#answer(catalog.refreshLabels());
-    }
-    const changed = tables.filter((table) =>
-      this.#announcer.announce(
-        table,
-        state,
-        this.#place,
-        atMarker?.get(table.id),
-      )
-    );
-    if (changed.length > 0) {
-      await this.#stage.types?.announce(changeType(changed));
-    }
+    this.#stream.changes.replace(observer.describe(relation));
   }
 
   /** Without the option, a user may not expect that a target has more rows than the source. */
   #warnOfPartitions(tables: readonly KnownTable[], before: CopyState): void {
-    const options = this.#options;
+    const options = this.#catalog.options;
     if (options.old_partitions || !rulesOf(options, before).keepsPartitions) {
       return;
     }
     for (const table of tables) {
       const { id, schema, name } = table, seen = before.tables[id];
       if (!seen || !hasLostPartition(seen, table)) continue;
-      this.#stage.log.warn(
+      this.stage.log.warn(
         "A partition was dropped or detached, and its rows stay at the target, because an earlier version began this mirror. " +
           'Set "old_partitions" to remove or keep',
         { table: `${schema}.${name}` },
@@ -287,32 +208,8 @@ export class MirrorRead {
     }
   }
 
-  *#taken(): Generator<ReadEvent> {
-    const batch = this.#records.take();
-    if (batch) yield this.#event(batch);
+  #placeAt(position: string): Place {
+    const { lsn, eventTime } = this.#stream.changes.commit();
+    return { position, metadata: { "postgres.lsn": lsn }, eventTime };
   }
-
-  #event(batch: BatchBuilder): ReadEvent {
-    const cursor = this.#cursor;
-    return { kind: "records", batch, cursorAfter: () => cursor };
-  }
-
-  #progress({ changes, slotStart }: Stream): ReadEvent {
-    const cursor = cursorWith(this.#copier.state, changes.cursor(slotStart));
-    if (cursor === this.#cursor) return { kind: "idle" };
-    return { kind: "progress", cursor: this.#cursor = cursor };
-  }
-
-  #answer<T>(work: Promise<T>): Promise<T> {
-    return answerOf(
-      serverOf(this.#options),
-      copyStepTimeoutMs,
-      abortable(work, this.#signal),
-    );
-  }
-}
-
-function placeOf(changes: ChangeRecords, position: string): Place {
-  const { lsn, eventTime } = changes.commit();
-  return { position, metadata: { "postgres.lsn": lsn }, eventTime };
 }

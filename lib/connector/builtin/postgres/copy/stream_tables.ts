@@ -12,7 +12,7 @@ import { copyAgain } from "../../../../mirror/copy/progress.ts";
 import type { ChangeObserver } from "../changes/change_records.ts";
 import type { Relation, Tuple } from "../wire/pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
-import type { Copier } from "./copier.ts";
+import type { PostgresCopier } from "./copier.ts";
 import { type CopyState, rulesOf } from "./copy_state.ts";
 import {
   type DescribedTable,
@@ -41,7 +41,7 @@ const positionEntry = viewOf(
 export class StreamTables implements ChangeObserver {
   /** A table that the server has described, and `describe` has not. */
   undescribed: Relation | undefined;
-  readonly #copier: Copier;
+  readonly #copier: PostgresCopier;
   readonly #catalog: Catalog;
   /** For each table, the description for which the catalog was last read. */
   readonly #learned = new Map<number, string>();
@@ -56,7 +56,7 @@ export class StreamTables implements ChangeObserver {
   #commit = 0;
   #nth = 0;
 
-  constructor(copier: Copier, catalog: Catalog) {
+  constructor(copier: PostgresCopier, catalog: Catalog) {
     this.#copier = copier;
     this.#catalog = catalog;
   }

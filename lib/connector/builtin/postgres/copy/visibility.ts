@@ -8,6 +8,7 @@ export class Visibility {
   readonly #sql: Sql;
   /** The transactions that have passed, and that the last snapshot did not see. */
   #passed: number[] = [];
+  #open = 0;
   /** The last snapshot, with ids of 32 bits as the stream has them. */
   #xmax: number | undefined;
   #running: ReadonlySet<number> = new Set();
@@ -21,7 +22,13 @@ export class Visibility {
 
   /** Notes a transaction of the stream. */
   pass(xid: number): void {
+    this.#open = xid;
     if (!this.#sees(xid)) this.#passed.push(xid);
+  }
+
+  /** The open transaction has only a marker, so no query needs to see it. */
+  excuse(): void {
+    if (this.#passed.at(-1) === this.#open) this.#passed.pop();
   }
 
   /** Returns a transaction that has passed and that queries cannot see yet. */

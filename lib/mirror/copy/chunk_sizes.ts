@@ -1,0 +1,51 @@
+// Pure: no I/O, no clock, no randomness.
+/** Chooses the rows of each query by the size of the rows before it, and lets small queries share a request. */
+import {
+  chunkBytes,
+  chunkFirstRows,
+  chunkRowsMax,
+  copyGroupTables,
+} from "../limits.ts";
+
+interface Size {
+  readonly limit: number;
+  /** The part of a request that the answer is expected to take. */
+  readonly share: number;
+}
+
+/** Half of a request is enough for the first chunks of a group. */
+const first: Size = { limit: chunkFirstRows, share: 0.5 / copyGroupTables };
+
+export class ChunkSizes {
+  readonly #rowsMax: number;
+  /** Of the tables whose rows have not ended, the oldest first. */
+  readonly #next = new Map<string, Size>();
+
+  constructor(rowsMax: number = chunkRowsMax) {
+    this.#rowsMax = rowsMax;
+  }
+
+  /** The rows to ask for, of as many of these tables as fit into one request. A large table is read alone. */
+  limits(tables: readonly string[]): number[] {
+    const sizes = tables.map((table) => this.#next.get(table) ?? first);
+    let total = 0;
+    return sizes.filter(({ share }, n) => (total += share) <= 1 || n === 0)
+      .map(({ limit }) => limit);
+  }
+
+  /** Notes the answer to a query for `limit` rows. Returns true if it has the table's last row. */
+  note(
+    table: string,
+    limit: number,
+    { count, bytes, isCut }: { count: number; bytes: number; isCut: boolean },
+  ): boolean {
+    const next = this.#next, rowsMax = this.#rowsMax;
+    next.delete(table);
+    if (!isCut && count < limit) return true;
+    const fitting = count * chunkBytes / bytes;
+    const rows = Math.min(Math.ceil(fitting), 8 * limit, rowsMax);
+    next.set(table, { limit: rows, share: rows / Math.min(fitting, rowsMax) });
+    if (next.size > copyGroupTables) next.delete(next.keys().next().value!);
+    return false;
+  }
+}

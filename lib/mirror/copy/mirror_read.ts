@@ -1,0 +1,230 @@
+/**
+ * One read of a source with `existing_rows`. It puts changes, chunks and notices into one order, and gives each a
+ * cursor with the state of the copy.
+ *
+ * The abstract members are what a database supplies.
+ */
+import { abortable } from "../../base/abortable.ts";
+import { systemClock } from "../../base/clock.ts";
+import { pause } from "../../base/pause.ts";
+import { answerOf } from "../../connector/connection/session_writer.ts";
+import type {
+  ReadEvent,
+  ReadRecords,
+  ReadStart,
+  StageContext,
+} from "../../connector/contract.ts";
+import type { BatchBuilder } from "../../data/batch_builder.ts";
+import { chunkBytesMax, copyStepTimeoutMs } from "../limits.ts";
+import type { Arrival, Copier, Forms, Pause, Read } from "./copier.ts";
+import {
+  afterRead,
+  begin,
+  cursorWith,
+  type Job,
+  nextGroup,
+} from "./progress.ts";
+import { CopyRecords, type Place } from "./records.ts";
+import { SentTables } from "./sent_tables.ts";
+
+/** What the changes of one batch need. */
+export interface BatchFacts<F extends Forms> {
+  /** Of the first change. */
+  readonly place: Place;
+  readonly tables: Iterable<F["table"]>;
+  /** The state of the copy after the record `from`, and after the later ones. */
+  readonly states: readonly { from: number; state: F["state"] }[];
+}
+
+export interface ReadParts {
+  readonly stage: StageContext;
+  readonly start: Pick<ReadStart, "signal" | "until">;
+  /** Names the server in errors. */
+  readonly server: string;
+  /** A cursor without records moves at most this often. */
+  readonly progressMs: number;
+}
+
+export abstract class MirrorRead<F extends Forms> {
+  abstract readonly copier: Copier<F>;
+  protected readonly records: CopyRecords;
+  protected readonly stage: StageContext;
+  /** The cursor of the last event. Records that are not in the server's log repeat it. */
+  protected cursor = "";
+  readonly #parts: ReadParts;
+  readonly #sent: SentTables;
+  readonly #announcedJobs = new WeakSet<Job>();
+  /** The next step, if it has begun while the rows of the last one are sent. */
+  #ahead: Promise<Pause | undefined> | undefined;
+
+  constructor(parts: ReadParts) {
+    const stage = this.stage = parts.stage;
+    this.#parts = parts;
+    this.records = new CopyRecords(stage);
+    this.#sent = new SentTables(stage.log, stage.memory);
+  }
+
+  /** Waits for the stream, and yields its gaps and at most one batch of changes. It stops at a barrier. */
+  protected abstract pass(waitMs?: number): AsyncIterable<ReadEvent>;
+  /** Of the batch that `pass` has just yielded. */
+  protected abstract takeFacts(): BatchFacts<F>;
+  /** The place behind all that has passed. Undefined if the state is ahead of it. */
+  protected abstract streamCursor(): string | undefined;
+  /** Prepares the records of a step. Each place is not before the last one, and behind all earlier records if a copy begins or ends. */
+  protected abstract enter(arrival: Arrival<F>): Promise<() => Place>;
+  /** Adds a notice for each table whose last one is outdated. `settled` is given if the tables are of a step's catalog. */
+  protected abstract announce(
+    tables: readonly F["table"][],
+    state: F["state"],
+    place: Place,
+    settled?: Arrival<F>["settled"],
+  ): Promise<void>;
+  /** The next `announce` of this table adds a notice. */
+  protected abstract forget(table: number): void;
+
+  /** With `until`, it ends when nothing is left to copy. Its first step follows all changes that the server had at its start. */
+  protected async *run(
+    streamCursor: string,
+    mayEnd = (): boolean => true,
+  ): AsyncGenerator<ReadEvent> {
+    const { copier } = this, { signal, until } = this.#parts.start;
+    this.cursor = cursorWith(copier.state, streamCursor);
+    for (let progressDueMs = 0; !signal.aborted;) {
+      const wait = await (this.#ahead ?? this.inTime(copier.advance()));
+      this.#ahead = undefined;
+      if (until && copier.isDone && mayEnd()) return yield this.#progress();
+      if (wait?.holds) await pause(wait.ms, signal);
+      else if (!copier.hasArrived) {
+        for await (const event of this.pass(wait?.ms)) {
+          if (event.kind === "records") yield* this.#changes(event);
+          else yield event;
+        }
+      }
+      if (copier.hasArrived) yield* this.#step(await copier.arrive());
+      if (systemClock.monotonicMs() >= progressDueMs) {
+        progressDueMs = systemClock.monotonicMs() + this.#parts.progressMs;
+        yield this.#progress();
+      }
+    }
+  }
+
+  protected inTime<T>(work: Promise<T>): Promise<T> {
+    const { server, start } = this.#parts;
+    return answerOf(server, copyStepTimeoutMs, abortable(work, start.signal));
+  }
+
+  /** Yields changes after the notices that they need. */
+  async *#changes(
+    { batch, cursorAfter: inStream }: ReadRecords,
+  ): AsyncGenerator<ReadEvent> {
+    const { tables, states, place } = this.takeFacts();
+    await this.announce([...tables], states[0]!.state, place);
+    yield* this.#taken();
+    const cursorAfter = (i: number): string =>
+      cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));
+    this.cursor = cursorAfter(batch.count - 1);
+    yield { kind: "records", batch, cursorAfter };
+  }
+
+  /** Records of one kind follow each other, so that a target can write many tables at once. */
+  async *#step(arrival: Arrival<F>): AsyncGenerator<ReadEvent> {
+    const { copier } = this, { reads, settled } = arrival;
+    const nextPlace = await this.enter(arrival), place = nextPlace();
+    await this.#sent.follow(copier.state, [...settled.values()]);
+    const announced = await this.#announceChanges(arrival, place);
+    await this.announce(reads.map((it) => it.table), copier.state, place);
+    for (const read of reads) {
+      copier.state = afterRead(copier.state, read, read.rows.count);
+    }
+    const { running } = copier.state;
+    // Two very large rows are not held at once.
+    if (running && reads.every(({ bytes }) => bytes <= chunkBytesMax)) {
+      (this.#ahead = this.inTime(copier.advance())).catch(() => {});
+    }
+    yield* this.#rows(reads, nextPlace(), nextPlace());
+    if (!running) await this.#beginNext(settled, announced, nextPlace());
+    yield* this.#taken();
+    yield this.#progress();
+  }
+
+  /** Returns tables that have got a notice. */
+  async #announceChanges(
+    { before, settled, hasNewCatalog }: Arrival<F>,
+    place: Place,
+  ): Promise<ReadonlySet<number>> {
+    const { copier } = this, { state, toAnnounce } = copier;
+    // A target that lacks rows must learn of each queued copy before the first one begins.
+    for (const job of state.queue) {
+      if (job.partition || this.#announcedJobs.has(job)) continue;
+      this.#announcedJobs.add(job);
+      toAnnounce.add(job.table);
+    }
+    const due = new Set(toAnnounce);
+    toAnnounce.clear();
+    if (hasNewCatalog || due.size > 0 || before.tables !== state.tables) {
+      for (const id of due) this.forget(id);
+      // A table must leave its name before a new table takes it.
+      const isNew = ({ id }: F["known"]): number => id in before.tables ? 0 : 1;
+      const tables = [...settled.values()].sort((a, b) => isNew(a) - isNew(b))
+        .map((known) => copier.describe(known));
+      await this.announce(tables, state, place, settled);
+    }
+    return due;
+  }
+
+  *#rows(
+    reads: readonly Read<F>[],
+    place: Place,
+    end: Place,
+  ): Generator<ReadEvent> {
+    for (const { table, rows, release } of reads) {
+      for (const batch of this.records.rows(table, rows, place)) {
+        yield this.#event(batch);
+      }
+      release?.();
+    }
+    for (const read of reads) {
+      if (!("of" in read) || !read.isLast || read.of.partition) continue;
+      const { table, of, rows } = read;
+      this.records.notice(table, { kind: "copied", since: of.since }, end);
+      this.stage.log.info("Table copied", {
+        table: table.name,
+        rows: of.rows + rows.count,
+      });
+    }
+  }
+
+  /** The start of a copy comes before its first chunk is read, so that each change in the chunk's time follows it. */
+  async #beginNext(
+    settled: Arrival<F>["settled"],
+    announced: ReadonlySet<number>,
+    place: Place,
+  ): Promise<void> {
+    const { copier } = this;
+    const jobs = nextGroup(copier.state, (id) => settled.get(id)?.rows);
+    const tables = jobs.filter((job) => !job.partition)
+      .map((job) => copier.describe(settled.get(job.table)!));
+    // A target may have lost a table since its last notice.
+    for (const { id } of tables) if (!announced.has(id)) this.forget(id);
+    await this.announce(tables, copier.state, place, settled);
+    for (const it of tables) this.records.notice(it, { kind: "copy" }, place);
+    copier.state = begin(copier.state, place.position, jobs.length);
+  }
+
+  *#taken(): Generator<ReadEvent> {
+    const batch = this.records.take();
+    if (batch) yield this.#event(batch);
+  }
+
+  #event(batch: BatchBuilder): ReadEvent {
+    const { cursor } = this;
+    return { kind: "records", batch, cursorAfter: () => cursor };
+  }
+
+  #progress(): ReadEvent {
+    const inStream = this.streamCursor();
+    const cursor = inStream && cursorWith(this.copier.state, inStream);
+    if (!cursor || cursor === this.cursor) return { kind: "idle" };
+    return { kind: "progress", cursor: this.cursor = cursor };
+  }
+}
