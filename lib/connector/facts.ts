@@ -36,6 +36,8 @@ export interface SinksBehind {
   readonly areSqlMirrors: boolean;
   /** True if no stage on the way can change the rows. */
   readonly isDirect: boolean;
+  /** True if any of them is a mirror with `hasTransactions`. */
+  readonly needCommits: boolean;
 }
 
 export interface LocalFiles {

@@ -12,7 +12,12 @@ export const changeEntry = {
   /** Set if the record was read from the table, and not from the log of changes. */
   copied: "conveyor.copied",
   notice: "conveyor.notice",
+  /** Set if the transaction of the record may go on. A record without it, or of a later commit, ends the transaction. */
+  open: "conveyor.open",
 } as const;
+
+/** The notice "commit" is about no table, and has this name in place of one. */
+export const commitName = "conveyor.commit";
 
 export interface SourceTable {
   /** Positions are comparable if their origin is the same. It outlives a failover. */
@@ -46,7 +51,9 @@ export type Notice =
   /** A copy of all rows begins. */
   | { readonly kind: "copy" }
   /** The copy is complete. The source has no row that was not sent since the position `since`. */
-  | { readonly kind: "copied"; readonly since: string };
+  | { readonly kind: "copied"; readonly since: string }
+  /** Ends a transaction, also if a function has dropped its last rows. Only stages on the way to a mirror get it. */
+  | { readonly kind: "commit" };
 
 /** Comes before the first row that needs it, and may be repeated. */
 export interface TableNotice {
@@ -154,6 +161,9 @@ export function positionText(commit: bigint, nth: number): string {
   return commit.toString(16).padStart(16, "0") +
     nth.toString(16).padStart(8, "0");
 }
+
+/** The changes of one transaction share this many digits at the start of their positions. */
+export const commitDigits = 16;
 
 /**
  * A number below 2^63 that never goes down. Late changes of a large transaction share it. Commits are

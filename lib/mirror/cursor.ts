@@ -1,7 +1,7 @@
 /** The place of a mirror in its batch. The engine and the target share it. */
 import type { ConveyorError } from "../base/errors.ts";
 import type { BatchView } from "../data/batch_view.ts";
-import type { SourceTable } from "../data/table_change.ts";
+import { commitDigits, type SourceTable } from "../data/table_change.ts";
 import { shownKeyBytesMax } from "../records/limits.ts";
 import { ChangeReader } from "./changes/change_reader.ts";
 import {
@@ -43,6 +43,17 @@ export class ChangeCursor extends ChangeReader {
     for (const [table, last] of this.#lastIndexes) {
       if (last >= this.index) yield table;
     }
+  }
+
+  /** True if record `i` and the next one are changes of one transaction. */
+  goesOnAfter(i: number): boolean {
+    if (i < 0 || i + 1 >= this.batch.count) return false;
+    const reader = new ChangeReader(this.batch);
+    const [own, next] = [i, i + 1].map((n) =>
+      reader.read(n) && reader.isOpen && reader.notice?.kind !== "table" &&
+      reader.position.slice(0, commitDigits)
+    );
+    return own !== false && own === next;
   }
 
   /** Reads the payload. Stops the mirror if it is no change. */

@@ -86,6 +86,8 @@ export class MirrorEngine {
     const writers: Writers = new Map(), opened = new Set<string>();
     for (; changes.index < count; changes.index++) {
       const { table, notice } = changes.moveTo(changes.index);
+      // A buffer can have these from a time with another target.
+      if (notice?.kind === "commit") continue;
       let writer = notice ? undefined : writers.get(table);
       if (!writer && table.origin !== origin) break;
       // A read announces its tables at its first position, which the target may have passed.
@@ -194,7 +196,7 @@ export class MirrorEngine {
       case "copied":
         return await this.#sweep(changes, copy, notice.since);
       default:
-        notice satisfies never;
+        notice.kind satisfies "commit";
     }
   }
 

@@ -5,6 +5,10 @@ export const mirrorBatchRecords = 10_000;
 export const mirrorBatchBytes = 8 * 1024 * 1024;
 /** Tables that a mirror looks up or describes in one step. More take further steps. */
 export const mirrorTablesAtOnce = 100;
+/** Bytes of the records in one row of the kept changes, before compression. A mirror also has that much in its memory. */
+export const mirrorKeptPartBytes = 2 * 1024 * 1024;
+/** After this time, a source asks again whether a mirror needs its commits. */
+export const commitsCheckMs = 2_000;
 /** A mirror reads at most these keys and bytes of its target at once. It splits a batch that needs more. */
 export const mirrorReadKeysMax = 2_000;
 export const mirrorReadBytesMax = 8 * 1024 * 1024;

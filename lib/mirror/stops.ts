@@ -33,6 +33,13 @@ export class TableWait extends ConveyorError {
   }
 }
 
+/** Another router has written. Nothing was committed, and a new session can write the batch. */
+export class Overtaken extends ConveyorError {
+  constructor() {
+    super(Code.Unavailable, "Another router has written to the mirror");
+  }
+}
+
 /** Names the table only if a shell needs no quotes for it. */
 export function recopyCommand(pipelineId: string, table: TableName): string {
   const name = `${table.schema}.${table.name}`;

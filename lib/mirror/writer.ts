@@ -11,9 +11,13 @@ import { MirrorEngine } from "./engine.ts";
 import { History } from "./history.ts";
 import type { MirrorOptions } from "./options.ts";
 import { MirrorSession } from "./session.ts";
-import { mirrorStop, TableWait } from "./stops.ts";
+import { mirrorStop, Overtaken, TableWait } from "./stops.ts";
 import type { MirrorTarget } from "./target.ts";
 import { Waits } from "./waits.ts";
+import { WholeTransactions } from "./whole/whole_transactions.ts";
+
+/** The engine of one connection, or what stands before it. */
+type Engine = Pick<MirrorEngine, "session" | "target" | "write">;
 
 /** `connect` is called again after each error. */
 export function mirrorWriter(
@@ -22,11 +26,14 @@ export function mirrorWriter(
   connect: (session: MirrorSession) => MirrorTarget,
 ): Writer {
   const history = new History(stage), waits = new Waits(stage);
-  const open = (): MirrorEngine => {
+  const open = (): Engine => {
     const session = new MirrorSession(options, stage, history, waits);
-    return new MirrorEngine(session, connect(session));
+    const target = connect(session), plain = new MirrorEngine(session, target);
+    if (!target.shelf) return plain;
+    const whole = new WholeTransactions(plain, target.shelf);
+    return { session, target, write: whole.write.bind(whole) };
   };
-  let engine: MirrorEngine | undefined;
+  let engine: Engine | undefined;
   let running: Promise<unknown> = Promise.resolve();
   const close = async (closed = engine): Promise<void> => {
     if (closed === engine) {
@@ -48,7 +55,9 @@ export function mirrorWriter(
         if (await inTime(timeoutMs, abortable(writing, signal))) return [];
       } catch (error) {
         await close(own);
-        if (error instanceof TableWait) return await writer.write(batch, call);
+        if (error instanceof TableWait || error instanceof Overtaken) {
+          return await writer.write(batch, call);
+        }
         const isOutage = hasCode(error, Code.Unavailable);
         throw isOutage ? error : mirrorStop(messageOf(error), error);
       } finally {

@@ -1,16 +1,26 @@
 /** Compiles a pipeline with what its connectors say about their stages. */
 import type { BatchPolicy, Stage } from "../../proto/messages/router.ts";
 import { codecNamed } from "../../proto/schema.ts";
+import { commitName } from "../data/table_change.ts";
 import { isMirror, mirrorBatch } from "../mirror/options.ts";
 import { writerSuffix } from "../records/pipeline/buffer_stages.ts";
+import {
+  allOf,
+  always,
+  type Condition,
+} from "../records/pipeline/condition.ts";
 import {
   compilePipeline,
   type PipelineResult,
   withStages,
 } from "../records/pipeline/pipeline.ts";
 import { replacesNothing } from "../records/pipeline/stage_settings.ts";
-import type { CompiledStage, TargetKey } from "../records/pipeline/types.ts";
-import { mirrorStages } from "./mirror_paths.ts";
+import type {
+  CompiledStage,
+  StageRoutes,
+  TargetKey,
+} from "../records/pipeline/types.ts";
+import { commitStages, mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -49,17 +59,45 @@ export function runnable({ running }: Plan): PipelineResult {
     return { kind: "invalid", faults: reading.faults.withoutValues() };
   }
   if (compiled.kind === "invalid") return compiled;
-  const stopping = mirrorStages(running);
+  const stopping = mirrorStages(running), committing = commitStages(running);
+  const getsCommits = (index: number): boolean =>
+    committing.has(compiled.pipeline.stages[index]!.id);
   const hasWriter = compiled.pipeline.stages.some(({ targetKey }) => targetKey);
   const pipeline = withStages(compiled.pipeline, (stage) => {
     if (stopping.has(stage.id)) {
-      return { ...stage, stopsAtFailure: true, targetKey: undefined };
+      const routes = committing.has(stage.id)
+        ? withCommitsFor(getsCommits, stage.routes)
+        : stage.routes;
+      return { ...stage, routes, stopsAtFailure: true, targetKey: undefined };
     }
     // A buffer passes a late write on if it has forgotten the first copy.
     const passesOn = hasWriter && stage.id.endsWith(writerSuffix);
     return passesOn ? { ...stage, targetKey: guessedKey } : stage;
   });
   return { kind: "valid", pipeline };
+}
+
+const commitType = `${commitName}.notice`;
+const isNoCommit: Condition = {
+  reads: new Set(["type"]),
+  holds: ({ recordType }) => recordType !== commitType,
+};
+
+/** Keeps the notice "commit" from the other branches. In a trickle it would double their records. */
+function withCommitsFor(
+  getsCommits: (stage: number) => boolean,
+  routes: StageRoutes,
+): StageRoutes {
+  if (routes.kind === "rules") return routes;
+  const all = routes.kind === "edges"
+    ? routes.edges
+    : routes.targets.map((target) => ({ target, condition: always }));
+  if (all.every(({ target }) => getsCommits(target))) return routes;
+  const edges = all.map(({ target, condition }) => ({
+    target,
+    condition: getsCommits(target) ? condition : allOf([isNoCommit, condition]),
+  }));
+  return { kind: "edges", edges };
 }
 
 /** For an unknown target, the router assumes that the record's key identifies a row. */

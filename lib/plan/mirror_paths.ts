@@ -37,6 +37,17 @@ export function mirrorStages({ running }: Plan): ReadonlySet<string> {
   );
 }
 
+/** The same for the mirrors that show whole transactions. Only these stages get the notice "commit". */
+export function commitStages({ running }: Plan): ReadonlySet<string> {
+  return new Set(
+    pathsOf(running)
+      .filter(({ mirror }) =>
+        running.stages[mirror.index]!.facts.hasTransactions
+      )
+      .flatMap(({ path }) => path.map(({ id }) => id)),
+  );
+}
+
 /** A buffer counts as a part of its source. */
 export function sinksBehind(plan: Plan, sourceId: string): SinksBehind {
   const own = [sourceId, sourceId + writerSuffix, sourceId + readerSuffix];
@@ -50,6 +61,7 @@ export function sinksBehind(plan: Plan, sourceId: string): SinksBehind {
     areSqlMirrors: areMirrors && sinks.length > 0 &&
       sinks.every(({ facts }) => facts.hasTransactions),
     isDirect: sinks.length === all.length,
+    needCommits: commitStages(plan).has(sourceId),
   };
 }
 

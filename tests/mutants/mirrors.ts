@@ -43,6 +43,24 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "if (position > this.#reached) this.#reached = position;",
   }],
 }, {
+  name:
+    "mirror shows a part of a transaction if one batch needs several commits",
+  job: "connectors/mirror/kept_changes",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/transactions.ts",
+    from: " || this.changes.goesOnAfter(last)",
+    to: "",
+  }],
+}, {
+  name: "mirror loses the start of a transaction that another router has kept",
+  job: "connectors/mirror/kept_changes",
+  filter: "SQLite",
+  edits: [{
+    file: "lib/mirror/versions/store_driver.ts",
+    from: "isFenced: false",
+    to: "isFenced: true",
+  }],
+}, {
   name: "mirror keeps changes that a failover has lost",
   job: "lib/mirror/copy/delivered",
   edits: [{

@@ -15,6 +15,8 @@ export class ChangeReader {
   /** The same object for all records of the batch that have the same description. */
   table!: SourceTable;
   isCopied = false;
+  /** True if the transaction of the record may go on. */
+  isOpen = false;
   notice: Notice | undefined;
   /** The digits of the position start here in the bytes of the batch. */
   positionAt = 0;
@@ -32,7 +34,7 @@ export class ChangeReader {
     if (this.#copiedRow < 0 || !this.batch.hasSameEnd(i, this.#copiedRow)) {
       this.#copiedRow = -1;
       this.positionAt = 0;
-      this.isCopied = this.#hasTable = false;
+      this.isCopied = this.isOpen = this.#hasTable = false;
       this.notice = undefined;
       this.batch.eachEntry(i, this.#visit);
       if (this.isCopied) this.#copiedRow = i;
@@ -76,6 +78,8 @@ export class ChangeReader {
       if (end - start === positionDigits) this.positionAt = start;
     } else if (isText(view, nameStart, nameEnd, names.table)) {
       this.#readTable(start, end - start);
+    } else if (isText(view, nameStart, nameEnd, names.open)) {
+      this.isOpen = true;
     } else if (isText(view, nameStart, nameEnd, names.copied)) {
       this.isCopied = true;
     } else if (isText(view, nameStart, nameEnd, names.notice)) {
@@ -124,6 +128,7 @@ const names = {
   table: bytesOf(changeEntry.table),
   copied: bytesOf(changeEntry.copied),
   notice: bytesOf(changeEntry.notice),
+  open: bytesOf(changeEntry.open),
 };
 
 function bytesOf(text: string): DataView {

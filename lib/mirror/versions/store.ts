@@ -4,6 +4,7 @@
  */
 import type { SourceTables, TableName } from "../../connector/contract.ts";
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
+import type { Part, Shelf } from "../whole/shelf.ts";
 import type { StoreEditor } from "./store_editor.ts";
 
 export interface MirrorStore extends Disposable {
@@ -15,6 +16,10 @@ export interface MirrorStore extends Disposable {
   readonly deletes?: DeleteLog;
   /** Only for a target with transactions. It runs all steps of a batch as one. */
   atomically?(work: () => Promise<void>): Promise<void>;
+  /** Only for a target with `atomically`. */
+  readonly shelf?: Pick<Shelf, "lastNote" | "read"> & {
+    put(part: Part): Promise<void>;
+  };
   /** Without it, each migration costs a copy. */
   readonly editor?: StoreEditor;
   /** Only for a target that a late write can harm. */

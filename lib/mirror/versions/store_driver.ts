@@ -14,6 +14,7 @@ import { checkMirror } from "../owners.ts";
 import { MirrorSession } from "../session.ts";
 import { TableWait } from "../stops.ts";
 import type { MirrorTarget, TableCopy } from "../target.ts";
+import type { Shelf } from "../whole/shelf.ts";
 import { mirrorWriter } from "../writer.ts";
 import { Marks } from "./marks.ts";
 import type { MirrorStore } from "./store.ts";
@@ -62,12 +63,15 @@ export class StoreTarget implements MirrorTarget {
   readonly serverName: string;
   readonly sharedWayOut: string;
   readonly marks: Marks;
+  readonly shelf: Shelf | undefined;
   /** Shrinks while rows are so large that a read has too many bytes. */
   keysInRead: number = mirrorReadKeysMax;
   /** The position in the store's `DeleteLog`, and that of the last change of this write. */
   #logged = "";
   #reached = "";
   #hasDeleted = false;
+  /** The calls of `#atomically` that are running. */
+  #depth = 0;
 
   constructor(
     readonly session: MirrorSession,
@@ -78,6 +82,16 @@ export class StoreTarget implements MirrorTarget {
     this.sharedWayOut =
       `Use {{schema}} and {{table}} in the option "${store.noun}", or exclude one of them`;
     this.marks = new Marks(store, session.history);
+    const { shelf } = store;
+    this.shelf = shelf && {
+      ...shelf,
+      isFenced: false,
+      put: async (part, work) => {
+        await work?.();
+        await shelf.put(part);
+      },
+      atomically: (work) => this.#atomically(work),
+    };
   }
 
   labelOf(table: TableName): string {
@@ -142,8 +156,7 @@ export class StoreTarget implements MirrorTarget {
       await apply();
       if (this.#hasDeleted) await deletes?.advance(name, origin, this.#reached);
     };
-    await (store.atomically?.(work) ?? work());
-    this.marks.keep();
+    await this.#atomically(work);
   }
 
   hasPassed(changes: ChangeCursor): boolean {
@@ -166,5 +179,12 @@ export class StoreTarget implements MirrorTarget {
 
   close(): void {
     this.store[Symbol.dispose]();
+  }
+
+  /** An error ends the session. */
+  async #atomically(work: () => Promise<void>): Promise<void> {
+    if (this.#depth++ > 0) await work();
+    else await (this.store.atomically?.(work) ?? work());
+    if (--this.#depth === 0) this.marks.keep();
   }
 }

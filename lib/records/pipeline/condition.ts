@@ -243,7 +243,7 @@ function namesOf(kinds: readonly ConditionKind[]): string {
   return kinds.length === 0 ? "nothing" : kinds.map(nameOf).join(", ");
 }
 
-function allOf(conditions: readonly Condition[]): Condition {
+export function allOf(conditions: readonly Condition[]): Condition {
   if (conditions.includes(never)) return never;
   const remaining = conditions.filter((condition) => condition !== always);
   if (remaining.length < 2) return remaining[0] ?? always;

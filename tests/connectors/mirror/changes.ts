@@ -67,6 +67,19 @@ export class Changes {
     return this.put({ id }, { op: "delete", before: { id }, after: null });
   }
 
+  /** The records become one transaction at the next position. The notice of its commit comes last. */
+  transaction(...records: Partial<Record>[]): Partial<Record>[] {
+    const end = this.#notice({ kind: "commit" });
+    return [...records, end].map((record, n) => ({
+      ...record,
+      metadata: {
+        ...record.metadata,
+        [changeEntry.position]: positionText(this.#lsn, n + 1),
+        ...record !== end && { [changeEntry.open]: "true" },
+      },
+    }));
+  }
+
   #notice(notice: Notice): Partial<Record> {
     return this.#record({}, { [changeEntry.notice]: JSON.stringify(notice) });
   }

@@ -64,8 +64,18 @@ Deno.test("sinksBehind() looks through a buffer, but not through a function", ()
     assertEquals(
       ["in", "mask"].map((id) => sinksBehind(each, id)),
       [
-        { areMirrors: false, areSqlMirrors: false, isDirect: false },
-        { areMirrors: true, areSqlMirrors: true, isDirect: true },
+        {
+          areMirrors: false,
+          areSqlMirrors: false,
+          isDirect: false,
+          needCommits: true,
+        },
+        {
+          areMirrors: true,
+          areSqlMirrors: true,
+          isDirect: true,
+          needCommits: true,
+        },
       ],
     );
   }

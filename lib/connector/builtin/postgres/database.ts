@@ -93,7 +93,7 @@ export async function withDatabase<T>(
 }
 
 /** Tells one running database from all others, also from a physical copy of it. */
-export async function databaseIdOf(sql: Sql): Promise<string> {
+export async function databaseIdOf(sql: Queries): Promise<string> {
   const [row] = await sql`
     select extract(epoch from pg_postmaster_start_time()) || '/' || current_database() as id`;
   return row!.id;

@@ -5,7 +5,7 @@
  */
 import postgres from "postgres";
 import type { MirrorSession } from "../../../../mirror/session.ts";
-import { mirrorStop } from "../../../../mirror/stops.ts";
+import { Overtaken } from "../../../../mirror/stops.ts";
 import {
   type Queries,
   type Sql,
@@ -17,6 +17,7 @@ import {
   postgresLockTimeoutMs,
   postgresStatementTimeoutMs,
 } from "../limits.ts";
+import { createLedger } from "./ledger_tables.ts";
 import { literal } from "./sql_names.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
 
@@ -46,68 +47,6 @@ interface Work {
   readonly timeoutMs: number;
 }
 
-/** Another router has written. Nothing was committed, and the state must be read again. */
-export class Overtaken extends Error {}
-
-/** The stored form. Later versions must read it. */
-const tablesSql = `
-  create table conveyor.mirrors (
-    mirror text, origin text, position text not null default '',
-    writes bigint not null default 0,
-    primary key (mirror, origin)
-  );
-  create table conveyor.mirror_tables (
-    target text primary key, source text not null, mirror text not null,
-    id integer generated always as identity, origin text, since text, old_key text,
-    lost_changes boolean not null default false
-  );
-  create function conveyor.set_sequences(out sequence regclass, out value bigint)
-  returns setof record language plpgsql as $$
-  declare used record;
-  begin
-    for used in
-      select distinct target, attname, seqrelid, seqincrement > 0 as rises
-      from conveyor.mirror_tables
-      join pg_attribute on attrelid = to_regclass(target) and not attisdropped
-        and atttypid::regtype in ('int2', 'int4', 'int8', 'numeric')
-      join lateral (
-        select objid from pg_depend
-        where classid = 'pg_class'::regclass and refobjid = attrelid and refobjsubid = attnum
-        union select refobjid from pg_attrdef d
-        join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
-        where adrelid = attrelid and adnum = attnum
-      ) related(id) on true
-      join pg_sequence on seqrelid = related.id
-      order by 1, 2
-    loop
-      sequence := used.seqrelid;
-      execute format(
-        'select setval($1, %s(%s(%I)::bigint, (select last_value from %s))) from %s having count(*) > 0',
-        case when used.rises then 'greatest' else 'least' end,
-        case when used.rises then 'max' else 'min' end, used.attname, sequence, used.target
-      ) into value using sequence;
-      return next;
-    end loop;
-  end $$`;
-
-/** A ledger of d4ace07 lacks these tables. Each user of the ledger gets the rights for them. */
-const migrationTablesSql = `
-  create table conveyor.table_states (id integer primary key, state jsonb not null);
-  create table conveyor.set_aside (
-    id integer generated always as identity primary key, at timestamptz not null default now(),
-    table_id integer not null, kind text not null, name text not null, reason text not null,
-    definition text
-  );
-  do $$ declare role oid; begin
-    for role in
-      select grantee from pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner)))
-      where oid = 'conveyor.mirror_tables'::regclass and privilege_type = 'UPDATE'
-    loop
-      execute format('grant all on conveyor.table_states, conveyor.set_aside to %s',
-        case role when 0 then 'public' else role::regrole::text end);
-    end loop;
-  end $$`;
-
 /** The settings are local, so they also hold behind a pooler. */
 const openingSql = `
   select set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true),
@@ -127,13 +66,13 @@ const advanceSql = `
 export class Ledger {
   readonly origin: string;
   position = "";
-  /** True once another router has written. The ledger must then be opened again. */
-  isOvertaken = false;
   /** True if writes fire no triggers, so foreign keys are not checked. */
   isReplica = false;
   readonly #sql: Sql;
   readonly #session: MirrorSession;
   #writes = 0;
+  /** The connection of a transaction that stays open. After an error, only the end of the session ends it. */
+  #held: postgres.ReservedSql | undefined;
 
   private constructor(sql: Sql, session: MirrorSession, origin: string) {
     this.#sql = sql;
@@ -149,13 +88,7 @@ export class Ledger {
     const { name: mirror, history } = session;
     // A restored target has a lower position than the mirror's last known write.
     const committed = await history.load(origin);
-    if (!await hasTable(sql, "conveyor.table_states")) {
-      const [schema] =
-        await sql`select from pg_namespace where nspname = 'conveyor'`;
-      const start = schema ? "" : "create schema conveyor;";
-      await createOnce(sql, "conveyor.mirrors", start + tablesSql);
-      await createOnce(sql, "conveyor.table_states", migrationTablesSql);
-    }
+    await createLedger(sql);
     const [row] = await sql`
       insert into conveyor.mirrors as m (mirror, origin) values (${mirror}, ${origin})
       on conflict (mirror, origin) do update set writes = m.writes returning position, writes`;
@@ -170,66 +103,90 @@ export class Ledger {
     return ledger;
   }
 
+  /** The client for all queries. It has only one connection. */
+  get sql(): Queries {
+    return this.#held ?? this.#sql;
+  }
+
+  /** Until `release`, the transactions of the other methods are savepoints of one transaction. */
+  async hold(): Promise<void> {
+    if (this.#held) return;
+    this.#held = await this.#sql.reserve();
+    await this.#held`begin`;
+  }
+
+  async release(): Promise<void> {
+    using sql = this.#held;
+    if (!sql) return;
+    this.#held = undefined;
+    // After a failed query, a commit alone would roll back without an error.
+    await sql.batch([sql`select`, sql`commit`]);
+    this.#session.history.wrote(this.position);
+  }
+
   /** Runs the work in one transaction, with one round trip. */
   async commit({ position, statements, timeoutMs }: Work): Promise<void> {
+    const opening = this.#opening(timeoutMs);
     const queries = queriesOf(this.#sql, statements);
-    await this.#advance(
-      this.#sql,
-      position,
-      [this.#opening(timeoutMs)],
-      queries,
-    );
+    await (this.#held
+      ? this.#transaction((sql, begin, end) =>
+        this.#advance(sql, position, [begin, opening], [...queries, end])
+      )
+      : this.#advance(this.#sql, position, [opening], queries));
     for (const { arrays } of statements) arrays?.forEach(free);
   }
 
   /** Runs a COPY in one transaction. `reached` gives the position after the last piece. */
-  async commitCopy(
+  commitCopy(
     { text, pieces, statements }: Copy,
     reached: () => string,
     timeoutMs: number,
   ): Promise<void> {
-    // A client that is not reserved could reconnect, and then commit nothing without an error.
-    using sql = await this.#sql.reserve();
-    try {
+    return this.#transaction(async (sql, begin, end) => {
       await sql.batch([
-        sql`begin`,
+        begin,
         this.#opening(timeoutMs),
         ...queriesOf(this.#sql, statements),
       ]);
       await copyIn(sql, text, pieces);
-      await this.#advance(
-        sql,
-        reached(),
-        [],
-        [sql`commit`],
-      );
-    } catch (error) {
-      await sql`rollback`.catch(() => {});
-      throw error;
-    }
+      await this.#advance(sql, reached(), [], [end]);
+    });
   }
 
   /** Runs `work` in one transaction without a timeout. `work` must use only the client that it gets. */
-  async transact<T>(
+  transact<T>(
     position: string,
     work: (sql: Queries) => Promise<T>,
   ): Promise<T> {
-    using sql = await this.#sql.reserve();
-    try {
+    return this.#transaction(async (sql, begin, end) => {
       // With this lock, no other router writes between the reads of `work` and its commit.
       const [, , [row]] = await sql.batch([
-        sql`begin`,
+        begin,
         this.#opening(0),
         sql`select writes from conveyor.mirrors
           where mirror = ${this.#session.name} and origin = ${this.origin} for update`,
       ]);
-      this.isOvertaken = Number(row?.writes) !== this.#writes;
-      if (this.isOvertaken) throw new Overtaken();
+      if (Number(row?.writes) !== this.#writes) throw new Overtaken();
       const result = await work(sql);
-      await this.#advance(sql, position, [], [sql`commit`]);
+      await this.#advance(sql, position, [], [end]);
       return result;
+    });
+  }
+
+  /** `work` sends `begin` and `end` together with its own queries. */
+  async #transaction<T>(
+    work: (sql: postgres.ReservedSql, begin: Query, end: Query) => Promise<T>,
+  ): Promise<T> {
+    // A client that is not reserved could reconnect, and then commit nothing without an error.
+    using own = this.#held ? undefined : await this.#sql.reserve();
+    const sql = own ?? this.#held!;
+    try {
+      return await (own
+        ? work(sql, sql`begin`, sql`commit`)
+        : work(sql, sql`savepoint step`, sql`release step`));
     } catch (error) {
-      await sql`rollback`.catch(() => {});
+      const undo = own ? "rollback" : "rollback to step; release step";
+      await sql.unsafe(undo).simple().catch(() => {});
       throw error;
     }
   }
@@ -261,13 +218,13 @@ export class Ledger {
       this.#writes,
     );
     await sql.batch([...before, update, ...after]).catch((error) => {
-      this.isOvertaken = error.code === "22012" &&
+      const isOvertaken = error.code === "22012" &&
         error.index === before.length;
-      throw this.isOvertaken ? new Overtaken() : error;
+      throw isOvertaken ? new Overtaken() : error;
     });
     this.position = position;
     this.#writes++;
-    history.wrote(position);
+    if (!this.#held) history.wrote(position);
   }
 
   #query(text: string, ...values: readonly unknown[]): Query {
@@ -291,43 +248,8 @@ export function queriesOf(
   );
 }
 
-export function hasLedger(sql: Sql): Promise<boolean> {
-  return hasTable(sql, "conveyor.mirrors");
-}
-
-/** Another mirror may run the same statements at the same time. */
-async function createOnce(
-  sql: Sql,
-  table: string,
-  statements: string,
-): Promise<void> {
-  if (await hasTable(sql, table)) return;
-  await sql.unsafe(statements).simple().catch(async (error) => {
-    if (!await hasTable(sql, table)) throw error;
-  });
-}
-
-async function hasTable(sql: Sql, name: string): Promise<boolean> {
-  const [row] = await sql`select to_regclass(${name}) is not null as found`;
-  return row!.found;
-}
-
-export async function requireLedgerRights(sql: Sql): Promise<void> {
-  const [row] = await sql`
-    select coalesce(
-        has_schema_privilege(to_regnamespace('conveyor'), 'create'),
-        has_database_privilege(current_database(), 'create')
-      ) as "mayCreate",
-      format('create schema conveyor authorization %I', current_user) as mend`;
-  if (row!.mayCreate) return;
-  throw mirrorStop(
-    'A mirror keeps its position in the schema "conveyor", and the user may not create it. ' +
-      `Grant CREATE on the database, or run there: ${row!.mend}`,
-  );
-}
-
 export async function claimOf(
-  sql: Sql,
+  sql: Queries,
   target: string,
 ): Promise<Claim | undefined> {
   const [claim] = await sql<Claim[]>`

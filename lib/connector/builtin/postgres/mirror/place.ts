@@ -1,6 +1,6 @@
 /** What the target has for the tables of the source. One query reads many of them. */
 import type { TableName } from "../../../contract.ts";
-import { type Sql, textParameter } from "../database.ts";
+import { type Queries, textParameter } from "../database.ts";
 import { type Claim, claimOf, nextTableOf } from "./ledger.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import { newState, stateFrom, type TableState } from "./table_state.ts";
@@ -51,7 +51,7 @@ const ledgerSql: Record<LedgerAccess, string> = {
 };
 
 export async function readPlaces(
-  sql: Sql,
+  sql: Queries,
   wanted: readonly Pick<Place, "source" | "name">[],
   mirror: string,
   ledger: LedgerAccess,

@@ -22,6 +22,7 @@ import { hasRouterBelow } from "../../../sink/router_level.ts";
 import {
   databaseIdOf,
   disconnect,
+  type Queries,
   serverFault,
   serverOf,
   type Sql,
@@ -30,17 +31,12 @@ import type { SinkOptions } from "../definition.ts";
 import { migrationAdvice, userOf } from "./advice.ts";
 import { Alteration, isRefusal, shownWords } from "./alteration.ts";
 import { KnownPlaces } from "./known_places.ts";
-import {
-  claimOf,
-  hasLedger,
-  Ledger,
-  mayBeReplica,
-  requireLedgerRights,
-  takeClaim,
-} from "./ledger.ts";
+import { claimOf, Ledger, mayBeReplica, takeClaim } from "./ledger.ts";
+import { hasLedger, requireLedgerRights } from "./ledger_tables.ts";
 import { isClaimedBy, type Place, readPlaces } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import type { Refusals } from "./refusals.ts";
+import { PostgresShelf } from "./shelf.ts";
 import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { runStep } from "./steps.ts";
 import { PostgresCopy } from "./table_copy.ts";
@@ -55,6 +51,7 @@ const doings = {
   table: "migrating",
   copy: "noting the old rows of",
   copied: "removing the old rows of",
+  commit: "writing",
 };
 
 /** Makes the error for a refusal of the server. `reason` ends with the way out. */
@@ -76,7 +73,9 @@ export class PostgresTarget implements MirrorTarget {
   epoch = 0;
   /** The batches that do without COPY, because the last one met an existing row. */
   copyPause = 0;
+  readonly shelf: PostgresShelf = new PostgresShelf(this);
   readonly #options: SinkOptions;
+  readonly #client: Sql;
   #hasLedger = true;
   /** Set at `apply`. */
   #source: SourceTables | undefined;
@@ -84,15 +83,20 @@ export class PostgresTarget implements MirrorTarget {
   constructor(
     readonly session: MirrorSession,
     options: SinkOptions,
-    readonly sql: Sql,
+    client: Sql,
     readonly refusals: Refusals = new Map(),
   ) {
     this.#options = options;
+    this.#client = client;
     this.serverName = serverOf(options);
   }
 
   readonly nameOf = (source: TableName): TableName =>
     targetOf(this.#options.table, source);
+
+  get sql(): Queries {
+    return this.ledger?.sql ?? this.#client;
+  }
 
   get stopsAtMisfit(): boolean {
     return this.#options.on_misfit === "stop";
@@ -109,7 +113,7 @@ export class PostgresTarget implements MirrorTarget {
   }
 
   async check(source: SourceTables | undefined): Promise<void> {
-    const { sql } = this;
+    const sql = this.#client;
     this.#hasLedger = await hasLedger(sql);
     if (!this.#hasLedger) await requireLedgerRights(sql);
     if (!source) return;
@@ -138,15 +142,25 @@ export class PostgresTarget implements MirrorTarget {
     );
     this.copyPause--;
     try {
-      do await this.#openLedger(origin); while (
-        !await transactions.attempt(apply)
-      );
+      await this.openLedger(origin);
+      while (!await transactions.attempt(apply));
     } catch (error) {
-      throw serverFault(this.#options, error);
+      throw this.fault(error);
     } finally {
       this.transactions = undefined;
       this.known = this.#knownAtRest();
     }
+  }
+
+  async openLedger(origin: string): Promise<void> {
+    if (this.ledger?.origin === origin) return;
+    this.ledger = await Ledger.open(this.#client, this.session, origin);
+    this.isReplica = this.ledger.isReplica;
+    this.forgetTables();
+  }
+
+  fault(error: unknown): Error {
+    return serverFault(this.#options, error);
   }
 
   migrate(
@@ -284,7 +298,7 @@ export class PostgresTarget implements MirrorTarget {
   }
 
   close(): Promise<void> {
-    return disconnect(this.sql);
+    return disconnect(this.#client);
   }
 
   async #find(source: TableName, notice?: Notice): Promise<TableCopy> {
@@ -335,13 +349,6 @@ export class PostgresTarget implements MirrorTarget {
       const scene = { source, notice, table, nameOf, keepsRules };
       return runStep(alteration, scene, step);
     });
-  }
-
-  async #openLedger(origin: string): Promise<void> {
-    if (this.ledger?.origin === origin && !this.ledger.isOvertaken) return;
-    this.ledger = await Ledger.open(this.sql, this.session, origin);
-    this.isReplica = this.ledger.isReplica;
-    this.forgetTables();
   }
 }
 

@@ -2,7 +2,8 @@
  * Commits the records of one batch, in order. Their statements are collected, and sent as one transaction in
  * one round trip. Between two notices, each key is written once. If the server refuses that, as when two rows
  * swap a unique value, each notice gets a transaction of its own, and the changes are applied in halves.
- * `makeWay` handles a change that is refused alone.
+ * `makeWay` handles a change that is refused alone. If a commit falls inside a transaction of the source, it is
+ * only a savepoint.
  */
 import { ConveyorError } from "../../../../base/errors.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
@@ -20,7 +21,6 @@ import {
 } from "../limits.ts";
 import { reasonOf } from "./advice.ts";
 import { isRefusal } from "./alteration.ts";
-import { Overtaken } from "./ledger.ts";
 import { makeWay } from "./refusals.ts";
 import {
   muting,
@@ -59,7 +59,7 @@ export class Transactions {
     this.#size = changes.batch.count;
   }
 
-  /** Runs the engine's loop. False if it must run again, with smaller transactions or a new ledger. */
+  /** Runs the engine's loop. False if it must run again, with smaller transactions. */
   async attempt(apply: () => Promise<void>): Promise<boolean> {
     try {
       await apply().catch(async (error) => {
@@ -70,7 +70,7 @@ export class Transactions {
       await this.commit();
       return true;
     } catch (error) {
-      if (error instanceof Refused || error instanceof Overtaken) return false;
+      if (error instanceof Refused) return false;
       throw error;
     }
   }
@@ -136,7 +136,15 @@ export class Transactions {
     const statements = muting(pair, texts.map((text) => ({ text })));
     await session.takeTime(
       `truncating table ${tableLabel(changes.table)}`,
-      ledger.commit({ position: changes.position, statements, timeoutMs: 0 }),
+      this.#upTo(
+        changes.index,
+        () =>
+          ledger.commit({
+            position: changes.position,
+            statements,
+            timeoutMs: 0,
+          }),
+      ),
     ).catch((error) => {
       throw isRefusal(error) ? changes.refusal(reasonOf(error)) : error;
     });
@@ -145,7 +153,8 @@ export class Transactions {
   /** After an error, the cursor is at the first change of the transaction. */
   async commit(): Promise<void> {
     const changes = this.changes, first = this.#first, last = this.#last;
-    if (first < 0) return;
+    // The rest of a held transaction may have been skipped.
+    if (first < 0) return await this.#upTo(changes.index - 1);
     this.finishRows();
     const statements = this.#statements, hasNotices = this.#notices > 0;
     const at = this.#lastPositionAt,
@@ -154,9 +163,15 @@ export class Transactions {
     this.#first = -1;
     this.#notices = this.#lastPositionAt = 0;
     try {
-      const { ledger, session } = this.#target, { timeoutMs } = changes;
-      const work = ledger.commit({ position, statements, timeoutMs });
+      const { ledger, session, shelf } = this.#target, { timeoutMs } = changes;
+      const isLast = last === changes.batch.count - 1 && !this.#hasFailed;
+      if (isLast) statements.push(...shelf.pending);
+      const work = this.#upTo(
+        last,
+        () => ledger.commit({ position, statements, timeoutMs }),
+      );
       await (hasNotices ? session.takeTime("preparing tables", work) : work);
+      if (isLast) shelf.pending = [];
       this.#size = Math.min(changes.batch.count, 2 * this.#size);
     } catch (error) {
       changes.moveTo(first);
@@ -172,6 +187,15 @@ export class Transactions {
       this.#hasFailed = true;
       throw new Refused();
     }
+  }
+
+  /** `work` writes the records up to `last`. Readers see them when their transaction of the source is complete. */
+  async #upTo(last: number, work?: () => Promise<void>): Promise<void> {
+    const { ledger, shelf } = this.#target;
+    const goesOn = shelf.isApplying || this.changes.goesOnAfter(last);
+    if (goesOn && work) await ledger.hold();
+    await work?.();
+    if (!goesOn) await ledger.release();
   }
 
   #add(pair: TablePair, op: RowOperation): Promise<void> | undefined {
@@ -203,14 +227,19 @@ export class Transactions {
   /** Writes a large row with little memory, if that loses no value. */
   async #replaceLarge(pair: TablePair, op: RowOperation): Promise<void> {
     await this.commit();
-    const { batch, position, timeoutMs } = this.changes;
+    const { batch, index, position, timeoutMs } = this.changes;
     const { sql, ledger } = this.#target;
     // The target may have got a column of its own.
     const table = await readTarget(sql, pair.target.sqlName);
     const copy = table?.columns.length === pair.reader.names.length &&
       new TableStatements(batch, pair, false).replacement();
     try {
-      if (copy) return await ledger.commitCopy(copy, () => position, timeoutMs);
+      if (copy) {
+        return await this.#upTo(
+          index,
+          () => ledger.commitCopy(copy, () => position, timeoutMs),
+        );
+      }
     } catch (error) {
       if (!isRefusal(error)) throw error;
     }

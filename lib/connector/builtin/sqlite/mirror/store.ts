@@ -36,6 +36,7 @@ import {
   versionOf,
   versionText,
 } from "./layout.ts";
+import { shelfIn } from "./shelf.ts";
 
 export const driver: SinkDriver<SinkOptions> = storeDriver(
   (options, stage) => new SqliteStore(options, stage),
@@ -54,6 +55,7 @@ export class SqliteStore implements MirrorStore {
   readonly storedText = storedText;
   readonly database: Database;
   readonly editor: SqliteEditor;
+  readonly shelf: NonNullable<MirrorStore["shelf"]>;
   readonly #template: string;
   readonly #keepsText: () => Promise<boolean>;
 
@@ -78,6 +80,7 @@ export class SqliteStore implements MirrorStore {
     this.serverName = labelOf(path);
     this.#template = table || "{{schema}}_{{table}}";
     this.editor = new SqliteEditor(this.database, stage.log, this.#keepsText);
+    this.shelf = shelfIn(this.database, `${stage.pipelineId}/${stage.stageId}`);
   }
 
   targetOf(table: TableName): string {

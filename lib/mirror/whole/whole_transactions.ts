@@ -1,0 +1,142 @@
+/**
+ * Stands before the engine, and gives it only whole transactions of the source. If a batch ends inside a
+ * transaction, the target keeps that start until the end arrives.
+ */
+import { BatchView } from "../../data/batch_view.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type { SourceTable } from "../../data/table_change.ts";
+import { RowReader } from "../changes/rows.ts";
+import { ChangeCursor } from "../cursor.ts";
+import type { MirrorEngine } from "../engine.ts";
+import { mirrorBatchBytes, mirrorKeptPartBytes } from "../limits.ts";
+import { KeptChanges } from "./kept_changes.ts";
+import type { Shelf } from "./shelf.ts";
+import { type Sorted, sortRecords } from "./sorting.ts";
+
+export class WholeTransactions {
+  readonly #engine: MirrorEngine;
+  readonly #shelf: Shelf;
+  readonly #kept: KeptChanges;
+  /** For the records that the engine writes, and for those that are kept. */
+  readonly #joined = new ByteWriter();
+  readonly #unfinished = new ByteWriter();
+
+  constructor(engine: MirrorEngine, shelf: Shelf) {
+    this.#engine = engine;
+    this.#shelf = shelf;
+    this.#kept = new KeptChanges(shelf, engine.session.history);
+  }
+
+  /** Resolves when each record is durable, in its table or on the shelf. */
+  async write(all: BatchView, timeoutMs: number): Promise<void> {
+    for (let batch = all; batch.count > 0;) {
+      const changes = new ChangeCursor(batch, timeoutMs).moveTo(0);
+      const { origin } = changes.table, kept = this.#kept;
+      let sorted = kept.origin === origin && this.#shelf.isFenced &&
+        sortRecords(batch, origin, kept.open);
+      if (!sorted || !this.#meetsFence(sorted)) {
+        await kept.load(changes);
+        sorted = sortRecords(batch, origin, kept.open);
+      }
+      await this.#follow(changes, sorted);
+      batch = batch.slice(sorted.count, batch.count);
+    }
+    // In a backlog, the next batch needs the memory again.
+    const bytesMax = this.#kept.open
+      ? 3 * mirrorBatchBytes
+      : mirrorKeptPartBytes;
+    for (const memory of [this.#joined, this.#unfinished]) {
+      if (memory.bytes.length > bytesMax) memory.free();
+    }
+  }
+
+  /** Another router may have kept changes. True if the fence would show that, before these records do any harm. */
+  #meetsFence({ whole, unfinished, hasTableNotice }: Sorted): boolean {
+    return !hasTableNotice && whole.length + unfinished.length > 0 &&
+      this.#engine.session.waits.isEmpty;
+  }
+
+  async #follow(
+    changes: ChangeCursor,
+    { ahead, rest, whole, unfinished, open }: Sorted,
+  ): Promise<void> {
+    const { batch, timeoutMs } = changes, kept = this.#kept;
+    const write = async (
+      ...lists: (number[] | Uint8Array)[]
+    ): Promise<void> => {
+      const joined = join(batch, lists, this.#joined);
+      if (joined.count > 0) await this.#engine.write(joined, timeoutMs);
+    };
+    requireReadable(changes, unfinished);
+    const records = serialized(batch, [unfinished], this.#unfinished);
+    if (!rest && kept.open) {
+      await write(ahead);
+      if (unfinished.length > 0) await kept.append(records, open!);
+    } else if (!rest) {
+      await (open
+        ? kept.replace(records, open, () => write(whole))
+        : write(whole));
+    } else if (kept.atHand && batch.bytes.length < 2 * mirrorBatchBytes) {
+      const start = kept.atHand;
+      await kept.replace(records, open, () => write(ahead, start, rest, whole));
+    } else {
+      await write(ahead);
+      await this.#engine.session.takeTime(
+        "writing a large transaction",
+        this.#shelf.atomically(async () => {
+          for await (const each of kept.batches(this.#joined)) {
+            await this.#engine.write(each, timeoutMs);
+          }
+          await write(rest);
+        }),
+      );
+      await kept.replace(records, open, () => write(whole));
+    }
+  }
+}
+
+/** A kept record does not pass its function again, so a mended function could not help it. */
+function requireReadable(
+  changes: ChangeCursor,
+  indexes: readonly number[],
+): void {
+  const readers = new Map<SourceTable, RowReader>();
+  for (const i of indexes) {
+    const { table, batch } = changes.moveTo(i);
+    if (!readers.has(table)) readers.set(table, new RowReader(batch, table));
+    changes.operation(readers.get(table)!);
+  }
+}
+
+/** Each list has indexes of the batch, or other records in their serialized form. */
+type Lists = readonly (readonly number[] | Uint8Array)[];
+
+/** Neighbours in the batch need no copy. */
+function join(batch: BatchView, lists: Lists, memory: ByteWriter): BatchView {
+  const [list = [], other] = lists.filter(({ length }) => length > 0);
+  const first = list[0] ?? 0;
+  return !other && Array.isArray(list) && list.every((i, n) => i === first + n)
+    ? batch.slice(first, first + list.length)
+    : new BatchView(serialized(batch, lists, memory));
+}
+
+function serialized(
+  { records: { starts, ends }, bytes }: BatchView,
+  lists: Lists,
+  memory: ByteWriter,
+): Uint8Array {
+  memory.length = 0;
+  for (const list of lists) {
+    if (list instanceof Uint8Array) memory.raw(list);
+    else {
+      for (let n = 0; n < list.length; n++) {
+        const start = starts[list[n]!]!, size = ends[list[n]!]! - start;
+        while (list[n + 1] === list[n]! + 1) n++;
+        memory.byte(0x12).varint(size).raw(
+          bytes.subarray(start, ends[list[n]!]),
+        );
+      }
+    }
+  }
+  return memory.written;
+}
