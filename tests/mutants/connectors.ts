@@ -149,7 +149,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres acknowledges rows before their commit is on disk",
   job: "connectors/postgres/server_settings",
   edits: [{
-    file: "lib/connector/builtin/postgres/sink/writer.ts",
+    file: "lib/connector/builtin/postgres/sink/transaction.ts",
     from: "set_config('synchronous_commit', 'on', true)",
     to: "'off'",
   }],

@@ -41,8 +41,8 @@ export class OpenTargets {
   async use<T>(
     name: string,
     waitMs: number,
-    work: (writer: Writer) => Promise<T>,
-  ): Promise<T> {
+    work: (writer: Writer) => T,
+  ): Promise<Awaited<T>> {
     const target = this.#target(name);
     target.calls++;
     let isBroken = true;

@@ -24,6 +24,8 @@ import {
   openTargetsMax,
   sharingTargetsMax,
   targetsTimeShare,
+  togetherRecordsMax,
+  togetherTargetsMax,
 } from "./limits.ts";
 import { OpenTargets } from "./open_targets.ts";
 import {
@@ -50,7 +52,21 @@ export interface Targets<Options> {
 
 export interface TargetDriver<Options>
   extends Pick<SinkDriver<Options>, "check" | "open"> {
+  /**
+   * Writes as many of the first parts as it can at once, and resolves with the failures of each. Undefined
+   * if it has tried in vain, and has written nothing.
+   */
+  together?(
+    parts: readonly Part[],
+    call: WriteCall,
+  ): Promise<(readonly Failure[])[] | undefined>;
   close?(): Promise<void>;
+}
+
+/** The records of a batch for one target. */
+interface Part {
+  readonly writer: Writer;
+  batch(): BatchView;
 }
 
 export function withTargets<Options>(
@@ -112,7 +128,7 @@ export function withTargets<Options>(
         );
       }
       return {
-        write: targetWrite(nameOf, writers),
+        write: targetWrite(nameOf, writers, shared.together),
         finish: (waitMs) => writers.finish(waitMs),
         close: async () =>
           void await Promise.all([writers.close(), shared.close?.()]),
@@ -127,6 +143,7 @@ class TargetRefusal extends ConveyorError {}
 export function targetWrite(
   nameOf: NameOf,
   writers: OpenTargets,
+  together?: TargetDriver<unknown>["together"],
 ): Writer["write"] {
   return async (batch, call) => {
     const failures: Failure[] = [];
@@ -139,31 +156,55 @@ export function targetWrite(
         failures.push(failureAt(i, encodingFault(error)));
       }
     }
-    let hasWritten = false, hasStopped = false;
-    for (const name of writers.openFirst(groups.keys())) {
-      const indexes = groups.get(name)!;
-      const whole = (error?: Error): readonly Failure[] => [
-        { from: 0, to: indexes.length, ...error && { error } },
-      ];
-      hasStopped ||= hasWritten &&
-        timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
-      const own: readonly Failure[] = hasStopped ? whole() : await writers
-        .use(
-          name,
-          timeLeftMs(call) * targetsTimeShare,
-          (writer) => writeSome(writer, batch, indexes, call),
-        )
-        .catch((error) => {
+    const names = writers.openFirst(groups.keys());
+    const isLate = () => timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
+    const use = <T>(name: string, work: (writer: Writer) => T) =>
+      writers.use(name, timeLeftMs(call) * targetsTimeShare, work);
+    let sharedMax = together && names.length > 1 ? togetherTargetsMax : 0;
+
+    /** Writes the target at `at`, and perhaps some that follow it. Resolves with the failures of each. */
+    const writeFrom = async (at: number): Promise<(readonly Failure[])[]> => {
+      const parts: Part[] = [];
+      for (const name of names.slice(at, at + sharedMax)) {
+        const indexes = groups.get(name)!;
+        if (indexes.length > togetherRecordsMax || isLate()) break;
+        // A later target that does not open has its own turn.
+        const writer = await use(name, (it) => it)
+          .catch((error) =>
+            parts.length > 0 ? undefined : Promise.reject(error)
+          );
+        if (!writer) break;
+        parts.push({ writer, batch: () => copyOf(batch, indexes) });
+      }
+      const written = parts.length > 1
+        ? await together!(parts, restOf(call))
+        : [];
+      if (written?.length) return written;
+      if (!written) sharedMax = 0;
+      const name = names[at]!, own = copyOf(batch, groups.get(name)!);
+      return [await use(name, (writer) => writer.write(own, restOf(call)))];
+    };
+
+    for (let at = 0, hasStopped = false; at < names.length;) {
+      const whole = (error?: Error): Failure[][] => [[
+        { from: 0, to: groups.get(names[at]!)!.length, ...error && { error } },
+      ]];
+      hasStopped ||= at > 0 && isLate();
+      const written = hasStopped
+        ? whole()
+        : await writeFrom(at).catch((error) => {
           if (error instanceof TargetRefusal) return whole(error);
           // The stage gets the error when the target is the first of a write.
-          if (!hasWritten) throw error;
+          if (at === 0) throw error;
           hasStopped = true;
           return whole();
         });
-      hasWritten = true;
-      for (const { from, to, error } of own) {
-        for (let n = from; n < to; n++) {
-          failures.push(failureAt(indexes[n]!, error));
+      for (const own of written) {
+        const indexes = groups.get(names[at++]!)!;
+        for (const { from, to, error } of own) {
+          for (let n = from; n < to; n++) {
+            failures.push(failureAt(indexes[n]!, error));
+          }
         }
       }
     }
@@ -175,24 +216,17 @@ function timeLeftMs({ deadlineMs }: WriteCall): number {
   return Math.max(1, Math.ceil(deadlineMs - systemClock.monotonicMs()));
 }
 
-function writeSome(
-  writer: Writer,
-  batch: BatchView,
-  indexes: readonly number[],
-  call: WriteCall,
-): Promise<readonly Failure[]> {
+function restOf(call: WriteCall): WriteCall {
   // The retry of a call that has timed out may have been written already.
   call.signal.throwIfAborted();
-  return writer.write(
-    indexes.length === batch.count ? batch : copyOf(batch, indexes),
-    { ...call, timeoutMs: timeLeftMs(call) },
-  );
+  return { ...call, timeoutMs: timeLeftMs(call) };
 }
 
 /** The tag of a record in a RecordBatch. */
 const recordTag = 0x12;
 
 function copyOf(batch: BatchView, indexes: readonly number[]): BatchView {
+  if (indexes.length === batch.count) return batch;
   const { starts, ends } = batch.records, out = new ByteWriter();
   for (const i of indexes) {
     const record = out.open(recordTag);

@@ -1,54 +1,125 @@
 /** Lets all tables of a stage share its connections, so it has no more of them than a stage with one table. */
 import type { Code } from "../../base/errors.ts";
 import type { Connections } from "../connection/pool.ts";
-import { type Session, sessionWrite } from "../connection/session_writer.ts";
+import {
+  type Session,
+  type SessionCall,
+  sessionWrite,
+} from "../connection/session_writer.ts";
 import type { StageContext, Writer } from "../contract.ts";
 import type { TargetDriver } from "../names/target_writer.ts";
+import { failureAt } from "../sink/write_encoded.ts";
 import { FieldWarnings } from "./field_warnings.ts";
+import type { Rows } from "./rows.ts";
+import type { StoredColumn } from "./table.ts";
+import type { TableKeeper } from "./table_keeper.ts";
 
-export interface Tables<Options, Connection> {
+export interface Tables<Options, Connection, C extends StoredColumn> {
   readonly connections: Connections<Connection>;
   /** As for `sessionWriter`. */
   readonly lateCode?: Code;
   readonly checkMs: number;
-  /** As `check` of a driver. */
-  check(connection: Connection, options: Options): Promise<readonly string[]>;
+  /** As `check` of a driver. If the session's keeper reads the table, its first batch need not. */
+  check(
+    connection: Connection,
+    options: Options,
+    session: TableWrites<C>,
+  ): Promise<readonly string[]>;
   session(
     connection: Connection,
     options: Options,
     warnings: FieldWarnings,
-  ): TableWrites;
+  ): TableWrites<C>;
+  /** Writes the rows of several tables in one transaction. False if the server refuses that, or a table has changed. */
+  commitAll?(
+    connection: Connection,
+    all: readonly Rows<C>[],
+    call: CommitCall,
+  ): Promise<boolean>;
 }
 
-type TableWrites = Pick<Session, "write">;
+export type SharedDriver<Options> =
+  & TargetDriver<Options>
+  & Required<Omit<TargetDriver<Options>, "together">>;
 
-export function sharedConnections<Options, Connection extends object>(
-  { connections, lateCode, checkMs, check, session }: Tables<
+export type CommitCall = Pick<SessionCall, "timeoutMs" | "checkLease">;
+
+interface TableWrites<C extends StoredColumn> extends Pick<Session, "write"> {
+  readonly keeper: TableKeeper<C>;
+}
+
+export function sharedConnections<
+  Options extends object,
+  Connection extends object,
+  C extends StoredColumn,
+>(
+  { connections, lateCode, checkMs, check, session, commitAll }: Tables<
     Options,
-    Connection
+    Connection,
+    C
   >,
-): Required<TargetDriver<Options>> {
+): SharedDriver<Options> {
+  interface Table {
+    readonly warnings: FieldWarnings;
+    sessionOn(connection: Connection): TableWrites<C>;
+  }
+  /** By the options of a table, and by its writer. */
+  const tables = new WeakMap<Options | Writer, Table>();
+  const tableOf = (options: Options, stage: StageContext): Table => {
+    const warnings = new FieldWarnings(stage);
+    const sessions = new WeakMap<Connection, TableWrites<C>>();
+    return tables.getOrInsert(options, {
+      warnings,
+      sessionOn: (each) =>
+        sessions.getOrInsertComputed(
+          each,
+          () => session(each, options, warnings),
+        ),
+    });
+  };
+  const together: TargetDriver<Options>["together"] = (
+    parts,
+    { timeoutMs, signal, checkLease },
+  ) =>
+    connections.use(async (connection, loan) => {
+      const all: Rows<C>[] = [];
+      for (const { writer, batch } of parts) {
+        const { keeper } = tables.get(writer)!.sessionOn(connection);
+        const rows = await keeper.rowsAsBefore(batch());
+        if (!rows) break;
+        all.push(rows);
+      }
+      if (all.length < 2) return [];
+      if (
+        !await commitAll!(connection, all, { ...loan, checkLease })
+      ) return undefined;
+      return all.map((rows, n) => {
+        tables.get(parts[n]!.writer)!.warnings.add(rows);
+        return Array.from(rows.refusals, ([i, why]) => failureAt(i, why));
+      });
+    }, { timeoutMs, signal, lateCode });
   return {
-    check: (options) =>
-      connections.use((each) => check(each, options), { timeoutMs: checkMs }),
+    check: (options, stage) =>
+      connections.use(
+        (each) => check(each, options, tableOf(options, stage).sessionOn(each)),
+        { timeoutMs: checkMs },
+      ),
     open(options, stage) {
-      const warnings = new FieldWarnings(stage);
-      const sessions = new WeakMap<Connection, TableWrites>();
-      const sessionOn = (connection: Connection): TableWrites => {
-        const own = sessions.get(connection) ??
-          session(connection, options, warnings);
-        sessions.set(connection, own);
-        return own;
+      const table = tableOf(options, stage);
+      const writer = {
+        write: sessionWrite(connections, table.sessionOn, lateCode),
       };
-      return { write: sessionWrite(connections, sessionOn, lateCode) };
+      tables.set(writer, table);
+      return writer;
     },
+    ...commitAll && { together },
     close: () => connections.close(),
   };
 }
 
 /** The writer of a stage with one table. It owns the connections. */
 export async function openOneTable<Options>(
-  tables: Required<TargetDriver<Options>>,
+  tables: SharedDriver<Options>,
   options: Options,
   stage: StageContext,
 ): Promise<Writer> {

@@ -54,7 +54,7 @@ export class TableKeeper<C extends StoredColumn> {
   readonly #store: TableStore<C>;
   readonly #stage: StageContext;
   readonly #binaries: BinaryValues;
-  /** The table as the last batch found it, and the announced type of the payloads at that time. */
+  /** The table as the check or the last batch found it, and the announced type of the payloads at that time. */
   #table: Table<C> | undefined;
   #atSource = unknownType;
   /** The columns without values whose type cannot be changed. They stay text. */
@@ -84,12 +84,13 @@ export class TableKeeper<C extends StoredColumn> {
     const options = this.#options, catalog = await this.#read();
     const added = this.#lacking(catalog);
     if (!catalog) return void primaryKeyOf(options);
+    if (added.size === 0) this.#table = this.#tableOf(catalog);
     const columns = options.columns &&
       new Map([...options.columns].filter(([name]) => !added.has(name)));
     return tableOf(catalog, { ...options, columns });
   }
 
-  /** The rows for the table of the last batch. Undefined if there is none, or if it must change. */
+  /** The rows for the table as it was last seen. Undefined if there is none, or if it must change. */
   async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
     const rows = this.#table && new Rows(batch, this.#table);
     if (!rows || this.#newNames(rows, batch).size > 0 || this.#widening(rows)) {

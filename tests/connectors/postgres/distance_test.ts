@@ -5,9 +5,25 @@ import {
   type Answer,
   RowConnection,
 } from "../../../lib/connector/builtin/postgres/copy/row_connection.ts";
+import {
+  connect,
+  disconnect,
+} from "../../../lib/connector/builtin/postgres/database.ts";
+import {
+  postgresSink,
+  postgresSource,
+} from "../../../lib/connector/builtin/postgres/definition.ts";
+import { postgresSinkCopyRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
+import { postgresDialect } from "../../../lib/connector/builtin/postgres/query/session.ts";
+import { copyIn } from "../../../lib/connector/builtin/postgres/wire/copy_in.ts";
+import { RowBuffer } from "../../../lib/connector/sql/query/row_buffer.ts";
+import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { trialOf } from "../sql/created_tables.ts";
+import { distanceSteps, statementTrips } from "../sql/distance_steps.ts";
 
 /** The first value of each row. */
 function textsOf({ view, starts }: Answer): string[] {
@@ -18,39 +34,130 @@ function textsOf({ view, starts }: Answer): string[] {
   );
 }
 
-testOrSkip(postgresMissing, "a distant PostgreSQL", async (t) => {
-  await using server = await PostgresServer.start({ roundTripMs: 2 });
-  const { link, url } = server;
-
-  await t.step("queries for rows share a round trip", async () => {
-    await using owner = new AsyncDisposableStack();
-    const connection = owner.adopt(
-      new RowConnection({ url, tls: undefined }, {}),
-      (it) => it.close(),
-    );
-    const rows = (text: string, count: number) =>
-      connection.query(`select $1::text from generate_series(1, ${count})`, [
-        text,
-      ]);
-    (await rows("released", 9_000)).release();
-    const counts = [1, 9_000, 0, 2, 20_000, 3];
-    const trips = await link.tripsOf(async () => {
-      const failed = assertRejects(() => connection.query("select 1 / 0"));
-      const answers = await Promise.all(counts.map((n) => rows(`of ${n}`, n)));
-      await failed;
-      assertEquals(
-        answers.map(textsOf),
-        counts.map((n) => Array(n).fill(`of ${n}`)),
-      );
+testOrSkip(
+  postgresMissing ?? pgbouncerMissing,
+  "a distant PostgreSQL behind PgBouncer",
+  async (t) => {
+    await using server = await PostgresServer.start({
+      roundTripMs: 2,
+      pgbouncer: { poolSize: 2 },
     });
-    assertTrips(trips.filter((trip) => trip.includes("select")), 1);
+    const { link, sql } = server, url = `${server.url}?sslmode=disable`;
+    const trial = await trialOf(
+      postgresSink,
+      { url },
+      (text) => sql.unsafe(text).values(),
+    );
 
-    const large = "x".repeat(2 ** 20);
-    const [cut] = await Promise.all([
-      rows(large, 20),
-      assertRejects(() => rows("behind", 1), Error, "closed"),
-    ]);
-    assert(cut.isCut && connection.isClosed);
-    assert(textsOf(cut).join("") === large.repeat(5));
-  });
-});
+    await distanceSteps(t, trial, link);
+
+    await t.step(
+      "a large batch has its statements in two round trips",
+      async () => {
+        await sql`create table large (n int primary key, command text default left(current_query(), 4))`;
+        await using sink = await trial.open("large", { create: false });
+        const batch = Array.from(
+          { length: postgresSinkCopyRowsMin },
+          (_, n) => `{"n":${n}}`,
+        );
+        const trips = await statementTrips(link, () => sink.write(batch));
+        assertTrips(trips.filter((trip) => /^[PQ] .*[a-z]{4}/.test(trip)), 2);
+        assertEquals(
+          await trial.rows("select command, count(*) from large group by 1"),
+          [`copy|${batch.length}`],
+        );
+      },
+    );
+
+    await t.step(
+      "COPY sends its data before the server has answered",
+      async () => {
+        await using owner = new AsyncDisposableStack();
+        const client = owner.adopt(
+          connect({ url, tls: undefined }),
+          disconnect,
+        );
+        await sql`create table early (n int)`;
+        using locker = await sql.reserve();
+        await locker.unsafe("begin; lock table early");
+        async function* pieces() {
+          yield* ["1\n", "2\n"].map((line) => Buffer.from(line));
+          await locker`commit`;
+        }
+        await client.begin((each) =>
+          copyIn(each, "copy early from stdin", pieces())
+        );
+        await assertRejects(
+          () =>
+            client.begin((each) =>
+              copyIn(each, "copy missing from stdin", [Buffer.from("3\n")])
+            ),
+          Error,
+          "does not exist",
+        );
+        assertEquals(`${await client`select n from early`.values()}`, "1,2");
+      },
+    );
+
+    await t.step(
+      "a query is described in two round trips, and read in one",
+      async () => {
+        const query = "select generate_series(1, 50000) as n";
+        const options = optionsOf(postgresSource, { url, query }) as Parameters<
+          typeof postgresDialect
+        >[0];
+        await using owner = new AsyncDisposableStack();
+        const session = owner.adopt(
+          postgresDialect(options, stageOf().log).open(),
+          (it) => it.close(),
+        );
+        const rows = new RowBuffer(new Uint8Array(0), false);
+        const trips = await statementTrips(link, async () => {
+          await session.describe();
+          await session.select("");
+          while (await session.fetch(rows));
+        });
+        assertTrips(trips, 3);
+        assertEquals(rows.batch.count, 50_000);
+        rows.batch.release();
+      },
+    );
+
+    await t.step("queries for rows share a round trip", async () => {
+      await using owner = new AsyncDisposableStack();
+      const connection = owner.adopt(
+        new RowConnection({
+          url: `${server.unpooledUrl}?sslmode=disable`,
+          tls: undefined,
+        }, {}),
+        (it) => it.close(),
+      );
+      const rows = (text: string, count: number) =>
+        connection.query(`select $1::text from generate_series(1, ${count})`, [
+          text,
+        ]);
+      (await rows("released", 9_000)).release();
+      const counts = [1, 9_000, 0, 2, 20_000, 3];
+      const trips = await statementTrips(link, async () => {
+        const failed = assertRejects(() => connection.query("select 1 / 0"));
+        const answers = await Promise.all(
+          counts.map((n) => rows(`of ${n}`, n)),
+        );
+        await failed;
+        assertEquals(
+          answers.map(textsOf),
+          counts.map((n) => Array(n).fill(`of ${n}`)),
+        );
+      });
+      assertTrips(trips, 1);
+
+      const large = "x".repeat(2 ** 20);
+      const [cut] = await Promise.all([
+        rows(large, 20),
+        assertRejects(() => rows("behind", 1), Error, "closed"),
+      ]);
+      assert(cut.isCut && connection.isClosed);
+      assert(textsOf(cut).join("") === large.repeat(5));
+    });
+  },
+);

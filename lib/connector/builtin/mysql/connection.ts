@@ -39,6 +39,7 @@ export class Connection {
   /** Such as `8.4.2` or `10.11.6-MariaDB`. It is known after `ready`. */
   version = "";
   serverId = 0;
+  packetBytes = 0;
   readonly #options: ServerOptions;
   readonly #settings: Settings;
   readonly #closed = new AbortController();
@@ -153,11 +154,12 @@ export class Connection {
     await this.call((done) => client.connect(done));
     if (client.stream !== plain) this.socket.secured(client.stream);
     await this.#setUp();
-    const [row] = await this.lists<[string, string]>(
-      "select version(), @@server_id",
+    const [row] = await this.lists<[string, string, string]>(
+      "select version(), @@server_id, @@max_allowed_packet",
     );
     this.version = row![0];
     this.serverId = Number(row![1]);
+    this.packetBytes = Number(row![2]);
   }
 
   async #setUp(): Promise<void> {
@@ -172,8 +174,9 @@ export async function withConnection<T>(
   options: ServerOptions,
   work: (connection: Connection) => Promise<T>,
   settings?: Settings,
+  takesScripts?: boolean,
 ): Promise<T> {
-  const connection = new Connection(options, settings);
+  const connection = new Connection(options, settings, takesScripts);
   try {
     await connection.ready();
     const server = serverOf(options);

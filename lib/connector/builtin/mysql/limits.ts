@@ -48,8 +48,9 @@ export const mysqlWriteCounters = 2 ** 20;
 /** Records and bytes of a batch for the sink. More go into the next batch. */
 export const mysqlBatchRecords = 10_000;
 export const mysqlBatchBytes = 4 * 1024 * 1024;
-/** Characters of a statement or a script. Further rows go into the next one. */
-export const mysqlScriptChars = 256 * 1024;
+/** Characters of a statement, and of a script if `max_allowed_packet` allows it. Further rows go into the next one. */
+export const mysqlStatementChars = 256 * 1024;
+export const mysqlScriptChars = 8 * mysqlStatementChars;
 /** Characters that all text columns of a new key share. A longer value becomes a dead letter. */
 export const mysqlKeyChars = 768;
 /** Time for which the sink waits for the lock of a table or a row. Then it tries again later. */

@@ -1,24 +1,24 @@
 /** The driver of the sink, for one table or for each table that the records name. */
 import { Code } from "../../../base/errors.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
-import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
+import { withTargets } from "../../names/target_writer.ts";
 import { withReplace } from "../../sql/replace/draft_writer.ts";
 import {
   openOneTable,
   sharedConnections,
+  type SharedDriver,
 } from "../../sql/shared_connections.ts";
 import { keyWarnings } from "../../sql/table.ts";
-import { TableKeeper } from "../../sql/table_keeper.ts";
+import type { TableKeeper } from "../../sql/table_keeper.ts";
 import { type Connection, quoted, withConnection } from "./connection.ts";
 import type { SinkOptions } from "./definition.ts";
 import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
-import { CreatedTable } from "./sink/created_table.ts";
 import { drafts } from "./sink/drafts.ts";
 import { stringOf } from "./sink/literals.ts";
-import { TableSession } from "./sink/session.ts";
+import { commitAll, TableSession } from "./sink/session.ts";
 import { conflictClause } from "./sink/statements.ts";
-import { nameOf } from "./sink/table.ts";
+import { type MySqlColumn, nameOf } from "./sink/table.ts";
 import { tableNaming } from "./sink/table_names.ts";
 
 const oneTable: SinkDriver<SinkOptions> = {
@@ -48,14 +48,15 @@ export const driver: SinkDriver<SinkOptions> = withTargets(
 function share(
   options: SinkOptions,
   stage: StageContext,
-): Required<TargetDriver<SinkOptions>> {
+): SharedDriver<SinkOptions> {
   return sharedConnections({
     connections: joinDatabase(options),
     lateCode: Code.DeadlineExceeded,
     checkMs: mysqlSetupTimeoutMs,
-    check: (connection, own) => checkTable(connection, own, stage),
+    check: (connection, own, { keeper }) => checkTable(connection, own, keeper),
     session: (connection, own, warnings) =>
       new TableSession(connection, own, stage, warnings),
+    commitAll,
   });
 }
 
@@ -63,13 +64,9 @@ function share(
 async function checkTable(
   connection: Connection,
   options: SinkOptions,
-  stage: StageContext,
+  keeper: TableKeeper<MySqlColumn>,
 ): Promise<readonly string[]> {
-  const table = await new TableKeeper(
-    options,
-    new CreatedTable(connection, options),
-    stage,
-  ).check();
+  const table = await keeper.check();
   const name = nameOf(options);
   if (!table) {
     await connection.query(

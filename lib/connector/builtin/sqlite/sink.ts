@@ -76,7 +76,7 @@ function keeperOf(
 
 export class TableSession implements Session {
   readonly #database: Database;
-  readonly #keeper: TableKeeper<SqliteColumn>;
+  readonly keeper: TableKeeper<SqliteColumn>;
   readonly #warnings: FieldWarnings;
 
   constructor(
@@ -86,16 +86,16 @@ export class TableSession implements Session {
     warnings: FieldWarnings,
   ) {
     this.#database = database;
-    this.#keeper = keeperOf(this.#database, options, stage);
+    this.keeper = keeperOf(this.#database, options, stage);
     this.#warnings = warnings;
   }
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     const database = this.#database;
     try {
-      let rows = await this.#keeper.rowsAsBefore(batch);
+      let rows = await this.keeper.rowsAsBefore(batch);
       if (!rows || !await this.#writeAsBefore(rows, call)) {
-        rows = await this.#keeper.write(
+        rows = await this.keeper.write(
           batch,
           call,
           (rows, indexes) => this.#writeAll(rows, indexes, call),

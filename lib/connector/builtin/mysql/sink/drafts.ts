@@ -28,27 +28,7 @@ import { partsOf } from "./table_names.ts";
 
 export const drafts: Drafts<SinkOptions> = {
   check: (options) =>
-    withConnection(options, async (connection) => {
-      const trial = `create table ${
-        quoted(databaseOf(options), newDraftName(""))
-      } (n int)`;
-      await connection.query(`prepare trial from ${stringOf(trial)}`);
-      const catalog = await readCatalog(connection, options);
-      if (!catalog) return;
-      await connection.query(`delete from ${catalog.name} where false`);
-      const [other] = await connection.lists<string[]>(
-        `select table_name from information_schema.referential_constraints
-        where unique_constraint_schema = ? and referenced_table_name = ?`,
-        [databaseOf(options), partsOf(options.table).at(-1)],
-      );
-      if (!other) return;
-      throw tableMisfit(
-        options,
-        `"replace" needs a table that no foreign key refers to, and ${
-          quoted(other[0]!)
-        } does`,
-      );
-    }),
+    withConnection(options, (each) => checkDraft(each, options), {}, true),
   async open(options) {
     const draft = new MySqlDraft(options);
     await draft.open().catch(async (error) => {
@@ -58,6 +38,31 @@ export const drafts: Drafts<SinkOptions> = {
     return draft;
   },
 };
+
+async function checkDraft(
+  connection: Connection,
+  options: SinkOptions,
+): Promise<void> {
+  const trial = `create table ${
+    quoted(databaseOf(options), newDraftName(""))
+  } (n int)`;
+  await connection.query(`prepare trial from ${stringOf(trial)}`);
+  const catalog = await readCatalog(connection, options);
+  if (!catalog) return;
+  await connection.query(`delete from ${catalog.name} where false`);
+  const [other] = await connection.lists<string[]>(
+    `select table_name from information_schema.referential_constraints
+        where unique_constraint_schema = ? and referenced_table_name = ?`,
+    [databaseOf(options), partsOf(options.table).at(-1)],
+  );
+  if (!other) return;
+  throw tableMisfit(
+    options,
+    `"replace" needs a table that no foreign key refers to, and ${
+      quoted(other[0]!)
+    } does`,
+  );
+}
 
 function databaseOf({ url, table }: SinkOptions): string {
   return partsOf(table).at(-2) ?? loginPlanOf(url).database ?? "";

@@ -7,6 +7,7 @@ import type { StageContext } from "../../../contract.ts";
 import type { FieldWarnings } from "../../../sql/field_warnings.ts";
 import { inHalves } from "../../../sql/halves.ts";
 import type { Rows } from "../../../sql/rows.ts";
+import type { CommitCall } from "../../../sql/shared_connections.ts";
 import { TableChanged, TableKeeper } from "../../../sql/table_keeper.ts";
 import type { Connection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -18,7 +19,7 @@ import {
 } from "../limits.ts";
 import { CreatedTable } from "./created_table.ts";
 import { statementsOf } from "./statements.ts";
-import { type MySqlColumn, versionOf } from "./table.ts";
+import { type MySqlColumn, versionIn, versionOf } from "./table.ts";
 
 /** Values, constraints, and the SIGNAL of a trigger. */
 const rowStates = /^(21|22|23|45)/;
@@ -26,8 +27,7 @@ const rowNumbers = [1118, 1265, 1364, 1366, 1526, 3819];
 const missingGrants = [1044, 1142, 1143];
 
 export class TableSession {
-  readonly #keeper: TableKeeper<MySqlColumn>;
-  #packetBytes = 0;
+  readonly keeper: TableKeeper<MySqlColumn>;
   /** The time at which the search for refused rows leaves the rest of the batch to the next call. */
   #searchEndMs = 0;
 
@@ -37,7 +37,7 @@ export class TableSession {
     stage: StageContext,
     readonly warnings: FieldWarnings,
   ) {
-    this.#keeper = new TableKeeper(
+    this.keeper = new TableKeeper(
       options,
       new CreatedTable(connection, options),
       stage,
@@ -46,12 +46,9 @@ export class TableSession {
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     this.#searchEndMs = systemClock.monotonicMs() + call.timeoutMs / 2;
-    this.#packetBytes ||= Number(
-      await this.connection.lists("select @@max_allowed_packet"),
-    );
-    let rows = await this.#keeper.rowsAsBefore(batch);
+    let rows = await this.keeper.rowsAsBefore(batch);
     if (!rows || !await this.#writeAsBefore(rows, call)) {
-      rows = await this.#keeper.write(
+      rows = await this.keeper.write(
         batch,
         call,
         (rows, indexes) => this.#writeInHalves(rows, indexes, call),
@@ -122,41 +119,13 @@ export class TableSession {
     }
   }
 
-  /** COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. */
   async #commit(
     rows: Rows<MySqlColumn>,
     indexes: readonly number[],
-    { timeoutMs, checkLease, written }: SessionCall,
+    call: SessionCall,
   ): Promise<void> {
-    const { connection } = this;
-    const idleMs = Math.min(
-      timeoutMs,
-      checkLease ? mysqlSharedIdleMs : Infinity,
-    );
-    // The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection.
-    let script = `set wait_timeout = ${
-      Math.ceil(idleMs / 1_000)
-    }, innodb_lock_wait_timeout = ${mysqlLockTimeoutMs / 1_000}; begin`;
-    try {
-      for (const statement of statementsOf(rows, indexes, this.#packetBytes)) {
-        if (script.length + statement.length > mysqlScriptChars) {
-          await connection.query(script);
-          script = statement;
-        } else script += `;${statement}`;
-      }
-      await connection.query(script);
-      // The transaction has the table's lock, so no change can follow the version.
-      await this.#requireVersion(rows, indexes);
-      await checkLease?.();
-    } catch (error) {
-      // If the connection is closed, the first error has the reason.
-      await connection.query("rollback; set wait_timeout = default").catch(
-        () => {},
-      );
-      throw error;
-    }
-    await connection.query("commit; set wait_timeout = default");
-    written(indexes.filter((i) => !rows.refusals.has(i)));
+    await commit(this.connection, [[rows, indexes]], call);
+    call.written(indexes.filter((i) => !rows.refusals.has(i)));
   }
 
   async #requireVersion(
@@ -167,4 +136,70 @@ export class TableSession {
       throw new TableChanged(indexes[0]);
     }
   }
+}
+
+export function commitAll(
+  connection: Connection,
+  all: readonly Rows<MySqlColumn>[],
+  call: CommitCall,
+): Promise<boolean> {
+  return commit(connection, all.map((rows) => [rows, rows.accepted]), call)
+    .then(
+      () => true,
+      (error) =>
+        error instanceof TableChanged || isServerError(error)
+          ? false
+          : Promise.reject(error),
+    );
+}
+
+/** COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. */
+async function commit(
+  connection: Connection,
+  parts: readonly (readonly [Rows<MySqlColumn>, indexes: readonly number[]])[],
+  { timeoutMs, checkLease }: CommitCall,
+): Promise<void> {
+  const idleMs = Math.min(timeoutMs, checkLease ? mysqlSharedIdleMs : Infinity);
+  const { packetBytes } = connection;
+  // A character has up to three bytes.
+  const charsMax = Math.min(mysqlScriptChars, packetBytes / 4);
+  // The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection.
+  let script = `set wait_timeout = ${
+    Math.ceil(idleMs / 1_000)
+  }, innodb_lock_wait_timeout = ${mysqlLockTimeoutMs / 1_000}; begin`;
+  const add = async (statement: string): Promise<void> => {
+    if (script.length + statement.length > charsMax) {
+      await connection.query(script);
+      script = statement;
+    } else script += `;${statement}`;
+  };
+  try {
+    for (const [rows, indexes] of parts) {
+      for (const each of statementsOf(rows, indexes, packetBytes)) {
+        await add(each);
+      }
+    }
+    // The transaction has the locks of the tables, so no change can follow their versions. DO makes the answer a list.
+    await add(
+      `do 0;${
+        parts.map(([{ table }]) => `show create table ${table.name}`).join(";")
+      }`,
+    );
+    const shown = (await connection.query<object[]>(script)).slice(
+      -parts.length,
+    );
+    for (const [n, [{ table }, indexes]] of parts.entries()) {
+      if (versionIn(shown[n]!) !== table.version) {
+        throw new TableChanged(indexes[0]);
+      }
+    }
+    await checkLease?.();
+  } catch (error) {
+    // If the connection is closed, the first error has the reason.
+    await connection.query("rollback; set wait_timeout = default").catch(
+      () => {},
+    );
+    throw error;
+  }
+  await connection.query("commit; set wait_timeout = default");
 }

@@ -5,7 +5,7 @@ import { keptColumns } from "../../../sql/clauses.ts";
 import type { Rows } from "../../../sql/rows.ts";
 import type { Column, Table } from "../../../sql/table.ts";
 import { quoted } from "../connection.ts";
-import { mysqlScriptChars } from "../limits.ts";
+import { mysqlStatementChars } from "../limits.ts";
 import type { MySqlColumn } from "./table.ts";
 
 /** A record with a value that its column cannot take goes into the refusals of `rows`. */
@@ -46,7 +46,7 @@ export function* statementsOf(
         } ${tail}`;
       } else {
         const tuple = `(${values})`;
-        if (tuples && tuples.length + tuple.length > mysqlScriptChars) {
+        if (tuples && tuples.length + tuple.length > mysqlStatementChars) {
           yield `${head} values ${tuples} ${tail}`;
           tuples = "";
         }

@@ -44,27 +44,33 @@ export async function versionOf(
   connection: Connection,
   name: string,
 ): Promise<string> {
-  const [row] = await connection.lists<string[]>(`show create table ${name}`);
-  return row![1]!.replace(/ AUTO_INCREMENT=\d+/, "");
+  return versionIn(await connection.query(`show create table ${name}`));
 }
 
-/** Undefined if the table does not exist. */
+/** Takes the rows of SHOW CREATE TABLE. */
+export function versionIn([row]: readonly object[]): string {
+  return Object.values(row!)[1].replace(/ AUTO_INCREMENT=\d+/, "");
+}
+
+/** Undefined if the table does not exist. The connection must take scripts. */
 export async function readCatalog(
   connection: Connection,
   options: SinkOptions,
 ): Promise<Catalog<MySqlColumn> | undefined> {
   const name = nameOf(options);
-  const version = await versionOf(connection, name)
-    .catch((error) => error.errno === noSuchTable ? "" : Promise.reject(error));
-  if (version === "") return undefined;
+  const [created, shown = [], parts = []] = await connection.query(
+    `show create table ${name}; show full columns from ${name}; show index from ${name}`,
+  ).catch((error) =>
+    error.errno === noSuchTable ? [] : Promise.reject(error)
+  ) as [object[]?, Shown[]?, KeyPart[]?];
+  if (!created) return undefined;
+  const version = versionIn(created);
   if (!/^\) ENGINE=(InnoDB|RocksDB)/im.test(version)) {
     throw tableMisfit(
       options,
       "it must be a table with transactions. Use ENGINE=InnoDB",
     );
   }
-  const shown = await connection.query<Shown>(`show full columns from ${name}`);
-  const parts = await connection.query<KeyPart>(`show index from ${name}`);
   const keys = Map.groupBy(
     parts.filter((part) => +part.Non_unique === 0),
     (part) => part.Key_name,

@@ -1,6 +1,6 @@
 /** Copies what the mirror cannot follow, once the writes have stopped: tables without a key, and large objects. */
 import { identifier } from "../../../sql/clauses.ts";
-import { copyIn } from "../sink/copied_rows.ts";
+import { copyIn } from "../wire/copy_in.ts";
 import type { Sql } from "../database.ts";
 import { cutoverPieceBytes } from "../limits.ts";
 import type { SourceRelation } from "./source_side.ts";

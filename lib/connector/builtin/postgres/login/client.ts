@@ -1,4 +1,5 @@
 /** Makes the library's client, and chooses its server among the hosts of the URL as libpq does. */
+import type { Duplex } from "node:stream";
 import postgres from "postgres";
 import { abortable } from "../../../../base/abortable.ts";
 import { ConveyorError } from "../../../../base/errors.ts";
@@ -15,6 +16,8 @@ type Extras = Pick<
 >;
 
 const endings = new WeakMap<postgres.Sql, AbortController>();
+/** The socket of each client, by the options that all its queries know. */
+const sockets = new WeakMap<object, Duplex>();
 
 /** A client with one connection, which it opens at the first query. */
 export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
@@ -24,7 +27,7 @@ export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
   let { plan } = login, wantsScram = false;
   const pass = (): string =>
     wantsScram ? saslprep(plan.known.password!) : plan.known.password!;
-  const sql = postgres({
+  const sql: postgres.Sql = postgres({
     // The library needs these for its messages, and to find the line of a password file.
     host: path ? "localhost" : name.includes(":") ? `[${name}]` : name,
     port,
@@ -38,6 +41,7 @@ export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
       plan = await planToUse(login, ending.signal);
       const greeting = await dial({ ...login, plan }, ending.signal);
       wantsScram = greeting.wantsScram;
+      sockets.set(sql.options, greeting.socket);
       return greeting.socket;
     },
     max: 1,
@@ -56,6 +60,11 @@ export function clientOf(login: Login, extras: Extras = {}): postgres.Sql {
   if (known.passfile) Object.assign(sql.options, { passfile: known.passfile });
   endings.set(sql, ending);
   return sql;
+}
+
+/** The socket through which an open client sends this query. */
+export function socketOf(query: object): Duplex {
+  return sockets.get(Reflect.get(query, "handler").options)!;
 }
 
 /** Closes the connection without waiting for queries. */

@@ -12,7 +12,7 @@ import {
   textParameter,
   textsParameter,
 } from "../database.ts";
-import { copyIn } from "../sink/copied_rows.ts";
+import { copyIn } from "../wire/copy_in.ts";
 import {
   postgresLockTimeoutMs,
   postgresStatementTimeoutMs,

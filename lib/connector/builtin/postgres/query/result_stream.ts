@@ -45,9 +45,12 @@ export class ResultStream {
     return this.#ending.signal;
   }
 
-  async send(statement: string): Promise<void> {
+  /** The results come in order. Several statements must be in a transaction, because of poolers. */
+  async send(...statements: readonly string[]): Promise<void> {
     if (!this.#isOpen) await abortable(this.#open(), this.ended);
-    this.#socket.write(requestOf(statement, [], "described"));
+    this.#socket.write(
+      Buffer.concat(statements.map((it) => requestOf(it, [], "described"))),
+    );
   }
 
   /** Passes on the rows that have arrived, or waits for some. Returns false at the end of the result. */

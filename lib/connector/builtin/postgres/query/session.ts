@@ -96,6 +96,7 @@ class Session implements QuerySession {
   #columns: readonly ResultColumn[] = [];
   /** The server's process, as soon as it is known. */
   #pid = "0";
+  #types: readonly DataType[] = [];
   #rows: ResultRows | undefined;
 
   constructor(options: Options, onNull: (column: string) => void) {
@@ -136,15 +137,27 @@ class Session implements QuerySession {
   };
 
   async describe(): Promise<Described> {
-    await this.#row("begin isolation level read committed, read only");
-    const [pid, database, mayIdentify] = await this.#row(setUp);
+    await this.#send(
+      "begin isolation level read committed, read only",
+      setUp,
+      `select * ${this.#from} limit 0`,
+    );
+    await this.#next();
+    const [pid, database, mayIdentify] = await this.#next();
     this.#pid = pid!;
-    const [system] = mayIdentify === "true"
-      ? await this.#row("select system_identifier from pg_control_system()")
-      : [];
-    await this.#row(`select * ${this.#from} limit 0`);
-    this.#columns = this.#stream.columns;
-    const names = this.#columns.map(({ name }) => name);
+    await this.#next();
+    const columns = this.#columns = this.#stream.columns;
+    await this.#send(
+      typeNamesOf(columns),
+      `select ${
+        mayIdentify === "true"
+          ? "system_identifier from pg_control_system()"
+          : ""
+      }`,
+    );
+    const [types] = await this.#next(), [system] = await this.#next();
+    this.#types = JSON.parse(types!).map(typeNamed);
+    const names = columns.map(({ name }) => name);
     return { origin: `${system}/${database}`, names };
   }
 
@@ -157,16 +170,14 @@ class Session implements QuerySession {
   }
 
   async select(clauses: string): Promise<DataType> {
-    const columns = this.#columns;
-    if (!this.#rows) {
-      const [names] = await this.#row(typeNamesOf(columns));
-      const types = (JSON.parse(names!) as string[]).map(typeNamed);
-      this.#rows = new ResultRows(columns, types, this.#options, this.#onNull);
-    }
-    const values = this.#rows.selected((name) => this.column(name));
-    await this.#orFault(
-      this.#stream.send(`select ${values} ${this.#from} ${clauses}`),
+    this.#rows ??= new ResultRows(
+      this.#columns,
+      this.#types,
+      this.#options,
+      this.#onNull,
     );
+    const values = this.#rows.selected((name) => this.column(name));
+    await this.#send(`select ${values} ${this.#from} ${clauses}`);
     return this.#rows.type;
   }
 
@@ -185,10 +196,12 @@ class Session implements QuerySession {
   }
 
   async hasIndex(order: string): Promise<boolean> {
-    await this.#row("set local enable_sort = off");
-    const [plan] = await this.#row(
+    await this.#send(
+      "set local enable_sort = off",
       `explain (format json) select ${this.#from} ${order} limit 1`,
     );
+    await this.#next();
+    const [plan] = await this.#next();
     return !/"Node Type": "Sort"/.test(plan!);
   }
 
@@ -226,8 +239,16 @@ class Session implements QuerySession {
     );
   }
 
-  /** The values of the only row, if there is one. */
+  #send(...statements: readonly string[]): Promise<void> {
+    return this.#orFault(this.#stream.send(...statements));
+  }
+
   #row(statement: string): Promise<(string | undefined)[]> {
+    return this.#send(statement).then(() => this.#next());
+  }
+
+  /** The values of the only row of the next result, if it has one. */
+  #next(): Promise<(string | undefined)[]> {
     const stream = this.#stream;
     let values: (string | undefined)[] = [];
     const take = (view: DataView, at: number): void => {
@@ -240,7 +261,6 @@ class Session implements QuerySession {
       });
     };
     return this.#orFault((async () => {
-      await stream.send(statement);
       while (await stream.read(take));
       return values;
     })());

@@ -21,7 +21,7 @@ import { swapRows } from "../../../sql/replace/swap.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { printSettings } from "../sink/column_types.ts";
-import { copyIn } from "../sink/copied_rows.ts";
+import { copyIn } from "../wire/copy_in.ts";
 import {
   connect,
   disconnect,

@@ -26,9 +26,9 @@ export async function checkSink(
 export async function checkTable(
   sql: Sql,
   options: SinkOptions,
-  stage: StageContext,
+  keeper: TableKeeper<PostgresColumn>,
 ): Promise<readonly string[]> {
-  const table = await keeperOf(sql, options, stage).check();
+  const table = await keeper.check();
   if (!table) return await requireCreate(sql, options).then(() => []);
   const { obstacle, warnings } = await findingsOf(sql, table);
   return [

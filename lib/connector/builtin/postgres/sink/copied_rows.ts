@@ -1,5 +1,4 @@
 /** Writes new rows with COPY. It costs the server less than INSERT, and the server works while the rows are read. */
-import { finished } from "node:stream/promises";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter, copyRange } from "../../../../data/byte_writer.ts";
@@ -16,6 +15,7 @@ import {
   postgresSinkCopyBytesMin,
   postgresSinkCopyRowsMin,
 } from "../limits.ts";
+import { copyIn } from "../wire/copy_in.ts";
 import type { Column, Rows } from "./table.ts";
 
 const tab = 9, lineFeed = 10;
@@ -72,14 +72,14 @@ export class BatchCopy {
     );
   }
 
-  /** Throws if a later slice needs other columns. */
-  run(sql: Pick<Sql, "unsafe">): Promise<void> {
+  /** Throws if a later slice needs other columns. It ends only after `opening` has succeeded. */
+  run(sql: Pick<Sql, "unsafe">, opening: Promise<unknown>): Promise<void> {
     const { name } = this.slices[0]!.table;
     const text = `copy ${name} (${namesOf(this.#columns)}) from stdin`;
-    return copyIn(sql, text, this.#pieces());
+    return copyIn(sql, text, this.#pieces(opening));
   }
 
-  async *#pieces(): AsyncGenerator<Uint8Array> {
+  async *#pieces(opening: Promise<unknown>): AsyncGenerator<Uint8Array> {
     const batch = this.#batch, columns = this.#columns;
     const out = new ByteWriter(new Uint8Array(2 * postgresCopyPieceBytes));
     yield* piecesOf(out, this.slices[0]!, columns);
@@ -95,6 +95,7 @@ export class BatchCopy {
       this.slices.push(rows);
       yield* piecesOf(out, rows, columns);
     }
+    await opening;
   }
 }
 
@@ -113,26 +114,6 @@ function copiedColumns(
   return table.columns.filter((it) =>
     given.has(it) || !it.hasDefault && it.mayCopy && takesCopy(it)
   );
-}
-
-/** Runs a COPY FROM STDIN. A piece need only be valid until the next is taken. */
-export async function copyIn(
-  sql: Pick<Sql, "unsafe">,
-  text: string,
-  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-): Promise<void> {
-  const stream = await sql.unsafe(text).writable();
-  const ended = finished(stream);
-  try {
-    for await (const piece of pieces) {
-      const sent = new Promise((resolve) => stream.write(piece, resolve));
-      await Promise.race([sent, ended]);
-    }
-    stream.end();
-  } catch (error) {
-    stream.destroy(error as Error);
-  }
-  await ended;
 }
 
 function* piecesOf(

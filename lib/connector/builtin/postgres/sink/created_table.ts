@@ -49,7 +49,7 @@ const lockSql = [
   `set local lock_timeout = ${postgresLockTimeoutMs}`,
   `set local idle_in_transaction_session_timeout = ${postgresSetupTimeoutMs}`,
   "select pg_advisory_xact_lock(hashtext('conveyor create'))",
-].join(";");
+];
 
 export function tableStore(
   sql: Sql,
@@ -69,12 +69,10 @@ export async function requireCreate(
   sql: Sql,
   options: SinkOptions,
 ): Promise<void> {
-  const schema = (await nameOf(sql, options)).at(-2) ?? null;
   const [found] = await sql`
     select name, has_schema_privilege(name, 'create') as "mayCreate"
-    from coalesce(${
-    textParameter(sql, schema)
-  }, current_schema()::text) as name`;
+    from parse_ident(${textParameter(sql, options.table)}) as parts,
+      coalesce(parts[cardinality(parts) - 1], current_schema()::text) as name`;
   if (found!.mayCreate) return;
   throw tableMisfit(
     options,
@@ -84,21 +82,20 @@ export async function requireCreate(
   );
 }
 
-async function nameOf(sql: Sql, { table }: SinkOptions): Promise<string[]> {
-  const [found] = await sql`
-    select to_json(parse_ident(${textParameter(sql, table)})) as parts`;
-  return found!.parts;
-}
-
 async function makeChange(
   client: Sql,
   options: SinkOptions,
   wanted: TableChange,
 ): Promise<TableChange | undefined> {
-  const table = (await nameOf(client, options)).map(identifier).join(".");
   using sql = await client.reserve();
   try {
-    await sql.unsafe(lockSql).simple();
+    const answers = await sql.batch([
+      ...lockSql.map((text) => sql.unsafe(text, [], { simple: false })),
+      sql`select to_json(parse_ident(${
+        textParameter(sql, options.table)
+      })) as parts`,
+    ]);
+    const table = answers.at(-1)![0]!.parts.map(identifier).join(".");
     const catalog = await readCatalog(sql, options);
     if (!isStillDue(wanted, catalog, names)) return void await sql`rollback`;
     const widened = [];

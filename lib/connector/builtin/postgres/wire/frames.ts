@@ -1,7 +1,8 @@
 // Pure
 /** The frames of PostgreSQL's protocol, for the connections that handle its bytes without the library. */
+import { Buffer } from "node:buffer";
 import postgres from "postgres";
-import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
+import { ByteWriter } from "../../../../data/byte_writer.ts";
 import { socketReadBytes } from "../../../connection/limits.ts";
 import { postgresReadAheadBytes } from "../limits.ts";
 
@@ -95,12 +96,14 @@ export class FrameReader {
   }
 }
 
+export function headOf(type: number, bodyBytes: number): Uint8Array {
+  const head = Buffer.alloc(headBytes, type);
+  head.writeUint32BE(4 + bodyBytes, 1);
+  return head;
+}
+
 export function frameOf(type: number, body: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(headBytes + body.length);
-  bytes[0] = type;
-  viewOf(bytes).setUint32(1, bytes.length - 1);
-  bytes.set(body, headBytes);
-  return bytes;
+  return Buffer.concat([headOf(type, body.length), body]);
 }
 
 /** Each field of an error or notice is a letter, a text and a zero byte. */

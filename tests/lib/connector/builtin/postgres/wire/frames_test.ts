@@ -41,7 +41,7 @@ Deno.test("frames that were taken keep their bytes", () => {
   const taken = frames.take();
   frames.add(rowOf("last"));
   assertEquals(textsIn(frames), ["next", "last"]);
-  assertEquals(taken.written, rowOf("kept"));
+  assertEquals([...taken.written], [...rowOf("kept")]);
 });
 
 Deno.test("a large frame is read to its end in one allocation, which is not kept", () => {
