@@ -25,6 +25,8 @@ const temporaryNumbers = new Set([
 ]);
 /** Codes of the library for a login that cannot succeed. */
 const ofLogin = /^(HANDSHAKE_NO_SSL|AUTH_|MYSQL_CLEAR)|PUBLIC_KEY/;
+/** The library's message for a user who logs in with ed25519, PAM or the like. It has no code of its own. */
+const ofPlugin = /^Server requests authentication using unknown plugin (\w+).*/;
 /** The library's message for a statement after a connection's end. It has no code. */
 const ofLostConnection = /^Can't .* in closed state$/;
 
@@ -45,7 +47,7 @@ export function serverFault(
   const { code = "" } = Object(error), words = wordsOf(error);
   const isPermanent = isServerError(error)
     ? !isTemporary(error)
-    : ofLogin.test(code) ||
+    : ofLogin.test(code) || ofPlugin.test(messageOf(error)) ||
       code === "HANDSHAKE_SSL_ERROR" && /cert|issuer/i.test(words);
   return new ConveyorError(
     isPermanent ? Code.FailedPrecondition : Code.Unavailable,
@@ -62,5 +64,10 @@ export function misfit(message: string): ConveyorError {
 export function wordsOf(error: unknown): string {
   return isServerError(error)
     ? `${error.message} (error ${error.errno})`
-    : messageOf(error).replace(ofLostConnection, "the connection was lost");
+    : messageOf(error).replace(ofLostConnection, "the connection was lost")
+      .replace(
+        ofPlugin,
+        "the user logs in with the plugin $1, which is not supported. " +
+          "Put a user into \"url\" that was made by CREATE USER … IDENTIFIED BY 'password'",
+      );
 }

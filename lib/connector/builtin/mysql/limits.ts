@@ -20,6 +20,8 @@ export const mysqlTableMapsMax = 10_000;
 export const mysqlDeclaredTypesMax = 4_096;
 /** Levels of a JSON value. The server allows 100, so a deeper one is damaged. */
 export const mysqlJsonDepthMax = 200;
+/** `apply` warns if the server keeps its binlog for fewer hours. */
+export const mysqlRetentionHoursMin = 24;
 /** Pause between two looks of `apply` for the start of a new source. */
 export const mysqlKeptLookMs = 50;
 /** Silence after which TCP probes the server. */

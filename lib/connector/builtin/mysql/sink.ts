@@ -14,6 +14,7 @@ import { type Connection, quoted, withConnection } from "./connection.ts";
 import type { SinkOptions } from "./definition.ts";
 import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
+import { checkKeyless } from "./sink/created_table.ts";
 import { drafts } from "./sink/drafts.ts";
 import { stringOf } from "./sink/literals.ts";
 import { commitAll, TableSession } from "./sink/session.ts";
@@ -74,6 +75,7 @@ async function checkTable(
         stringOf(`create table ${name} (n int)`)
       }; drop prepare trial`,
     );
+    await checkKeyless(connection, options);
     return [];
   }
   const kept = table.onConflict === "update" ? table.requiredColumns : [];

@@ -53,6 +53,8 @@ const rowEvents = new Map<number, RowOperation>([
 const withoutChanges = new Set(
   [3, 5, 9, 11, 13, 14, 17, 27, 28, 29, 35, 36, 37, 160, 161, 163, 164],
 );
+/** A replica skips an unknown event with this flag. Aurora writes such events. */
+const ignorableFlag = 0x80;
 const mariaDbFlag = { standalone: 1, preparedXa: 64 };
 const commit = { kind: "commit" } as const;
 const beginText = viewOf(new TextEncoder().encode("BEGIN"));
@@ -199,6 +201,7 @@ export class BinlogDecoder implements Disposable {
         throw new UnknownInBinlog("a transaction without a GTID");
       default:
         if (withoutChanges.has(type)) break;
+        if (view.getUint16(start + 17, true) & ignorableFlag) break;
         throw new UnknownInBinlog(`an event of type ${type}`);
     }
     return this.#open ? undefined : { kind: "heartbeat" };

@@ -347,10 +347,13 @@ export class ChangeStream implements Disposable {
       excused = this.#excused.get(what);
     if (excused && !passed.covers(excused)) return;
     const place = open ? `in transaction ${open.gtid}` : `after ${passed}`;
+    const cause = /binlog_(format|row_image)/.test(what)
+      ? ". An open connection keeps its old setting, so let the application connect again first"
+      : "";
     yield {
       kind: "gap",
       id: `${what} ${place}`,
-      what: `${what} (${place})`,
+      what: `${what} (${place})${cause}`,
       onGap: "stop",
     };
     this.#excused.set(what, await withConnection(this.#options, executedOf));

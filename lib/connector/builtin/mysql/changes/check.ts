@@ -1,26 +1,23 @@
 /** Finds what `apply` must say about a source of changes. Each fault has the statement that mends it. */
+import { listed } from "../../../../mirror/cutover/names.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard } from "../../../names/table_patterns.ts";
 import type { Connection } from "../connection.ts";
-import { isServerError, misfit } from "../faults.ts";
+import { isServerError, isTemporary, misfit } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { cascadeRule, cascadesOf, cascadeWords } from "./cascades.ts";
 import { grantsOf } from "./grants.ts";
-import { type Selection, selectionOf } from "./selection.ts";
+import { isOfServer, type Selection, selectionOf } from "./selection.ts";
 import { binlogStatusOf } from "./server_log.ts";
+import {
+  adviceText,
+  binlogAdvice,
+  binlogWarnings,
+  type Server,
+  versionFault,
+} from "./server_settings.ts";
 
-type Variables = ReadonlyMap<string, string>;
-
-const binlogSettings = {
-  binlog_format: "ROW",
-  binlog_row_image: "FULL",
-  binlog_row_metadata: "FULL",
-  // Without it, a damaged value looks like any other.
-  binlog_checksum: "CRC32",
-};
-/** MySQL goes through these one by one. */
-const gtidModes = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
 const accessDenied = [1045, 1227];
 
 /** Returns the warnings, or throws FailedPrecondition. Changes nothing. */
@@ -28,7 +25,7 @@ export async function checkSource(
   db: Connection,
   options: SourceOptions,
 ): Promise<string[]> {
-  const variables = await checkServer(db);
+  const server = await checkServer(db);
   const tables = await tablesOf(db);
   const warnings: string[] = [];
   for (const name of options.tables) {
@@ -66,12 +63,7 @@ export async function checkSource(
       `A foreign key ${cascadeWords(namesOf(children), options.existing_rows)}`,
     );
   }
-  if (Number(variables.get("sync_binlog")) !== 1) {
-    warnings.push(
-      "After a crash of its machine, the server can have changes that its binlog lacks. To prevent that, run: SET GLOBAL sync_binlog = 1;",
-    );
-  }
-  return warnings;
+  return [...warnings, ...binlogWarnings(server)];
 }
 
 /** `apply` accepts a source that it cannot reach, so the first read checks the binlog too. */
@@ -111,38 +103,36 @@ async function requireLogged(
 }
 
 /** Throws FailedPrecondition with all settings and rights that are missing. */
-async function checkServer(db: Connection): Promise<Variables> {
+async function checkServer(db: Connection): Promise<Server> {
+  const tooOld = versionFault(db.version);
+  if (tooOld) throw misfit(tooOld);
   const variables = new Map(
     await db.lists<[string, string]>("show global variables"),
   );
-  const set = db.isMariaDb ? "SET GLOBAL" : "SET PERSIST";
-  const faults: string[] = [], statements: string[] = [];
+  const grants = await grantsOf(db), { user } = grants;
+  const hasLimitedAdmin = grants.has("CREATE USER") &&
+    !grants.has("SUPER|BINLOG ADMIN|(?:.*,)?SYSTEM_VARIABLES_ADMIN");
+  const server: Server = {
+    ...{ isMariaDb: db.isMariaDb, variables, hasLimitedAdmin, user },
+    rdsHours: await rdsHoursOf(db),
+  };
+  const advice = binlogAdvice(
+    server,
+    variables.get("gtid_mode") === "OFF" ? await untransactedOf(db) : "",
+  );
+  const faults = [...advice.faults], statements = [...advice.statements];
   const isRead = variables.get("log_bin") === "ON";
-  if (!isRead) faults.push("the server must be started with --log-bin");
+  if (!isRead) {
+    faults.push(
+      "the server must be started with --log-bin, which RDS does if automated backups are on",
+    );
+  }
   if (
     variables.get("log_slave_updates") === "OFF" &&
     (variables.get("read_only") === "ON" || variables.get("gtid_slave_pos"))
   ) {
     faults.push("a replica must be started with --log-slave-updates");
   }
-  for (const [name, value] of Object.entries(binlogSettings)) {
-    if (variables.get(name) === value) continue;
-    faults.push(
-      `${name} is ${variables.get(name) ?? "unknown to this version"}`,
-    );
-    statements.push(`${set} ${name} = ${value};`);
-  }
-  const mode = variables.get("gtid_mode") ?? "ON";
-  if (mode !== "ON") {
-    faults.push(`gtid_mode is ${mode}`);
-    statements.push(
-      `${set} enforce_gtid_consistency = ON;`,
-      ...gtidModes.slice(gtidModes.indexOf(mode) + 1).map((next) =>
-        `${set} gtid_mode = ${next};`
-      ),
-    );
-  }
-  const grants = await grantsOf(db);
   const mayList = !isRead ||
     await db.query("show binary logs").then(() => true, (error) => {
       if (isServerError(error) && accessDenied.includes(error.errno)) {
@@ -157,12 +147,44 @@ async function checkServer(db: Connection): Promise<Variables> {
   if (rights.length > 0) {
     faults.push(`the user lacks ${rights.join(" and ")}`);
     statements.push(
-      `GRANT ${rights.join(", ")} ON *.* TO ${grants.user};`,
+      `GRANT ${rights.join(", ")} ON *.* TO ${user};`,
     );
   }
-  if (faults.length === 0) return variables;
-  const mend = statements.length > 0 ? `. Run: ${statements.join(" ")}` : "";
-  throw misfit(`Cannot read the binlog: ${faults.join(", ")}${mend}`);
+  if (faults.length === 0) return server;
+  throw misfit(
+    adviceText(`Cannot read the binlog: ${faults.join(", ")}`, {
+      ...advice,
+      statements,
+    }),
+  );
+}
+
+/** A user may have the right for the table, for the procedure, or for neither. */
+async function rdsHoursOf(db: Connection): Promise<Server["rdsHours"]> {
+  for (
+    const query of [
+      "select name, value from mysql.rds_configuration",
+      "call mysql.rds_show_configuration()",
+    ]
+  ) {
+    const rows = await db.query<{ name: string; value: string | null }>(query)
+      .catch((error) => {
+        if (!isServerError(error) || isTemporary(error)) throw error;
+        return [];
+      });
+    const row = rows.flat().find(({ name }) =>
+      name === "binlog retention hours"
+    );
+    if (row) return row.value;
+  }
+}
+
+async function untransactedOf(db: Connection): Promise<string> {
+  const tables = await db.query<TableName>(
+    `select table_schema \`schema\`, table_name name from information_schema.tables
+    join information_schema.engines using (engine) where transactions <> 'YES' order by 1, 2`,
+  );
+  return listed(tables.filter((it) => !isOfServer(it)).map(tableLabel));
 }
 
 function namesOf(tables: readonly TableName[]): string {

@@ -2,6 +2,7 @@
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { digest } from "../../../digest.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
+import { primaryKeyOf } from "../../../sql/new_columns.ts";
 import {
   booleanWords,
   floatScale,
@@ -18,7 +19,7 @@ import {
 } from "../../../sql/table_change.ts";
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
-import { isServerError, isTemporary, wordsOf } from "../faults.ts";
+import { isServerError, isTemporary, misfit, wordsOf } from "../faults.ts";
 import { mysqlKeyChars, mysqlLockTimeoutMs } from "../limits.ts";
 import {
   chosenIn,
@@ -184,6 +185,23 @@ export class CreatedTable implements TableStore<MySqlColumn> {
       stringOf(comment)
     }`;
   }
+}
+
+/** Throws FailedPrecondition if a setting, as some providers make it, refuses a new table without a primary key. */
+export async function checkKeyless(
+  connection: Connection,
+  options: SinkOptions,
+): Promise<void> {
+  if (primaryKeyOf(options).length > 0) return;
+  const on = (await connection.lists<[string]>(
+    "show variables where variable_name like '%_primary_key' and value = 'ON'",
+  )).join();
+  if (!/require|force/.test(on) || on.includes("generate")) return;
+  throw misfit(
+    `Cannot create table ${
+      nameOf(options)
+    }: the server requires a primary key. Name its columns in "key", or create the table yourself`,
+  );
 }
 
 /** The server's text of a value in the spelling of the records. A second run changes nothing. */

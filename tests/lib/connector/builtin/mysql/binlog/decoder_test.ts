@@ -7,11 +7,17 @@ import {
 } from "../../../../../../lib/connector/builtin/mysql/binlog/decoder.ts";
 
 /** Decodes an event of 100 bytes that ends at `offset`, and has only zeros behind its header. */
-function decode(decoder: BinlogDecoder, type: number, offset: number) {
+function decode(
+  decoder: BinlogDecoder,
+  type: number,
+  offset: number,
+  flags = 0,
+) {
   const view = new DataView(new ArrayBuffer(100));
   view.setUint8(4, type);
   view.setUint32(9, 100, true);
   view.setUint32(13, offset, true);
+  view.setUint16(17, flags, true);
   view.setUint32(96, crc32(new Uint8Array(view.buffer, 0, 96)), true);
   return decoder.decode(view, 0, 100);
 }
@@ -26,4 +32,13 @@ Deno.test("BinlogDecoder counts offsets beyond 4 GiB", () => {
 Deno.test("BinlogDecoder names an unknown event", () => {
   using decoder = new BinlogDecoder(false);
   assertThrows(() => decode(decoder, 99, 104), UnknownInBinlog, "type 99");
+});
+
+Deno.test("BinlogDecoder skips an unknown event only if it may be ignored", () => {
+  using decoder = new BinlogDecoder(false);
+  assertEquals(decode(decoder, 100, 104, 0x80), { kind: "heartbeat" });
+  decode(decoder, event.gtid, 204);
+  assertEquals(decode(decoder, 101, 304, 0x80), undefined);
+  assertEquals(decode(decoder, event.xid, 404), { kind: "commit" });
+  assertThrows(() => decode(decoder, 100, 504, 0x7f), UnknownInBinlog);
 });
