@@ -71,6 +71,8 @@ export interface PageEnd {
 
 export interface KeyPage extends PageEnd {
   readonly keys: readonly RowKey[];
+  /** For each key, the other texts that the source may have for it. */
+  readonly spellings?: readonly (readonly RowKey[])[];
   /** Describes each row that has no key of the table, as JSON. */
   readonly strays: readonly string[];
 }

@@ -87,6 +87,8 @@ export interface ColumnDetail {
    * have NULL, or the source copies the table.
    */
   readonly fill?: string;
+  /** The type with the size that the source has declared, if the column's type lacks that: `character varying(20)`. */
+  readonly declared?: string;
   /** True if the column refuses NULL. */
   readonly isRequired?: boolean;
   /** True if its collation takes different texts as equal, such as `a` and `A`. */

@@ -9,7 +9,14 @@ import {
   type Operation,
   type RowReader,
 } from "./changes/rows.ts";
-import { mirrorStop, recopyCommand, tableLabel, TableWait } from "./stops.ts";
+import {
+  mirrorStop,
+  type Misfit,
+  misfitWords,
+  recopyCommand,
+  tableLabel,
+  TableWait,
+} from "./stops.ts";
 
 export class ChangeCursor extends ChangeReader {
   index = 0;
@@ -90,6 +97,23 @@ export class ChangeCursor extends ChangeReader {
       table,
       `the target refuses a change${this.#withKey()}. If you mend the source, run "${command}". The server says: ${reason}`,
       this.refusal(reason).message,
+    );
+  }
+
+  /** For a value that a type of the user's choice would change. */
+  misfit(
+    { column, type, text, wayOut }: Misfit,
+    pipelineId: string,
+  ): TableWait {
+    const { table } = this, isCut = text.length > shownKeyBytesMax;
+    const value = isCut ? `${text.slice(0, shownKeyBytesMax)}…` : text;
+    return new TableWait(
+      table,
+      `${misfitWords(column, type)}, which cannot keep the value ${
+        JSON.stringify(value)
+      } of the row${this.#withKey()}. If you mend the source, run "${
+        recopyCommand(pipelineId, table)
+      }". ${wayOut}`,
     );
   }
 

@@ -40,6 +40,17 @@ export class Overtaken extends ConveyorError {
   }
 }
 
+/** A value that a type of the user's choice would change. `wayOut` is a sentence that mends the target. */
+export type Misfit = Readonly<
+  Record<"column" | "type" | "text" | "wayOut", string>
+>;
+
+export function misfitWords(column: string, type: string): string {
+  return `the column ${
+    JSON.stringify(column)
+  } has the type ${type} at the target`;
+}
+
 /** Names the table only if a shell needs no quotes for it. */
 export function recopyCommand(pipelineId: string, table: TableName): string {
   const name = `${table.schema}.${table.name}`;

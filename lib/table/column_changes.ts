@@ -15,20 +15,23 @@ export type ColumnChange =
     readonly found: string;
   };
 
-/** `target` has the type of each column of the copy. A column of `text` takes every type. */
+/** `target` has the type of each column of the copy. */
 export function columnChanges(
   source: readonly SourceColumn[],
   target: ReadonlyMap<string, string>,
 ): ColumnChange[] {
-  return source.flatMap(([name, type, base]): ColumnChange[] => {
-    const found = target.get(name);
+  return source.flatMap((column): ColumnChange[] => {
+    const [name, type] = column, found = target.get(name);
     if (found === undefined) return [{ kind: "add", name, type }];
-    if (found === "text" || found === base || columnHolds(found, type)) {
-      return [];
-    }
+    if (takesAll(found, column)) return [];
     const kind = columnHolds(type, found) ? "widen" : "misfit";
     return [{ kind, name, type, found }];
   });
+}
+
+/** True if a column of the type `found` needs no change and no check. A column of `text` takes every type. */
+export function takesAll(found: string, [, type, base]: SourceColumn): boolean {
+  return found === "text" || found === base || columnHolds(found, type);
 }
 
 /** True if a mirror may change a column of the type `narrow` to `wide`, because no value changes. */

@@ -18,6 +18,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mirror lets a type that the user has chosen round a value",
+  job: "connectors/mirror/chosen_types",
+  edits: [{
+    file: "lib/mirror/changes/checked_reader.ts",
+    from: 'if (op !== "delete") this.#check(i, this.after, this.#checks);',
+    to: "",
+  }],
+}, {
   name: "mirror from mysql reads a large unsigned number as negative",
   job: "lib/connector/builtin/mysql/binlog/values",
   edits: [{

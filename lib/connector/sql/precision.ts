@@ -162,6 +162,14 @@ function isDigit(byte: number): boolean {
   return byte - char.zero >>> 0 <= 9;
 }
 
+/** True if a binary number gives the same digits back, as for 0.1, and neither overflows nor underflows. */
+export function floatKeeps(text: string, has32Bits: boolean): boolean {
+  const digits = significand(text),
+    stored = has32Bits ? Math.fround(+text) : +text;
+  return digits === significand(`${stored}`) ||
+    digits === significand(stored.toPrecision(Math.min(digits.length, 9) || 1));
+}
+
 /** The digits without the zeros around them. */
 export function significand(text: string): string {
   const digits = text.replace(/e.*|\D/gi, "");

@@ -20,6 +20,7 @@ import { hasRow } from "../migrations/row_sets.ts";
 import { tableLabel } from "../stops.ts";
 import { keyReader } from "./record_keys.ts";
 import type { Remembered } from "./remembered.ts";
+import { lackedKeys } from "./spelled_keys.ts";
 import {
   isAtLastLook,
   judge,
@@ -100,8 +101,9 @@ export class Comparison {
       after = page.next;
     } while (after !== undefined);
     do {
-      const { keys, strays, next } = await target.keys({ table, after });
-      const { absent, impossible } = await source.lacks({ table, keys });
+      const page = await target.keys({ table, after });
+      const { keys, strays, next } = page;
+      const { absent, impossible } = await lackedKeys(source, table, page);
       for (const i of impossible) {
         yield strayRow(table, labelOf(table, keys[i]!));
       }

@@ -4,7 +4,7 @@ import type { Difference } from "../../connector/inspection.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SourceTable } from "../../data/table_change.ts";
 import { ChangeReader } from "../changes/change_reader.ts";
-import { type Cells, RowReader, withFields } from "../changes/rows.ts";
+import { type Cells, RowReader, sqlNull, withFields } from "../changes/rows.ts";
 
 /** The cells of record `i` start at entry `i * width`. A delete has only those of its key. */
 export class ExpectedRows {
@@ -39,6 +39,16 @@ export class ExpectedRows {
     this.reader = reader;
     this.cells = cells;
     this.width = 2 * table.columns.length;
+  }
+
+  /** Makes each value of column `n` NULL that the target cannot have. Returns the indexes of their records. */
+  withhold(n: number, takes: (text: string) => boolean): number[] {
+    return [...this.isAbsent.keys()].filter((i) => {
+      const text = this.reader.textAt(this.cells, n, i * this.width);
+      if (typeof text !== "string" || takes(text)) return false;
+      this.cells[i * this.width + 2 * n] = sqlNull;
+      return true;
+    });
   }
 
   /** Compares record `index` with the target's row, whose `columns` have other values. */

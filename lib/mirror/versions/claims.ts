@@ -19,6 +19,7 @@ export function withRename(claim: Claim, from: string, to: string): Claim {
     ...claim,
     key: claim.key?.map(([name, ...type]) => [renamed(name), ...type]),
     retyped: claim.retyped?.map(renamed),
+    chosen: claim.chosen?.map(([name, type]) => [renamed(name), type]),
     asides: claim.asides?.map(({ target, columns }) => ({
       target,
       columns: columns.filter(([now]) => now !== to)

@@ -5,6 +5,7 @@
 import type { SourceTables, TableName } from "../../connector/contract.ts";
 import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
 import type { Part, Shelf } from "../whole/shelf.ts";
+import type { Misfit } from "../stops.ts";
 import type { StoreEditor } from "./store_editor.ts";
 
 export interface MirrorStore extends Disposable {
@@ -38,6 +39,8 @@ export interface MirrorStore extends Disposable {
    * only the target has.
    */
   fit(target: string, source: SourceTable, claim: Claim): Promise<string[]>;
+  /** The source's columns to which the target gives another type than a mirror would. It follows `claimOf` or `fit`. */
+  otherTypes?(target: string, source: SourceTable): Promise<ChosenTypes>;
   /** The rows that have these keys, in any order. Undefined if they have more than `bytesMax`. */
   read(
     table: StoreTable,
@@ -66,7 +69,11 @@ export interface StoreTable {
   readonly source: SourceTable;
   /** The columns that a row has its values in. They can include some that only the target has. */
   readonly columns: readonly string[];
+  readonly chosen?: ChosenTypes | undefined;
 }
+
+/** The columns that keep the types that the user has given them. */
+export type ChosenTypes = readonly (readonly [name: string, type: string])[];
 
 /** Keeps a position up to which a mirror has written everything, its last delete included. */
 export interface DeleteLog {
@@ -100,6 +107,8 @@ export interface Claim {
   /** True in that other target once its copy has ended, so only the swap is left. */
   readonly isBuilt?: boolean | undefined;
   readonly asides?: readonly Aside[] | undefined;
+  /** Found when the mirror took the target. A column leaves when the source or the user changes its type. */
+  readonly chosen?: ChosenTypes | undefined;
 }
 
 /** An earlier copy of the table. It must lose the values of a column that is excluded later. */
@@ -122,6 +131,8 @@ export interface Refusal {
   readonly reason: string;
   /** Changes the target so that it takes the row. Its time grows with the table. */
   readonly mend?: () => Promise<void>;
+  /** Set if the user has chosen the type that refuses the row. The table then waits. */
+  readonly misfit?: Misfit | undefined;
 }
 
 /** A domain over `boolean` has the server's letters. */

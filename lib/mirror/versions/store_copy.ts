@@ -10,7 +10,8 @@ import type {
 import { withFields } from "../changes/rows.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import { mirrorOriginGapBytes, mirrorTargetAgeMs } from "../limits.ts";
-import { tableLabel, TableWait } from "../stops.ts";
+import { idOf } from "../migrations/descriptions.ts";
+import { misfitWords, tableLabel, TableWait } from "../stops.ts";
 import type { TableCopy, TableWriter } from "../target.ts";
 import { isClaimOf } from "./claims.ts";
 import { removeRows } from "./row_removal.ts";
@@ -53,6 +54,10 @@ export class StoreCopy implements TableCopy, StoreTable {
 
   get isOwn(): boolean {
     return isClaimOf(this.#claim, this.#parent.session.name, this.#table);
+  }
+
+  get chosen(): Claim["chosen"] {
+    return this.#claim?.chosen;
   }
 
   get isStale(): boolean {
@@ -111,6 +116,7 @@ export class StoreCopy implements TableCopy, StoreTable {
       claim?.origin === table.origin ? claim : await this.#newClaim(changes),
     );
     if (!hasCopy) this.#parent.marks.forget(table);
+    else this.#requireMended(table);
     // The table waits until the swap works, so no copy is made in vain.
     if (this.#claim!.isBuilt) await this.#slowly(this.#swapIn(table));
   }
@@ -177,6 +183,15 @@ export class StoreCopy implements TableCopy, StoreTable {
 
   get #label(): string {
     return `${this.#parent.store.noun} ${JSON.stringify(this.target)}`;
+  }
+
+  /** While the type stays, a copy would end at the same value. */
+  #requireMended(table: SourceTable): void {
+    const { waitsFor = "" } = this.#parent.session.waits.get(idOf(table)) ?? {};
+    for (const [name, type] of this.chosen ?? []) {
+      const at = waitsFor.indexOf(misfitWords(name, type));
+      if (at >= 0) throw new TableWait(table, waitsFor.slice(at));
+    }
   }
 
   #slowly(work: Promise<void>): Promise<void> {
@@ -249,6 +264,7 @@ export class StoreCopy implements TableCopy, StoreTable {
       retyped: old?.retyped,
       awaitsCopy: old?.awaitsCopy,
       asides: old?.asides,
+      chosen: old ? old.chosen : await store.otherTypes?.(this.target, table),
     };
   }
 
@@ -260,8 +276,20 @@ export class StoreCopy implements TableCopy, StoreTable {
       key = table.key.map((name) =>
         table.columns.find((it) => it[0] === name)!
       ),
-      claim = { ...given, fields, key };
-    const others = await this.#parent.store.fit(this.target, source, claim);
+      { store } = this.#parent;
+    const types = given.chosen?.length
+      ? await store.otherTypes!(this.target, table)
+      : [];
+    const chosen = types.filter((it) =>
+      given.chosen!.some((each) => `${each}` === `${it}`)
+    );
+    const claim = {
+      ...given,
+      fields,
+      key,
+      chosen: chosen.length > 0 ? chosen : undefined,
+    };
+    const others = await store.fit(this.target, source, claim);
     this.#claim = claim;
     this.source = source;
     this.columns = [...source.columns.map(([name]) => name), ...others];

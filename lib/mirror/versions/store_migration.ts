@@ -64,6 +64,7 @@ export class StoreMigration {
       case "add column":
         return await this.#addColumn(step.column, step.value);
       case "retype":
+        await this.#unchoose(step.to[0]);
         if (!table.key.includes(step.to[0])) {
           return step.keepsValues ? "done" : await this.#retype(step.to);
         }
@@ -163,6 +164,14 @@ export class StoreMigration {
     return isInWay ? "copy" : "done";
   }
 
+  /** The source has migrated the column, so the mirror may change its type from now on. */
+  async #unchoose(column: string): Promise<void> {
+    const chosen = this.#claim.chosen?.filter(([name]) => name !== column);
+    if (chosen?.length === this.#claim.chosen?.length) return;
+    this.#claim = { ...this.#claim, chosen };
+    await this.#editor.setClaim(this.#target, this.#claim);
+  }
+
   async #retype(column: SourceColumn): Promise<Outcome> {
     const claim = this.#claim;
     const retyped = [...new Set(claim.retyped).add(column[0])];
@@ -193,6 +202,7 @@ export class StoreMigration {
       ...this.#claim,
       next: undefined,
       retyped: undefined,
+      chosen: undefined,
       asides,
       awaitsCopy: true,
       isBuilt: undefined,

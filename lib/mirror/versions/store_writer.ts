@@ -85,6 +85,10 @@ export class StoreWriter implements TableWriter {
     const { store, marks, session } = this.#target, { source } = this.#copy;
     const result = await store.write(this.#copy, rows);
     if (typeof result === "bigint") return marks.wrote(source, result);
+    if (result.misfit) {
+      throw this.#changes.moveTo((result.row as NewRow).record)
+        .misfit(result.misfit, session.stage.pipelineId);
+    }
     const label = this.#target.labelOf(source);
     const refusal = (reason: string) =>
       this.#changes.moveTo((result.row as NewRow).record)

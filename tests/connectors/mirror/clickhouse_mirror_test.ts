@@ -234,6 +234,42 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
     ]);
   });
 
+  await t.step("keeps the types that the user has chosen", async () => {
+    await sql(
+      `CREATE TABLE public_theirs (id UInt32, flag Bool, n UInt8, f Float32, _conveyor_version UInt128,
+      _conveyor_deleted UInt8) ENGINE ReplacingMergeTree(_conveyor_version, _conveyor_deleted) ORDER BY id`,
+    );
+    const table = new MigratingTable("theirs", trial.openFor);
+    const found = () =>
+      sql("SELECT flag, n, f, toTypeName(n) FROM public_theirs FINAL");
+    const columns = {
+      1: ["id", "bigint"],
+      2: ["flag", "smallint"],
+      3: ["n", "smallint"],
+      4: ["f", "double precision"],
+    } as const;
+    table.take({ columns });
+    let row = { id: 1, flag: 1, n: 255, f: 0.1 };
+    await table.copy([row]);
+    assertEquals(await found(), "true\t255\t0.1\tUInt8");
+    for (const change of [{ f: 0.123456789 }, { flag: 2 }]) {
+      const { requests } = table, [name, value] = Object.entries(change)[0]!;
+      await table.migrate({}, row = { ...row, ...change });
+      await table.migrate({});
+      const wait = await table.waitsFor();
+      assertMatch(wait, new RegExp(`"${name}" has the type .*"${value}"`));
+      await sql(wait.split("run at the target: ")[1]!);
+      await table.migrate({});
+      assertEquals(table.requests, requests + 1);
+      await table.copy([row]);
+    }
+    await table.migrate({ columns: { ...columns, 3: ["n", "integer"] } }, {
+      ...row,
+      n: -70_000,
+    });
+    assertEquals(await found(), "2\t-70000\t0.123456789\tInt32");
+  });
+
   await migrationSteps(t, clickHouseSink, target);
   const hasTypes = async (types: string): Promise<void> =>
     assertEquals(

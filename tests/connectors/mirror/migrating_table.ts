@@ -53,7 +53,7 @@ export class MigratingTable {
   ) {
     this.changes = new Changes(name, "migrating", lastStart += 1_000n);
     this.changes.table = { ...this.changes.table, id: name };
-    this.#take({});
+    this.take({});
   }
 
   /** Writes the rows as a copy. `meanwhile` runs before its end. */
@@ -72,7 +72,7 @@ export class MigratingTable {
   /** `rows` are changed after it. */
   async migrate(shape: Shape, ...rows: readonly Row[]): Promise<void> {
     const { changes } = this;
-    this.#take(shape);
+    this.take(shape);
     await this.write([
       changes.announce({ ...this.#notice, hasCopy: true }),
       ...rows.map((row) => changes.put(row)),
@@ -119,7 +119,7 @@ export class MigratingTable {
 
   /** Copies the rows 1 to 3, each in the partition of its month. */
   async startMonths(): Promise<void> {
-    this.#take({
+    this.take({
       key: ["id", "at"],
       columns: {
         1: ["id", "integer"],
@@ -144,7 +144,8 @@ export class MigratingTable {
     await has(["2"]);
   }
 
-  #take({ columns = this.columns, fill, notice, ...table }: Shape): void {
+  /** Gives the table this shape, and sends nothing. */
+  take({ columns = this.columns, fill, notice, ...table }: Shape): void {
     const details = Object.keys(columns)
       .map((id) => ({ id, ...fill && !this.columns[id] && { fill } }));
     this.columns = columns;

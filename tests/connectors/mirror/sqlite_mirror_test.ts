@@ -147,6 +147,47 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     ]);
   });
 
+  await t.step("keeps the types that the user has chosen", async () => {
+    file.exec(
+      `create table public_theirs (id integer primary key, flag bool, at datetime, price decimal)`,
+    );
+    const table = new MigratingTable("theirs", trial.openFor);
+    const types = () =>
+      `${
+        file.values(
+          "select type from pragma_table_info('public_theirs') where cid between 1 and 3",
+        )
+      }`;
+    const columns = {
+      1: ["id", "integer"],
+      2: ["flag", "smallint"],
+      3: ["at", "timestamp without time zone"],
+      4: ["price", "numeric(30,2)"],
+    } as const;
+    table.take({ columns });
+    const row = { id: 1, flag: 1, at: "2026-01-02T03:04:05", price: "1.50" };
+    await table.copy([row]);
+    assertEquals(file.values("select flag, at, price from public_theirs"), [[
+      1n,
+      row.at,
+      1.5,
+    ]]);
+    const price = "1234567890123456800.25";
+    await table.migrate({}, { ...row, price });
+    await table.migrate({});
+    const wait = await table.waitsFor();
+    assertMatch(wait, /"price" has the type decimal.*"1234567890123456800.25"/);
+    assertEquals([types(), table.requests], ["bool,datetime,decimal", 0]);
+    file.exec(wait.split("run at the target: ")[1]!);
+    await table.migrate({});
+    assertEquals(table.requests, 1);
+    await table.copy([{ ...row, price }]);
+    assertEquals(await rows("theirs", ["price"]), [price]);
+    await table.migrate({ columns: { ...columns, 2: ["flag", "text"] } });
+    await table.copy([{ ...row, flag: "007" }]);
+    assertEquals(await rows("theirs", ["flag"]), ["007"]);
+  });
+
   await migrationSteps(t, sqliteSink, target);
   await pipelineSteps(t, target);
 });

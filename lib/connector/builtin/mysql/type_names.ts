@@ -24,3 +24,13 @@ export const typeNames = {
 export function decimalName(precision: number, scale: number): string {
   return nameOfType(decimalType(precision, scale));
 }
+
+/** Undefined for the types whose names have their size already. */
+export function declaredType(type: string, size?: number): string | undefined {
+  if (type === typeNames.text) {
+    return size ? `character varying(${size})` : type;
+  }
+  return type === typeNames.local
+    ? type.replace(" ", `(${size ?? 6}) `)
+    : undefined;
+}

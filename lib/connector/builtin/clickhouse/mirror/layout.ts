@@ -14,14 +14,17 @@ import {
   decimalType,
   entryFor,
   fitsDigits,
+  type IntegerKind,
   integers,
   isFloat,
   isInteger,
+  isNumeric,
 } from "../../../../table/data_type.ts";
 import { withoutZeros } from "../../../../table/number_text.ts";
 import { columnType } from "../../../../table/postgres_types.ts";
 import { asDecimal, joined } from "../../../../table/widening.ts";
 import type { TableName } from "../../../contract.ts";
+import { floatKeeps } from "../../../sql/precision.ts";
 
 export const versionColumn = "_conveyor_version";
 export const deletedColumn = "_conveyor_deleted";
@@ -39,7 +42,12 @@ const types: ByType<string> = {
   local: timeType,
   instant: timeType,
 };
-const numberKinds = ["short", "int", "long", "float", "double"] as const;
+const numberKinds: Readonly<Record<string, IntegerKind | "float" | "double">> =
+  {
+    ...{ Int8: "tiny", Int16: "short", Int32: "int", Int64: "long" },
+    ...{ UInt8: "utiny", UInt16: "ushort", UInt32: "uint", UInt64: "ulong" },
+    ...{ Float32: "float", Float64: "double" },
+  };
 const decimalDigitsMax = 76;
 /** For a decimal without a precision. The product of two values of the first type still has 20 whole digits. */
 const plainDecimals = ["Decimal(38, 9)", "Decimal(76, 38)"];
@@ -187,21 +195,46 @@ export function commonType(found: string, wanted: string): string {
   return nameOf(joined(numberNamed(found), numberNamed(wanted)));
 }
 
-/** Returns a test for the stored texts that a type holds. Undefined for a type that no mirror creates. */
+/** Returns a test for the stored texts that a type holds. Undefined for a type that may change a value. */
 export function holderOf(
   type: string,
 ): ((text: string) => boolean) | undefined {
-  const number = numberNamed(type), { bits } = entryFor(integers, number) ?? {};
+  const number = numberNamed(type);
+  const { bits, isSigned } = entryFor(integers, number) ?? {};
   if (bits) {
     return (text) =>
       /^(0|-?[1-9]\d*)$/.test(text) &&
-      BigInt.asIntN(bits, BigInt(text)) === BigInt(text);
+      BigInt[isSigned ? "asIntN" : "asUintN"](bits, BigInt(text)) ===
+        BigInt(text);
   }
   const { digits, scale } = asDecimal(number) ?? {};
   const pattern = digits === undefined ? patterns.get(type) : new RegExp(
     `^-?0?\\d{0,${digits}}(?<=\\d)(\\.(?=\\d)\\d{0,${scale}}0*)?$`,
   );
   return pattern && ((text) => pattern.test(text));
+}
+
+/** The same for a type that the user has chosen. It can be of another kind than the source's column. */
+export function chosenHolderOf(
+  type: string,
+  column: SourceColumn,
+  isKey: boolean,
+): (text: string) => boolean {
+  const from = columnType(column), holds = holderOf(type)!;
+  if (!isKey && isFlag(type, column)) return (text) => /^[01]$/.test(text);
+  if (!/^(Float|Decimal)/.test(type)) return holds;
+  return (text) =>
+    isNumeric(from) && holds(text) &&
+    (type.startsWith("Decimal") || floatKeeps(text, type === "Float32"));
+}
+
+/** True if the target has a `Bool` for the 0 and 1 of the source. */
+export function isFlag(
+  type: string,
+  column: SourceColumn | undefined,
+): boolean {
+  return type === "Bool" && column !== undefined &&
+    isInteger(columnType(column));
 }
 
 const day = String.raw`(19|2[0-2])\d\d-\d\d-\d\d`;
@@ -230,9 +263,9 @@ function nameOf(type: DataType): string {
     : entryFor(types, type) ?? "String";
 }
 
-/** The result is "mixed" unless ClickHouse's type is a number that a mirror creates. */
+/** The result is "mixed" unless ClickHouse's type is a number of the model. */
 function numberNamed(name: string): DataType {
   const [, size, scale] = /^Decimal\((\d+), (\d+)\)$/.exec(name) ?? [];
   if (size) return decimalType(Number(size), Number(scale));
-  return { kind: numberKinds.find((kind) => types[kind] === name) ?? "mixed" };
+  return { kind: numberKinds[name] ?? "mixed" };
 }

@@ -8,6 +8,7 @@ import type { SourceTable } from "../../../../data/table_change.ts";
 import { keepsText } from "../../../../mirror/options.ts";
 import { mirrorStop, TableWait } from "../../../../mirror/stops.ts";
 import type {
+  ChosenTypes,
   Claim,
   Key,
   MirrorStore,
@@ -33,14 +34,15 @@ import {
   holderOf,
   identifier,
   innerType,
+  isFlag,
   literal,
   modification,
   storedText,
   targetOf,
   typeOf,
   versionColumn,
-  widerType,
 } from "./layout.ts";
+import { misfitIn } from "./misfits.ts";
 import { MirrorServer } from "./server.ts";
 
 export const driver: SinkDriver<ClickHouseOptions> = storeDriver(
@@ -101,6 +103,20 @@ export class ClickHouseStore implements MirrorStore {
     return rows![0] && BigInt(rows![0][0]);
   }
 
+  async otherTypes(
+    target: string,
+    { columns, key }: SourceTable,
+  ): Promise<ChosenTypes> {
+    const found = this.#tables.get(target), asText = await this.keepsText();
+    return columns.flatMap((column) => {
+      const [name] = column, { type } = found?.get(name) ?? {};
+      return type &&
+          innerType(type) !== typeOf(column, key.includes(name), asText)
+        ? [[name, type]]
+        : [];
+    });
+  }
+
   async fit(
     target: string,
     source: SourceTable,
@@ -139,10 +155,11 @@ export class ClickHouseStore implements MirrorStore {
             }`,
         );
       }
+      if (claim.chosen?.some(([each]) => each === name)) return [];
       // A key gets another type only if a value needs it.
       const common = found.get(name)!.isKey ? inner : commonType(inner, wanted);
       if (common === inner) return [];
-      if (common === "String") this.#warn(target, name, common);
+      if (common === "String") this.warn(target, name, common);
       return modification(name, type, common);
     });
     const comment = JSON.stringify(claim);
@@ -163,15 +180,18 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async read(
-    { target, source: { key }, columns }: StoreTable,
+    { target, source, columns }: StoreTable,
     keys: readonly Key[],
     bytesMax: number,
   ): Promise<StoredRow[] | undefined> {
-    const texts = [versionColumn, ...key, ...columns].map((name) =>
-      `toString(${identifier(name)})`
-    );
+    const { key } = source, found = this.#tables.get(target)!;
+    const texts = [versionColumn, ...key, ...columns].map((name) => {
+      const column = source.columns.find(([each]) => each === name);
+      return isFlag(innerType(found.get(name)?.type ?? ""), column)
+        ? `toString(toUInt8(${identifier(name)}))`
+        : `toString(${identifier(name)})`;
+    });
     // The server would refuse or round a key that its column cannot hold.
-    const found = this.#tables.get(target)!;
     const holders = key.map((name) =>
       holderOf(innerType(found.get(name)?.type ?? ""))
     );
@@ -193,44 +213,16 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async write(
-    { target, source, columns }: StoreTable,
+    table: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
+    const { target, source, columns } = table;
     const inKey = columns.map((name) => source.key.indexOf(name));
     const lines = rows.map(({ key, values }) =>
       values ?? inKey.map((k) => key[k] ?? null)
     );
-    for (const [n, name] of columns.entries()) {
-      const { type, isKey } = this.#tables.get(target)!.get(name)!;
-      const holds = holderOf(innerType(type)) ?? (() => true);
-      const at = lines.findIndex((line) =>
-        line[n] !== null && !holds(line[n]!)
-      );
-      if (at < 0) continue;
-      const texts = lines.flatMap((line) => line[n] ?? []);
-      const wider = widerType(
-        innerType(type),
-        source.columns.find(([each]) => each === name),
-        texts,
-      );
-      return {
-        row: rows[at]!,
-        reason: `the column ${JSON.stringify(name)} needs the type ${wider}`,
-        mend: async () => {
-          if (isKey) await this.editor.changeKey(target, name, name, wider);
-          else {
-            await this.change(
-              `ALTER TABLE ${this.sqlNameOf(target)} ${
-                modification(name, type, wider)
-              }`,
-            );
-          }
-          await this.describe(target);
-          this.#warn(target, name, wider);
-        },
-      };
-    }
-    return await this.#insert(target, columns, rows, lines) ??
+    return misfitIn(this, table, this.#tables.get(target)!, rows, lines) ??
+      await this.#insert(target, columns, rows, lines) ??
       rows.reduce((mark, { version }) => version > mark ? version : mark, 0n);
   }
 
@@ -310,7 +302,7 @@ export class ClickHouseStore implements MirrorStore {
     return await part(0, rows.length >> 1) ?? await part(rows.length >> 1);
   }
 
-  #warn(table: string, column: string, type: string): void {
+  warn(table: string, column: string, type: string): void {
     this.#log.warn(
       `Column of a mirror became ${
         type === "String" ? "text" : "wider"
@@ -320,7 +312,7 @@ export class ClickHouseStore implements MirrorStore {
   }
 
   async #migrate(source: SourceTable, statement: string): Promise<void> {
-    await this.server.run(statement).catch((error: ConveyorError) => {
+    await this.#run(statement).catch((error: ConveyorError) => {
       if (error.code === Code.Unavailable) throw error;
       throw new TableWait(
         source,
@@ -355,10 +347,17 @@ export class ClickHouseStore implements MirrorStore {
 
   /** Runs a statement of a migration. Its error names it. */
   change(statement: string): Promise<void> {
-    return this.server.run(statement).catch((error: ConveyorError) => {
+    return this.#run(statement).catch((error: ConveyorError) => {
       if (error.code === Code.Unavailable) throw error;
       throw mirrorStop(`${error.message}, in: ${statement}`);
     });
+  }
+
+  async #run(statement: string): Promise<void> {
+    await this.server.run(statement);
+    // The claim is a comment.
+    if (/^CREATE |^ALTER TABLE \S+ COMMENT COLUMN /.test(statement)) return;
+    this.#log.info("Altered the target", { statement });
   }
 
   /** A column of `system.tables`. Empty if the table is missing. */

@@ -36,7 +36,7 @@ export enum Type {
 export interface MapColumn {
   name: string;
   readonly type: Type;
-  /** Bytes of a `char`, bits of a `bit`, digits of a decimal or of the fraction of a time. */
+  /** Bytes of a `char` or `varchar`, bits of a `bit`, digits of a decimal or of the fraction of a time. */
   readonly length: number;
   readonly scale: number;
   /** A value has either `size` bytes, or starts with a length of `prefix` bytes. */
@@ -153,8 +153,10 @@ function readColumn(type: Type, sizes: Bytes): MapColumn | undefined {
       return column(timeSizes[type] + (digits + 1 >> 1), 0, digits);
     }
     case Type.Varchar:
-    case Type.CompressedVarchar:
-      return column(0, sizes.uint(2) > 255 ? 2 : 1);
+    case Type.CompressedVarchar: {
+      const length = sizes.uint(2);
+      return column(0, length > 255 ? 2 : 1, length);
+    }
     case Type.Char: {
       // The first byte has the real type, and two high bits of the length.
       const first = sizes.uint(1), length = (~first & 48) << 4 | sizes.uint(1);

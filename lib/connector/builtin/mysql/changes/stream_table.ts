@@ -21,6 +21,8 @@ import type { DeclaredTypes } from "./declared_types.ts";
 export interface StreamColumn extends ValueForm {
   readonly index: number;
   readonly name: string;
+  /** The characters of a `char` or `varchar`, or the digits of a second. */
+  readonly size: number | undefined;
   /** `,"name":` */
   readonly label: DataView;
   /** True for a column of MariaDB that may have bytes, a UUID or an address. */
@@ -76,7 +78,7 @@ export function payloadType({ schema, name, columns }: StreamTable): DataType {
 
 /** Asks the server for what a table map lacks: the characters of charsets, and MariaDB's own types. */
 export class TableDescriber {
-  readonly #charsets = new Map<number, Charset>();
+  readonly #charsets = new Map<number, { charset: Charset; width: number }>();
 
   /** Only MariaDB needs `declared`. */
   constructor(
@@ -94,7 +96,8 @@ export class TableDescriber {
         await withConnection(this.options, (db) => charsetOf(db, id)),
       );
     }
-    const charsetAt = (id = 0): Charset => this.#charsets.get(id) ?? "binary";
+    const charsetAt = (id = 0): Charset =>
+      this.#charsets.get(id)?.charset ?? "binary";
     const { declared } = this;
     if (
       declared &&
@@ -105,7 +108,12 @@ export class TableDescriber {
         (db) => declared.read(db, schema, name),
       );
     }
-    return streamTableOf(map, charsetAt, declared);
+    return streamTableOf(
+      map,
+      charsetAt,
+      declared,
+      (id) => this.#charsets.get(id!)?.width ?? 1,
+    );
   }
 }
 
@@ -118,6 +126,7 @@ export function streamTableOf(
   map: TableMap,
   charsetAt: (collation?: number) => Charset,
   declared?: DeclaredTypes,
+  widthAt: (collation?: number) => number = () => 1,
 ): StreamTable {
   const { schema, name } = map;
   if (map.fault) throw new UnknownInBinlog(map.fault);
@@ -131,6 +140,9 @@ export function streamTableOf(
     return {
       index,
       name,
+      size: [Type.Char, Type.Varchar, Type.Datetime].includes(column.type)
+        ? column.length / widthAt(collation)
+        : undefined,
       label: constant(`,${JSON.stringify(name)}:`),
       type,
       write,
@@ -152,7 +164,11 @@ export function streamTableOf(
   };
 }
 
-async function charsetOf(db: Connection, collation: number): Promise<Charset> {
+/** `width` is the most bytes of a character. */
+async function charsetOf(
+  db: Connection,
+  collation: number,
+): Promise<{ charset: Charset; width: number }> {
   // Since MariaDB 10.10, one collation can serve several charsets.
   const list = db.isMariaDb && collation >= 2048
     ? "collation_character_set_applicability"
@@ -167,8 +183,10 @@ async function charsetOf(db: Connection, collation: number): Promise<Charset> {
       `a column has the unknown collation ${collation}`,
     );
   }
-  return charsetByRule(name) ??
-    charsetByTable(await codesOf(db, name, Number(bytesMax)), Number(bytesMax));
+  const width = Number(bytesMax);
+  const charset = charsetByRule(name) ??
+    charsetByTable(await codesOf(db, name, width), width);
+  return { charset, width };
 }
 
 /** Lets the server convert each sequence of bytes that can be a character. */

@@ -25,7 +25,12 @@ import {
 
 /** A table as the catalog or a change has it. */
 export interface Shape extends TableName {
-  readonly columns: readonly { readonly name: string; readonly type: string }[];
+  /** `size` counts the characters of a `char` or `varchar`, or the digits of a second. */
+  readonly columns: readonly {
+    readonly name: string;
+    readonly type: string;
+    readonly size?: number | undefined;
+  }[];
   readonly key: readonly string[];
   /** Why it cannot be copied. */
   readonly obstacle?: string | undefined;

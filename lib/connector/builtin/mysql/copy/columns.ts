@@ -32,6 +32,7 @@ export interface CatalogColumn extends ColumnRow {
   /** Its name in PostgreSQL. */
   readonly type: string;
   readonly form: Form;
+  readonly size?: number;
 }
 
 const types: readonly (readonly [RegExp, string, Form])[] = [
@@ -67,7 +68,11 @@ export function columnOf(row: ColumnRow): CatalogColumn | undefined {
   }
   const [, type, form] =
     types.find(([pattern]) => pattern.test(row.definition)) ?? [];
-  return form && { ...row, type: type!, form };
+  const sized = /^(?:(?:var)?char|datetime)(?:\((\d+)\))?$/.exec(
+    row.definition,
+  );
+  return form &&
+    { ...row, type: type!, form, ...sized && { size: Number(sized[1] ?? 0) } };
 }
 
 /** Arithmetic removes the zeros of ZEROFILL, makes bits a number, and shows all digits of a float. */

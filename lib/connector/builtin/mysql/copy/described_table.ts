@@ -6,6 +6,7 @@ import {
   tableText,
 } from "../../../../data/table_change.ts";
 import type { Admitted, Shape } from "./admission.ts";
+import { declaredType } from "../type_names.ts";
 import { type CopyState, noteOf } from "./copy_state.ts";
 
 export interface DescribedTable extends CopiedTable {
@@ -38,9 +39,14 @@ export function describeTable(
     notice: {
       kind: "table",
       types: [],
-      details: columns.map(({ name }) => {
-        const { id, fill } = noteOf(seen, name);
-        return { id, ...fill !== undefined && { fill } };
+      details: columns.map(({ name, type, size }) => {
+        const { id, fill } = noteOf(seen, name),
+          declared = declaredType(type, size);
+        return {
+          id,
+          ...fill !== undefined && { fill },
+          ...declared && { declared },
+        };
       }),
       excluded: excluded.map((name) => ({ id: noteOf(seen, name).id, name })),
     },

@@ -3,6 +3,7 @@
  * `conveyor.set_aside`, so that no data and no definition is lost.
  */
 import postgres from "postgres";
+import type { Log } from "../../../../base/log.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { isTemporary, type Queries, wordsOf } from "../database.ts";
@@ -26,12 +27,14 @@ export interface SetAside {
 }
 
 export const missingRight = "42501";
+const ofOwnTable = /^(create table |(alter|drop) table "?conveyor"?\.)/;
 
 export class Alteration {
   /** The statements that a person could run in place of the mirror. Undefined once one has moved rows. */
   advice: string[] | undefined = [];
   /** For the log, after the commit. */
   warnings: string[] = [];
+  #statements: string[] = [];
 
   /** `state` is stored at the commit. */
   constructor(
@@ -52,7 +55,16 @@ export class Alteration {
 
   async run(text: string): Promise<void> {
     this.advice?.push(text);
+    if (!ofOwnTable.test(text)) this.#statements.push(text);
     await this.sql.unsafe(text).simple();
+  }
+
+  /** For the time after the commit. */
+  report(log: Log): void {
+    for (const statement of this.#statements) {
+      log.info("Altered the target", { table: this.sqlName, statement });
+    }
+    for (const warning of this.warnings) log.warn(warning);
   }
 
   /** Runs a statement that deletes or writes rows, and returns their number. A person's run would fire foreign keys. */
@@ -75,6 +87,7 @@ export class Alteration {
   ): Promise<postgres.PostgresError | undefined> {
     const { sql, state } = this;
     const advice = this.advice?.slice(), warnings = this.warnings.slice();
+    const statements = this.#statements.length;
     let refusal: postgres.PostgresError | undefined;
     await sql`savepoint attempt`;
     try {
@@ -86,6 +99,7 @@ export class Alteration {
     }
     await sql`rollback to attempt; release attempt`.simple();
     Object.assign(this, { state, advice, warnings });
+    this.#statements.length = statements;
     return refusal;
   }
 

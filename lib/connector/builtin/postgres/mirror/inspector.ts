@@ -1,6 +1,6 @@
 /**
  * Reads a mirror's tables for `verify`. It compares texts, so types without an operator `=` work too. The
- * source's value never gets the target's type, because that cast could round it as the write did.
+ * source's value gets the target's type only if a conversion proves that the cast does not round it.
  */
 import type { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
@@ -29,16 +29,19 @@ import {
   textsParameter,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { conversionOf, valueSql } from "./conversions.ts";
 import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { sameKey } from "./table_statements.ts";
 import {
   alone,
+  columnOf,
   keyIndexOf,
   readTarget,
   type TargetColumn,
   type TargetTable,
   type UniqueKey,
 } from "./target_table.ts";
+import { usableName, usableTable } from "./usable_names.ts";
 
 interface Target {
   readonly target: TargetTable;
@@ -85,7 +88,7 @@ async function findTarget(
 ): Promise<Target | undefined> {
   const target = await readTarget(sql, sqlNameOf(targetOf(template, table)));
   if (!target) return undefined;
-  const keyIndex = keyIndexOf(target, table.key);
+  const keyIndex = keyIndexOf(target, table.key.map(usableName));
   if (keyIndex) return { target, keyIndex };
   throw mirrorStop(
     `Cannot compare table ${target.sqlName}: it has no unique index on (${
@@ -104,17 +107,22 @@ async function compare(
   const arrays: Uint8Array[] = [];
   const texts: string[] = [], keys: string[] = [];
   const checks = rows.table.columns.map((source, n) => {
-    const column = target.columns.find(({ name }) => name === source[0]);
+    const column = columnOf(target, usableName(source[0]));
     if (!column) return `${n}`;
+    const isKey = rows.reader.key.includes(n);
+    const conversion = conversionOf(source, column, isKey);
+    const misfits = conversion ? rows.withhold(n, conversion.takes) : [];
     const out = new ByteWriter(), own = identifier(column.name);
     writeArray(out, batch, rows, all, n, isJson[n]!);
     texts.push(`unnest($${arrays.push(out.written)}::text[]) as c${n}`);
-    if (rows.reader.key.includes(n)) {
-      keys.push(`v.c${n}::${column.plainType} as ${own}`);
-    }
-    return `case when (${
-      sameValue(source, `v.c${n}`, column, `t.${own}`)
-    }) is not true then ${n} end`;
+    const value = valueSql(`v.c${n}`, column, conversion);
+    if (isKey) keys.push(`${value} as ${own}`);
+    // The type `json` has no operator.
+    const type = column.plainType.replace(/^json\b/, "text");
+    const isSame = conversion
+      ? `t.${own}::${type} is not distinct from (${value})::${type} and v.index <> all('{${misfits}}')`
+      : sameValue(source, `v.c${n}`, column, `t.${own}`);
+    return `case when (${isSame}) is not true then ${n} end`;
   });
   // OFFSET keeps the server from reading the whole table.
   const text = `
@@ -169,9 +177,10 @@ function sameValue(
 async function keysAfter(
   sql: Sql,
   { target, keyIndex: { parts } }: Target,
-  { key }: SourceTable,
+  table: SourceTable,
   after: string | undefined,
 ): Promise<KeyPage> {
+  const { key, columns: sources } = usableTable(table);
   const last: readonly string[] = after ? JSON.parse(after) : [];
   const columns = parts.map(({ column }) =>
     target.columns.find(({ name }) => name === column)!
@@ -198,8 +207,25 @@ async function keysAfter(
   // A unique index allows NULL, which no key of the source has.
   const all = rows.map(({ key }) => key);
   const isLast = all.length < inspectionKeys;
+  const spellers = key.map((name) =>
+    conversionOf(
+      sources.find(([it]) => it === name)!,
+      columnOf(target, name)!,
+      true,
+    )?.spellings
+  );
+  const spelled = all.filter((key) => !key.includes(null)).map((key) =>
+    spellers.reduce<string[][]>(
+      (starts, spell, k) =>
+        starts.flatMap((start) =>
+          (spell?.(key[k]) ?? [key[k]]).map((text) => [...start, text])
+        ),
+      [[]],
+    )
+  );
   return {
-    keys: all.filter((key) => !key.includes(null)),
+    keys: spelled.map(([first]) => first!),
+    spellings: spelled.map((each) => each.slice(1)),
     strays: all.filter((key) => key.includes(null)).map((key) =>
       JSON.stringify(key)
     ),

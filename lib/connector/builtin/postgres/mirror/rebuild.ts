@@ -16,7 +16,12 @@ import { nextTableOf } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
 import { writeRelaxed } from "./rules.ts";
 import { sqlNameOf } from "./sql_names.ts";
-import { planColumns, rowsSql, tableCreation } from "./table_plan.ts";
+import {
+  planColumns,
+  rowsSql,
+  tableCreation,
+  withTypes,
+} from "./table_plan.ts";
 import { sameKey } from "./table_statements.ts";
 import {
   alone,
@@ -49,7 +54,7 @@ export async function beginRebuild(
 ): Promise<void> {
   await awaitRebuild(alteration);
   const { claim, state } = alteration, table = await alteration.table();
-  const { misfits, widened } = planColumns(source, {}, table);
+  const { misfits, widened } = planColumns(source, {}, table, state);
   const retyped = [...state.retyped, ...misfits, ...widened.map(([it]) => it)];
   const types = new Map(source.columns.map(([name, type]) => [name, type]));
   const columns = table.columns
@@ -84,11 +89,12 @@ interface Swap {
 /** With `known`, the other rows that the source lacks are saved. */
 export async function finishRebuild(
   alteration: Alteration,
-  { key }: SourceTable,
+  source: SourceTable,
   keptRows: readonly RowSet[],
   known: readonly RowSet[] | undefined,
 ): Promise<void> {
   const { sql, claim } = alteration, table = await alteration.table();
+  const { key } = source;
   const next = (await readTarget(sql, nextTableOf(claim)))!;
   const types = new Map(
     next.columns.filter(({ name, type }) =>
@@ -124,7 +130,11 @@ export async function finishRebuild(
   if (refusal) await replace(alteration, refusal.message);
   else await alteration.run(`drop table ${next.sqlName}`);
   await dropUnusedTypes(alteration);
-  alteration.state = { ...alteration.state, rebuild: null, retyped: [] };
+  alteration.state = {
+    ...withTypes(alteration.state, source, next),
+    rebuild: null,
+    retyped: [],
+  };
 }
 
 async function refill(

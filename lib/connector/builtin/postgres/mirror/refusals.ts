@@ -19,6 +19,7 @@ import { relax } from "./rules.ts";
 import type { Statement } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
 import { columnOf, type TargetTable } from "./target_table.ts";
+import { usableTable } from "./usable_names.ts";
 
 export interface Refusal {
   readonly wait: TableWait;
@@ -41,7 +42,8 @@ export async function makeWay(
   refusal: postgres.PostgresError,
   statements: readonly Statement[],
 ): Promise<void> {
-  const { table: source, isCopied } = changes, { session } = target;
+  const source = usableTable(changes.table);
+  const { isCopied } = changes, { session } = target;
   if (target.stopsAtMisfit) throw changes.refusal(reasonOf(refusal));
   const place = await target.placeOf(source);
   // A copy that fails again has another cause.

@@ -2,6 +2,7 @@
 import { targetName } from "../../../../mirror/options.ts";
 import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
+import { digest } from "../../../digest.ts";
 import { identifier } from "../../../sql/clauses.ts";
 
 export const defaultTemplate = "{{schema}}.{{table}}";
@@ -12,20 +13,26 @@ const nameBytesMax = 63;
 export function targetOf(template: string, source: TableName): TableName {
   const [schema, ...rest] = (template || defaultTemplate).split(".");
   const target = {
-    schema: targetName(schema!, source),
-    name: targetName(rest.join("."), source),
+    schema: shortName(targetName(schema!, source)),
+    name: shortName(targetName(rest.join("."), source)),
   };
-  const isTooLong = [target.schema, target.name].some((name) =>
-    new TextEncoder().encode(name).length > nameBytesMax
-  );
-  if (!isTooLong && target.schema !== "conveyor") return target;
+  if (target.schema !== "conveyor") return target;
   throw mirrorStop(
-    `Cannot mirror table ${tableLabel(source)} to ${tableLabel(target)}: ${
-      isTooLong
-        ? `a name has more than ${nameBytesMax} bytes`
-        : 'the schema "conveyor" holds the state of mirrors'
-    }. Change the option "table", or leave the table out at the source`,
+    `Cannot mirror table ${tableLabel(source)} to ${tableLabel(target)}: ` +
+      'the schema "conveyor" holds the state of mirrors. Change the option "table", or leave the table out at the source',
   );
+}
+
+/** A name that is too long keeps its start, and ends with a digest. Targets have these names, so they never change. */
+export function shortName(name: string): string {
+  if (startOf(name, nameBytesMax) === name) return name;
+  const suffix = `_${digest([name]).slice(0, 8)}`;
+  return startOf(name, nameBytesMax - suffix.length) + suffix;
+}
+
+export function isShortened(name: string): boolean {
+  // A character at the end of the start can have four bytes.
+  return /_[\da-f]{8}$/.test(name) && startOf(name, nameBytesMax - 4) !== name;
 }
 
 export function sqlNameOf({ schema, name }: TableName): string {
@@ -39,6 +46,17 @@ export function literal(text: string): string {
 
 /** The start of a name, short enough for a suffix. */
 export function stemOf(name: string): string {
-  const room = new Uint8Array(nameBytesMax - "_old_999".length);
+  return startOf(name, nameBytesMax - "_old_999".length);
+}
+
+/** True for a type that the mirror has renamed, to make room for the source's new definition. */
+export function isReplacedType(sql: string): boolean {
+  return /_old_\d+"?(\[\])?$/.test(sql);
+}
+
+function startOf(name: string, bytes: number): string {
+  // No unit of UTF-16 needs more than three bytes.
+  if (3 * name.length <= bytes) return name;
+  const room = new Uint8Array(bytes);
   return name.slice(0, new TextEncoder().encodeInto(name, room).read);
 }

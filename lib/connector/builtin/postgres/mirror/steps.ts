@@ -4,7 +4,7 @@ import type {
   TableNotice,
 } from "../../../../data/table_change.ts";
 import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
-import { columnHolds } from "../../../../table/column_changes.ts";
+import { columnHolds, takesAll } from "../../../../table/column_changes.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Alteration } from "./alteration.ts";
 import { releaseColumn, widenColumn } from "./columns.ts";
@@ -13,7 +13,7 @@ import { dropPartition, type Namer } from "./partitions.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { relax, writeRelaxed } from "./rules.ts";
 import { literal, stemOf } from "./sql_names.ts";
-import { columnSql, planColumns, rowsSql } from "./table_plan.ts";
+import { columnSql, isChosen, rowsSql } from "./table_plan.ts";
 import { including, withColumnRenamed } from "./table_state.ts";
 import {
   alone,
@@ -22,6 +22,7 @@ import {
   readTarget,
   type TargetTable,
 } from "./target_table.ts";
+import { usableStep, usableTable } from "./usable_names.ts";
 
 type Step<Kind> = Extract<MigrationStep, { kind: Kind }>;
 type Outcome = "done" | "copy";
@@ -41,7 +42,10 @@ export async function runStep(
   scene: Scene,
   step: Exclude<MigrationStep, { kind: "rename table" }>,
 ): Promise<Outcome> {
-  const outcome = await outcomeOf(alteration, scene, step);
+  const outcome = await outcomeOf(alteration, {
+    ...scene,
+    source: usableTable(scene.source),
+  }, usableStep(step));
   // The next table lacks this step, so it starts over.
   return alteration.state.rebuild ? awaitRebuild(alteration) : outcome;
 }
@@ -143,20 +147,18 @@ async function retype(
   const [name, type] = to, found = columnOf(table, name)?.type;
   if (found === undefined) return "done";
   const { state } = alteration;
-  const { misfits, widened } = planColumns(
-    { ...source, columns: [to] },
-    {},
-    table,
-  );
-  const holds = misfits.length + widened.length === 0;
+  const seen = { ...state, types: state.types && [[name, from[1]] as const] };
   // A type stays if it is wider, if the target's owner has chosen it, or if the source goes by names.
-  if (holds && (columnHolds(found, type) || found !== from[1] || !source.id)) {
+  if (
+    isChosen(found, to, seen) || takesAll(found, to) &&
+      (columnHolds(found, type) || found !== from[1] || !source.id)
+  ) {
     const retyped = state.retyped.filter((each) => each !== name);
     alteration.state = { ...state, retyped };
     return isOldKey(alteration, name) ? "copy" : "done";
   }
   if (
-    !state.rebuild && (keepsValues || widened.length > 0) &&
+    !state.rebuild && (keepsValues || columnHolds(type, found)) &&
     await widenColumn(alteration, name, type)
   ) return isOldKey(alteration, name) ? "copy" : "done";
   // The swap would fail only after the whole copy, and stop all tables.

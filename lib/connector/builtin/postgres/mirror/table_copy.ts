@@ -17,6 +17,7 @@ import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresSmallTableBytes } from "../limits.ts";
 import type { Alteration } from "./alteration.ts";
+import { convertingReader } from "./converted_rows.ts";
 import { type Claim, claimUpdate, oldKeysOf } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
 import { isClaimedBy, type Place } from "./place.ts";
@@ -37,6 +38,7 @@ import {
   sourceTriggers,
   type TargetColumn,
 } from "./target_table.ts";
+import { usableTable } from "./usable_names.ts";
 
 export class PostgresCopy implements TableCopy {
   readonly #target: PostgresTarget;
@@ -124,7 +126,8 @@ export class PostgresCopy implements TableCopy {
     return await target.atNotice(fitTable(target, place, changes, notice));
   }
 
-  async beginCopy({ table: source, position }: ChangeCursor): Promise<void> {
+  async beginCopy(changes: ChangeCursor): Promise<void> {
+    const source = usableTable(changes.table), { position } = changes;
     const place = this.#place, table = place.table!, claim = place.claim!;
     const isRepeat = claim.origin === source.origin && position <= claim.since!;
     if (
@@ -178,7 +181,7 @@ export class PostgresCopy implements TableCopy {
     kept: readonly RowSet[] = [],
     present?: readonly RowSet[],
   ): Promise<void> {
-    const { table: source, position } = changes;
+    const source = usableTable(changes.table), { position } = changes;
     const place = this.#place, table = place.table!, claim = place.claim!;
     const { rebuild } = place.state, isOfThisCopy = since === claim.since;
     if (claim.origin !== source.origin) return;
@@ -220,7 +223,8 @@ export class PostgresCopy implements TableCopy {
   }
 
   async open(changes: ChangeCursor): Promise<TableWriter> {
-    const target = this.#target, place = this.#place, source = changes.table;
+    const target = this.#target, place = this.#place;
+    const source = usableTable(changes.table);
     const { state } = place, claim = place.claim!;
     const table = place.next ?? place.table!;
     const keyIndex = keyIndexOf(table, source.key);
@@ -238,15 +242,14 @@ export class PostgresCopy implements TableCopy {
       state.fields.includes(name) && !source.columns.some(([it]) => it === name)
     );
     const newReader = () =>
-      new RowReader(changes.batch, {
-        ...source,
-        columns: [
-          ...source.columns,
-          ...fields.map((it): SourceColumn => [it.name, it.plainType]),
-        ],
-      });
+      convertingReader(
+        target,
+        place,
+        changes,
+        fields.map((it): SourceColumn => [it.name, it.plainType]),
+      );
     const writer: Mutable<TableWriter & TablePair> = {
-      reader: newReader(),
+      ...newReader(),
       target: table,
       keyIndex,
       oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,
@@ -268,7 +271,7 @@ export class PostgresCopy implements TableCopy {
           const { columns } = writer.target;
           writer.target = { ...table, columns: [...columns, column] };
         }
-        writer.reader = newReader();
+        writer.reader = newReader().reader;
       },
     };
     return writer;

@@ -6,7 +6,7 @@ import {
 } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { idOf } from "../../../../mirror/migrations/descriptions.ts";
-import { TableWait } from "../../../../mirror/stops.ts";
+import { tableLabel, TableWait } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { ownerAdvice } from "./advice.ts";
@@ -17,20 +17,24 @@ import { fitPartitions, hasPartitions } from "./partitions.ts";
 import type { Place } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { followRules } from "./rules.ts";
-import { literal, sqlNameOf } from "./sql_names.ts";
+import { isShortened, literal, sqlNameOf } from "./sql_names.ts";
 import {
   columnSql,
+  isChosen,
   planColumns,
   planRules,
   tableCreation,
+  withTypes,
 } from "./table_plan.ts";
 import type { TableState } from "./table_state.ts";
 import type { PostgresTarget } from "./target.ts";
 import {
+  columnOf,
   keyIndexOf,
   sourceTriggers,
   type TargetTable,
 } from "./target_table.ts";
+import { usableName, usableTable } from "./usable_names.ts";
 
 export async function fitTable(
   target: PostgresTarget,
@@ -38,14 +42,16 @@ export async function fitTable(
   changes: ChangeCursor,
   notice: TableNotice,
 ): Promise<void | "copy"> {
-  const { table: source } = changes, transactions = target.transactions!;
+  const source = usableTable(changes.table),
+    transactions = target.transactions!;
+  logFit(target, place, changes.table);
   // The target has seen later changes, so it may rightly differ.
   const isOld = transactions.hasPassed();
   if (await target.fitTypes(place, notice.types, isOld ? "add" : "hold")) {
     place = await target.placeOf(source);
   }
   let lacksValues = false;
-  const state = await stateWithoutAlter(target, place, changes, notice, isOld);
+  const state = await stateWithoutAlter(target, place, source, notice, isOld);
   const isSettled = place.table && place.claim && !place.claim.lost_changes &&
     JSON.stringify(state) === JSON.stringify(place.state);
   const mayShare = transactions.takesNotices && !place.state.rebuild &&
@@ -59,14 +65,55 @@ export async function fitTable(
     lacksValues = await target.alter(place, "", async (alteration) => {
       const { sql, claim } = alteration;
       await sql`update conveyor.mirror_tables set lost_changes = false where id = ${claim.id}`;
-      if (!place.table) await create(alteration, place, changes, notice);
-      return await alter(target, alteration, place, changes, notice, isOld);
+      if (!place.table) await create(alteration, place, source, notice);
+      return await alter(target, alteration, place, source, notice, isOld);
     });
   }
   if (notice.triggers && place.table && !place.state.isInherited) {
     await requireOwner(target, source, place.table, notice.triggers);
   }
   if (lacksValues || place.state.rebuild === "due") return "copy";
+}
+
+/** Names what differs from the source's table. Throws if two of its columns would share a name. */
+function logFit(
+  { session: { stage: { log } } }: PostgresTarget,
+  { name, table, state }: Place,
+  source: SourceTable,
+): void {
+  const label = tableLabel(source), target = sqlNameOf(name);
+  if (isShortened(name.name) || isShortened(name.schema)) {
+    log.info("Table has another name at the target", { table: label, target });
+  }
+  for (const [column, ...types] of source.columns) {
+    const usable = usableName(column), fields = { table: label, column };
+    if (usable !== column) {
+      if (source.columns.some(([other]) => other === usable)) {
+        throw new TableWait(
+          source,
+          `the column ${identifier(column)} needs the name ${
+            identifier(usable)
+          } at the target, ` +
+            "which another column has. Rename or exclude one of them",
+        );
+      }
+      log.info("Column has another name at the target", {
+        ...fields,
+        target: usable,
+      });
+    }
+    const { type } = table && columnOf(table, usable) || {};
+    if (
+      isChosen(type, [usable, ...types], state) &&
+      !state.types?.some(([each]) => each === usable)
+    ) {
+      log.info("Column keeps its type, and values are converted", {
+        ...fields,
+        source: types[0],
+        target: type,
+      });
+    }
+  }
 }
 
 /** Only the owner of a table can keep these triggers from firing. */
@@ -93,7 +140,7 @@ async function requireOwner(
 async function stateWithoutAlter(
   target: PostgresTarget,
   { table, next, state, isPartition }: Place,
-  { table: source }: ChangeCursor,
+  source: SourceTable,
   notice: TableNotice,
   isOld: boolean,
 ): Promise<TableState | undefined> {
@@ -110,6 +157,7 @@ async function stateWithoutAlter(
     source,
     notice,
     next ?? table,
+    state,
   );
   const { partitioning } = notice;
   const fits = [added, widened, freed, misfits, loose]
@@ -155,7 +203,7 @@ function taking(
 async function create(
   alteration: Alteration,
   { name, isPartition }: Place,
-  { table: source }: ChangeCursor,
+  source: SourceTable,
   { serials = [] }: TableNotice,
 ): Promise<void> {
   if (isPartition) {
@@ -172,12 +220,12 @@ async function alter(
   target: PostgresTarget,
   alteration: Alteration,
   { next }: Place,
-  { table: source }: ChangeCursor,
+  source: SourceTable,
   notice: TableNotice,
   isOld: boolean,
 ): Promise<boolean> {
   const table = await alteration.table(), { sqlName } = table;
-  const keyIndex = keyIndexOf(table, source.key);
+  const keyIndex = keyIndexOf(table, source.key), before = alteration.state;
   const keepsAll = isOld || target.keepsRules(alteration.state);
   await followRules(
     alteration,
@@ -188,6 +236,7 @@ async function alter(
     source,
     notice,
     table,
+    before,
   );
   for (const name of loose) await resetCollation(alteration, name);
   for (const column of added) {
@@ -202,13 +251,25 @@ async function alter(
   }
   const takesRows = (each: TargetTable | undefined): boolean => {
     if (!each || !keyIndexOf(each, source.key)) return false;
-    const { added, widened, misfits } = planColumns(source, notice, each);
+    const { added, widened, misfits } = planColumns(
+      source,
+      notice,
+      each,
+      alteration.state,
+    );
     return added.length + widened.length + misfits.length === 0;
   };
   const { rebuild } = alteration.state;
   let canWrite = rebuild ? takesRows(next) : keyIndex && misfits.length === 0;
   for (const [name, type] of rebuild ? [] : widened) {
     canWrite &&= await widenColumn(alteration, name, type);
+  }
+  if (widened.length > 0) {
+    alteration.state = withTypes(
+      alteration.state,
+      source,
+      await alteration.table(),
+    );
   }
   if (!canWrite && !isOld) return Boolean(await awaitRebuild(alteration));
   return loose.length > 0 ||

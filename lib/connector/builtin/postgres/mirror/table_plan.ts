@@ -5,14 +5,19 @@ import type {
   SourceTable,
   TableNotice,
 } from "../../../../data/table_change.ts";
-import { columnChanges } from "../../../../table/column_changes.ts";
+import {
+  columnChanges,
+  columnHolds,
+  takesAll,
+} from "../../../../table/column_changes.ts";
 import { isInteger } from "../../../../table/data_type.ts";
-import { typeNamed } from "../../../../table/postgres_types.ts";
+import { typeNamed, withoutSize } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { literal, sqlNameOf } from "./sql_names.ts";
+import { isReplacedType, literal, sqlNameOf } from "./sql_names.ts";
 import { including, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
 import { typeSql } from "./type_plan.ts";
+import { usableName } from "./usable_names.ts";
 
 type Constraint = TableState["constraints"][number];
 
@@ -31,9 +36,13 @@ export function planColumns(
   source: SourceTable,
   { details }: Pick<TableNotice, "details">,
   { columns }: Pick<TargetTable, "columns">,
+  state: TableState,
 ): ColumnsPlan {
   const types = new Map(columns.map(({ name, type }) => [name, type]));
-  const changes = columnChanges(source.columns, types);
+  const changes = columnChanges(
+    source.columns.filter((it) => !isChosen(types.get(it[0]), it, state)),
+    types,
+  );
   const all = (wanted: string): SourceColumn[] =>
     changes.filter(({ kind }) => kind === wanted)
       .map(({ name, type }) => [name, type]);
@@ -52,7 +61,68 @@ export function planColumns(
     details && !details[at]!.isLoose && source.key.includes(name) &&
     columns.some((each) => each.name === name && each.isLoose)
   );
-  return { added: all("add"), widened: all("widen"), freed, misfits, loose };
+  // The types of MySQL have no sizes, so no step shows that a column has grown there.
+  const grown = source.columns.flatMap(([name], at): SourceColumn[] => {
+    const now = details?.[at]?.declared, found = types.get(name);
+    const old = state.types?.find(([each]) => each === name)?.[2];
+    return now && old && found &&
+        [old, found].every((it) => it !== now && columnHolds(now, it))
+      ? [[name, now]]
+      : [];
+  });
+  return {
+    added: all("add"),
+    widened: [...all("widen"), ...grown],
+    freed,
+    misfits,
+    loose,
+  };
+}
+
+/** True if the type `found` stays, although it does not hold all values of the source's column. */
+export function isChosen(
+  found: string | undefined,
+  column: SourceColumn,
+  { types, retyped }: Pick<TableState, "types" | "retyped">,
+): boolean {
+  const [name, type] = column;
+  if (!found || !types || takesAll(found, column)) return false;
+  if (isReplacedType(found) || retyped.includes(name)) return false;
+  const [, old = type] = types.find(([each]) => each === name) ?? [];
+  if (old === type) return true;
+  // The source has migrated the column. A type of another kind than both stays, such as `uuid` for a longer text.
+  if (columnHolds(found, old)) return false;
+  return columnHolds(type, old)
+    ? !columnHolds(type, found)
+    : columnHolds(old, type) || withoutSize(old) === withoutSize(type);
+}
+
+/** The state's types after a notice. A column that must still follow the source has its own type there. */
+export function withTypes(
+  state: TableState,
+  { columns }: Pick<SourceTable, "columns">,
+  table: Pick<TargetTable, "columns"> | undefined,
+  details?: TableNotice["details"],
+): TableState {
+  const found = new Map(table?.columns.map(({ name, type }) => [name, type]));
+  const types = new Map(
+    state.types?.filter(([name]) => found.has(name)).map((it) => [it[0], it]),
+  );
+  for (const [at, column] of columns.entries()) {
+    const [name, type] = column, own = found.get(name) ?? type;
+    const stays = takesAll(own, column) || isChosen(own, column, state);
+    const declared = details?.[at]?.declared ?? types.get(name)?.[2];
+    // A column that takes all values never has to grow.
+    types.set(
+      name,
+      !stays
+        ? [name, own]
+        : declared && own !== type
+        ? [name, type, declared]
+        : [name, type],
+    );
+  }
+  return { ...state, types: [...types.values()] };
 }
 
 export interface RulesPlan {
@@ -89,12 +159,15 @@ export function planRules(
   return {
     dropped: lost.filter((old) => !renamed.some(([each]) => each === old)),
     renamed,
-    optional: [...isCurrent ? relaxed : [], ...excluded.map(({ name }) => name)]
+    optional: [
+      ...isCurrent ? relaxed : [],
+      ...excluded.map(({ name }) => usableName(name)),
+    ]
       .filter((name) =>
         found?.columns.some((it) => it.name === name && it.isRequired)
       ),
     state: {
-      ...state,
+      ...withTypes(state, { columns }, found, details),
       constraints: [...now ?? [], ...lost === gone ? [] : gone],
       required: [...required, ...isCurrent ? [] : relaxed],
       domains: including(state.domains, ...domains),

@@ -23,6 +23,13 @@ export interface TableState {
   readonly rebuild: "due" | "running" | null;
   /** The columns that get the source's type in the next table, also if their own would hold the values. */
   readonly retyped: readonly string[];
+  /**
+   * The type that each column had at the source at the last notice. If the target has a type that does not
+   * hold it, the target's owner has chosen that one. Null if only releases have seen the table. They kept no such type.
+   */
+  readonly types:
+    | readonly (readonly [name: string, type: string, declared?: string])[]
+    | null;
 }
 
 export const newState: TableState = {
@@ -36,6 +43,7 @@ export const newState: TableState = {
   renamed: [],
   rebuild: null,
   retyped: [],
+  types: [],
 };
 
 export async function stateOf(
@@ -51,7 +59,8 @@ export function stateFrom(
   stored: Partial<TableState> | null | undefined,
   { since }: Claim,
 ): TableState {
-  return { ...newState, ...stored ?? { isInherited: since !== null } };
+  const isInherited = since !== null, types = isInherited ? null : [];
+  return { ...newState, types, ...stored ?? { isInherited } };
 }
 
 export async function saveState(
@@ -77,6 +86,8 @@ export function withColumnRenamed(
     ...state,
     required: state.required.map(follow),
     retyped: state.retyped.map(follow),
+    types: state.types?.filter(([name]) => name !== to)
+      .map(([name, ...types]) => [follow(name), ...types] as const) ?? null,
     // A function still writes its field under the old name.
     fields: state.fields.filter((name) => name !== from && name !== to),
     renamed: [

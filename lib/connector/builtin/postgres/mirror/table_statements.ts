@@ -13,6 +13,7 @@ import {
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
 import { type CellRows, copyPieces, writeArray } from "../sink/cell_texts.ts";
+import { canCopy, type Conversion, valueSql } from "./conversions.ts";
 import {
   alone,
   type ReplicaTrigger,
@@ -20,6 +21,7 @@ import {
   type TargetTable,
   type UniqueKey,
 } from "./target_table.ts";
+import { usableName } from "./usable_names.ts";
 
 /** Each parameter is an array of texts. */
 export interface Statement {
@@ -38,6 +40,8 @@ export interface Copy {
 /** A table of the source with its target, which has all the columns and an index for the key. */
 export interface TablePair {
   readonly reader: RowReader;
+  /** By the reader's columns. */
+  readonly conversions: readonly (Conversion | undefined)[];
   readonly target: TargetTable;
   readonly keyIndex: UniqueKey;
   /** During a copy, the table with the keys of the rows that are older than the copy. */
@@ -70,7 +74,9 @@ export class TableStatements {
     this.#reader = pair.reader;
     this.#net = new NetRows(batch.view, this.#reader);
     const named = new Map(pair.target.columns.map((each) => [each.name, each]));
-    this.#columns = this.#reader.names.map((name) => named.get(name)!);
+    this.#columns = this.#reader.names.map((name) =>
+      named.get(usableName(name))!
+    );
     this.#written = [...this.#columns.keys()].filter((n) =>
       !this.#columns[n]!.isGenerated
     );
@@ -99,7 +105,13 @@ export class TableStatements {
     return {
       text,
       pieces: copyPieces(row, readNext, postgresCopyPieceBytes),
-      statements: [...this.#guard(), ...this.#statements],
+      statements: [
+        ...this.#pair.conversions.some((it) => it?.isUtc)
+          ? [{ text: "set local time zone 'UTC'" }]
+          : [],
+        ...this.#guard(),
+        ...this.#statements,
+      ],
     };
   }
 
@@ -111,6 +123,7 @@ export class TableStatements {
     const { after, hasOmitted, hasNewKey } = this.#reader;
     const { target, oldKeys, muted } = this.#pair;
     if (hasOmitted || hasNewKey || muted.length > 0) return undefined;
+    if (!canCopy(this.#pair.conversions)) return undefined;
     for (const table of oldKeys ? [alone(target), oldKeys] : [alone(target)]) {
       this.#delete(table, { cells: after, width: 0 }, [0]);
     }
@@ -250,9 +263,13 @@ export class TableStatements {
       return out.length;
     });
     const list = columns.map((n, k) =>
-      `unnest($${used + k + 1})::${this.#columns[n]!.plainType} as ${
-        this.#names([n])
-      }`
+      `${
+        valueSql(
+          `unnest($${used + k + 1})`,
+          this.#columns[n]!,
+          this.#pair.conversions[n],
+        )
+      } as ${this.#names([n])}`
     );
     return {
       text: `(select ${list})`,

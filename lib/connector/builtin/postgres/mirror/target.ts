@@ -227,7 +227,7 @@ export class PostgresTarget implements MirrorTarget {
         }
         return result;
       });
-      for (const warning of alteration!.warnings) stage.log.warn(warning);
+      alteration!.report(stage.log);
       return result;
     } catch (error) {
       if (!isRefusal(error)) throw error;

@@ -36,6 +36,11 @@ export interface TargetColumn {
   readonly type: string;
   /** The type without its domains and sizes. A cast to a size would cut a value without an error. */
   readonly plainType: string;
+  /** The type without its domains. */
+  readonly baseType: string;
+  /** Empty unless the type is an enum. */
+  readonly labels: readonly string[];
+  readonly comment: string | null;
   readonly isDomain: boolean;
   readonly isRequired: boolean;
   /** True if its collation takes different texts as equal. */
@@ -122,15 +127,17 @@ export const targetTableSql = `
       select json_build_object(
         'name', attname, 'type', format_type(atttypid, atttypmod),
         'plainType', format_type(plain, -1), 'isDomain', plain <> atttypid,
+        'baseType', format_type(plain, size), 'comment', col_description(attrelid, attnum),
+        'labels', array(select enumlabel from pg_enum where enumtypid = plain),
         'isLoose', attcollation in (select oid from pg_collation where not collisdeterministic),
         'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
         'isAlwaysIdentity', attidentity = 'a')
       from pg_attribute, lateral (
-        with recursive bases(plain, depth) as (
-          select atttypid, 0
-          union all select typbasetype, depth + 1 from bases, pg_type t
+        with recursive bases(plain, size, depth) as (
+          select atttypid, atttypmod, 0
+          union all select typbasetype, typtypmod, depth + 1 from bases, pg_type t
           where t.oid = plain and typtype = 'd'
-        ) select plain from bases order by depth desc limit 1
+        ) select plain, size from bases order by depth desc limit 1
       ) base
       where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
     )) as columns,

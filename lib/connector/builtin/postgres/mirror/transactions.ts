@@ -21,6 +21,7 @@ import {
 } from "../limits.ts";
 import { reasonOf } from "./advice.ts";
 import { isRefusal } from "./alteration.ts";
+import { canCopy } from "./conversions.ts";
 import { makeWay } from "./refusals.ts";
 import {
   muting,
@@ -247,7 +248,8 @@ export class Transactions {
   }
 
   /** True if many rows of a chunk start at the cursor, and the target probably lacks them. */
-  #startsCopy({ hasOldRows, reader, muted }: TablePair): boolean {
+  #startsCopy({ hasOldRows, reader, muted, conversions }: TablePair): boolean {
+    if (!canCopy(conversions)) return false;
     const changes = this.changes, { batch, index, table } = changes;
     const last = index + postgresCopyRowsMin - 1;
     if (hasOldRows || reader.hasOmitted || muted.length > 0) return false;

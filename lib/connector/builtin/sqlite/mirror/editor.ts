@@ -45,7 +45,9 @@ export class SqliteEditor implements StoreEditor {
 
   renameColumn(target: string, from: string, to: string): Promise<void> {
     const [table, old, now] = [target, from, to].map(identifier);
-    return this.#run(`alter table ${table} rename column ${old} to ${now}`);
+    return Promise.try(() =>
+      this.alter(`alter table ${table} rename column ${old} to ${now}`)
+    );
   }
 
   async fill(
@@ -56,7 +58,7 @@ export class SqliteEditor implements StoreEditor {
     const table = identifier(target), name = identifier(column[0]);
     const type = typeOf(column, false, await this.#keepsText());
     if (this.#column(target, column[0])) this.convert(target, column, type);
-    else await this.#run(`alter table ${table} add column ${name} ${type}`);
+    else this.alter(`alter table ${table} add column ${name} ${type}`);
     const value = valueOf(
       this.#column(target, column[0])!.affinity,
       text,
@@ -117,6 +119,11 @@ export class SqliteEditor implements StoreEditor {
     return this.#database.commitSoFar();
   }
 
+  alter(statement: string): void {
+    this.#database.run(statement);
+    this.#log.info("Altered the target", { statement });
+  }
+
   /** Gives a column this type. False if the type does not hold its values. */
   convert(target: string, column: SourceColumn, type: Affinity): boolean {
     const database = this.#database, found = this.#column(target, column[0]);
@@ -151,6 +158,7 @@ export class SqliteEditor implements StoreEditor {
     } finally {
       database.exec("pragma legacy_alter_table = off");
     }
+    this.#log.info("Altered the target", { statement: creation });
     return true;
   }
 
@@ -163,7 +171,7 @@ export class SqliteEditor implements StoreEditor {
   }
 
   async #rename(from: string, to: string): Promise<void> {
-    await this.#run(
+    this.alter(
       `alter table ${identifier(from)} rename to ${identifier(to)}`,
     );
     for (const ledger of ["_conveyor_claims", "_conveyor_writes"]) {

@@ -3,7 +3,8 @@ import type {
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
-import { isFloat } from "../../../../table/data_type.ts";
+import { isFloat, isText } from "../../../../table/data_type.ts";
+import { withoutZeros } from "../../../../table/number_text.ts";
 import { columnType } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { significand } from "../../../sql/precision.ts";
@@ -69,19 +70,31 @@ export function valueOf(
       ? Uint8Array.fromHex(text.slice(2))
       : text;
   }
+  const type = columnType(column);
+  if (affinity === "numeric") {
+    if (type.kind === "bytes") return valueOf("blob", text, column);
+    // The column keeps a text that reads as no number. It turns a large whole float into an integer with other digits.
+    if (!/^\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$/i.test(text)) return text;
+    return valueOf("integer", text, column) ??
+      (isFloat(type) || Math.abs(+text) < 2 ** 53
+        ? valueOf("real", text, column)
+        : undefined);
+  }
   if (affinity === "real") {
     if (text === "NaN") return text;
     if (!/^-?(Infinity|(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?)$/.test(text)) {
       return undefined;
     }
     const value = Number(text);
-    const isExact = isFloat(columnType(column)) ||
+    if (isText(type)) return `${value}` === text ? value : undefined;
+    const isExact = isFloat(type) ||
       text.length <= 15 && !text.includes("e") ||
       significand(`${value}`) === significand(text);
     return isExact ? value : undefined;
   }
-  if (!/^(0|-?[1-9]\d{0,18})$/.test(text)) return undefined;
-  const integer = BigInt(text);
+  const whole = type.kind === "decimal" ? withoutZeros(text) : text;
+  if (!/^(0|-?[1-9]\d{0,18})$/.test(whole)) return undefined;
+  const integer = BigInt(whole);
   return BigInt.asIntN(64, integer) === integer ? integer : undefined;
 }
 
@@ -89,11 +102,13 @@ export function valueOf(
 export function textOf(value: Value, column?: SourceColumn): string | null {
   if (value instanceof Uint8Array) return `\\x${value.toHex()}`;
   if (value === null) return null;
-  const type = typeof value === "number" && column && columnType(column);
+  const type = typeof value !== "string" && column && columnType(column);
   if (!type || type.kind !== "decimal" && type.kind !== "bigDecimal") {
     return `${value}`;
   }
-  return decimalText(value as number, "scale" in type ? type.scale : 0);
+  const scale = "scale" in type ? type.scale : 0;
+  if (typeof value === "number") return decimalText(value, scale);
+  return scale > 0 ? `${value}.${"0".repeat(scale)}` : `${value}`;
 }
 
 /** The shortest digits of a double without an exponent, with at least `scale` of them after the point. */

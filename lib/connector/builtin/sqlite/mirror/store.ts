@@ -10,6 +10,7 @@ import type {
 import { keepsText, targetName } from "../../../../mirror/options.ts";
 import { TableWait } from "../../../../mirror/stops.ts";
 import type {
+  ChosenTypes,
   Claim,
   DeleteLog,
   Key,
@@ -125,6 +126,21 @@ export class SqliteStore implements MirrorStore {
     });
   }
 
+  async otherTypes(
+    target: string,
+    { columns, key }: SourceTable,
+  ): Promise<ChosenTypes> {
+    const asText = await this.#keepsText();
+    const found = readCatalog(this.database, target)?.columns ?? [];
+    return found.flatMap(({ name, type }) => {
+      const column = columns.find(([each]) => each === name);
+      return column &&
+          type.toLowerCase() !== typeOf(column, key.includes(name), asText)
+        ? [[name, type]]
+        : [];
+    });
+  }
+
   /** Returns no columns, because an update keeps the values of columns that only the target has. */
   async fit(
     target: string,
@@ -159,14 +175,18 @@ export class SqliteStore implements MirrorStore {
     }
     const add = `alter table ${identifier(target)} add column`;
     columns.forEach(([name], n) => {
-      if (!found.has(name)) database.exec(`${add} ${definitions[n]}`);
+      if (!found.has(name)) this.editor.alter(`${add} ${definitions[n]}`);
     });
-    if (!found.has(versionColumn)) database.exec(`${add} ${versionDefinition}`);
+    if (!found.has(versionColumn)) {
+      this.editor.alter(`${add} ${versionDefinition}`);
+    }
     columns.forEach((column, n) => {
+      if (claim.chosen?.some(([name]) => name === column[0])) return;
       const holdsAll = [
         undefined,
         "text",
         "blob",
+        "numeric",
         typeOf(column, key.includes(column[0])),
       ]
         .includes(found.get(column[0]));
@@ -247,7 +267,7 @@ export class SqliteStore implements MirrorStore {
   }
 
   #write(
-    { target, source, columns }: StoreTable,
+    { target, source, columns, chosen }: StoreTable,
     rows: readonly StoredRow[],
   ): Refusal | undefined {
     const { key } = source, keyColumns = columnsNamed(source, key);
@@ -278,8 +298,18 @@ export class SqliteStore implements MirrorStore {
       );
       const misfit = sources[values?.indexOf(undefined) ?? -1];
       if (misfit) {
+        const [column, type = ""] = chosen?.find(([it]) => it === misfit[0]) ??
+          [];
         return {
           row,
+          misfit: column === undefined ? undefined : {
+            ...{ column, type, text: row.values![values!.indexOf(undefined)]! },
+            wayOut: `Or, to get the mirror's type, run at the target: ${
+              key.includes(column)
+                ? `drop table ${table}`
+                : `alter table ${table} drop column ${identifier(column)}`
+            }`,
+          },
           reason: `the column ${quote(misfit[0])} needs the type text`,
           mend: () => Promise.try(() => this.editor.makeText(target, misfit)),
         };

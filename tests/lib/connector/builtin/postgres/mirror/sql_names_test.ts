@@ -4,11 +4,15 @@ import {
   targetOf,
 } from "../../../../../../lib/connector/builtin/postgres/mirror/sql_names.ts";
 
-Deno.test("targetOf() fills in the template, and refuses a name that the server would cut", () => {
+Deno.test("targetOf() fills in the template, and shortens a name that the server would cut", () => {
   const source = { schema: "a.b", name: "c" };
   assertEquals(targetOf("", source), source);
   assertEquals(targetOf("x.{{table}}.y", source), { schema: "x", name: "c.y" });
-  assertThrows(() => targetOf(`x.${"é".repeat(32)}`, source), Error, "63");
+  assertEquals(
+    targetOf(`x.${"é".repeat(32)}`, source).name,
+    `${"é".repeat(27)}_c0959039`,
+  );
+  assertThrows(() => targetOf("conveyor.x", source), Error, "state of mirrors");
 });
 
 Deno.test("stemOf() cuts between characters", () => {

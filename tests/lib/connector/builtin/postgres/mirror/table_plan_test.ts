@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
   isBound,
+  isChosen,
   planColumns,
   planRules,
   rowsSql,
@@ -26,13 +27,32 @@ Deno.test("planColumns() tells what can be altered from what must be built again
     column("a", "integer"),
     column("b", "integer", { isGenerated: true }),
   ];
-  assertEquals(planColumns(source, { details }, { columns }), {
+  const state = { ...newState, types: null };
+  assertEquals(planColumns(source, { details }, { columns }, state), {
     added: [["c", "date"]],
     widened: [["id", "bigint"]],
     freed: ['alter "b" drop expression if exists'],
     misfits: ["a"],
     loose: [],
   });
+});
+
+Deno.test("isChosen() keeps the user's type, unless a migration needs another", () => {
+  const cases = [
+    ["boolean", undefined, "smallint", true],
+    ["boolean", "smallint", "integer", true],
+    ["boolean", "smallint", "text", false],
+    ["uuid", "character varying(32)", "text", true],
+    ["real", "numeric(9,2)", "numeric(9,4)", true],
+    ["smallint", "bigint", "integer", true],
+    ["smallint", "integer", "bigint", false],
+    ["bigint", "integer", "numeric(12,2)", false],
+    ["public.mood_old_1", "public.mood", "public.mood", false],
+  ] as const;
+  for (const [found, old, now, stays] of cases) {
+    const state = { ...newState, types: old ? [["v", old] as const] : [] };
+    assertEquals(isChosen(found, ["v", now], state), stays, `${found} ${now}`);
+  }
 });
 
 Deno.test("planRules() relaxes only what the source had, and nothing for a repeat", () => {
@@ -53,12 +73,13 @@ Deno.test("planRules() relaxes only what the source had, and nothing for a repea
     ...newState,
     constraints: [gone, old, same],
     required: ["id", "a"],
+    types: source.columns.map(([name, type]) => [name, type] as const),
   };
   assertEquals(planRules(source, notice, { columns }, state, false), {
     dropped: [gone],
     renamed: [[old, "new"]],
     optional: ["a", "secret"],
-    state: { ...newState, constraints: now, required: ["id"] },
+    state: { ...state, constraints: now, required: ["id"] },
   });
   assertEquals(planRules(source, notice, { columns }, state, true), {
     dropped: [],
