@@ -37,8 +37,8 @@ export interface SourceInspector extends BacklogInspector {
   leftOut(): Promise<Readonly<Record<string, string>>>;
   /** All else that the source has and no mirror gets, with a line for each kind. */
   notMirrored(): Promise<readonly string[]>;
-  /** The next rows of a table, in the order of the source. */
-  scan(from: PageStart): Promise<SourceRows & PageEnd>;
+  /** The next rows of at least the first of the tables, in the order of the source. */
+  scan(from: readonly PageStart[]): Promise<readonly (SourceRows & PageEnd)[]>;
   /** Answers at least the first of the keys, each with one record. An absent row is a delete. */
   lookUp(wanted: TableKeys): Promise<SourceRows>;
   /** The indexes of the keys that have no row, and of those that the key's types cannot hold. */
@@ -50,7 +50,15 @@ export interface MirrorInspector {
   compare(batch: BatchView): Promise<readonly Difference[]>;
   /** The next keys of a table, in any order. A missing table has none. */
   keys(from: PageStart): Promise<KeyPage>;
+  /** For each table its first keys, or undefined if `compare` finds a difference. */
+  keysIfEqual(tables: readonly TableRows[]): Promise<(KeyPage | undefined)[]>;
   close(): Promise<void>;
+}
+
+export interface TableRows {
+  readonly table: SourceTable;
+  /** As for `compare`, but serialized. Undefined without rows. */
+  readonly batch: Uint8Array | undefined;
 }
 
 export interface InspectedTable extends SourceTable {

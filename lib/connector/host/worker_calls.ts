@@ -107,7 +107,9 @@ export interface CheckRequest {
 
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */
 export interface InspectorCalls
-  extends Omit<SourceInspector, "close">, Pick<MirrorInspector, "keys"> {
+  extends
+    Omit<SourceInspector, "close">,
+    Pick<MirrorInspector, "keys" | "keysIfEqual"> {
   /** Fails if the connector has no inspector. */
   open(): Promise<void>;
   compare(batch: Uint8Array): Promise<readonly Difference[]>;

@@ -31,7 +31,7 @@ import {
 
 export interface Sides extends Pick<Remembered, "kept" | "present"> {
   readonly source: Pick<SourceInspector, "scan" | "lookUp" | "lacks">;
-  readonly target: Pick<MirrorInspector, "compare" | "keys">;
+  readonly target: Pick<MirrorInspector, "compare" | "keys" | "keysIfEqual">;
   /** One record for each of these rows, as it would reach the mirror. */
   expected(table: InspectedTable, rows: SourceRows): Promise<Uint8Array>;
   /** Ends when the mirror has all that the source has now. */
@@ -88,7 +88,7 @@ export class Comparison {
     const name = `${table.schema}.${table.name}`;
     let rows = 0, targetRows = 0, after: string | undefined;
     do {
-      const page = await source.scan({ table, after });
+      const page = (await source.scan([{ table, after }]))[0]!;
       for (const seen of (await this.#compare(table, page)).values()) {
         this.#suspect(table, seen);
       }

@@ -17,6 +17,7 @@ import {
   type Sides,
 } from "./comparison.ts";
 import type { Remembered } from "./remembered.ts";
+import { passSmallTables } from "./small_tables.ts";
 import { Tally } from "./tally.ts";
 
 export interface MirrorParts extends Sides, Remembered {
@@ -71,8 +72,8 @@ async function* compareAll(parts: MirrorParts, found: Tallies): Events {
     const due = (await parts.tables())
       .filter((table) => !passed.has(nameOf(table)));
     if (due.length === 0) return;
-    for (const table of due) {
-      found.set(table, new Tally());
+    for (const table of due) found.set(table, new Tally());
+    for (const table of yield* passSmallTables(parts, due)) {
       yield* comparison.table(table);
     }
     yield* comparison.settle();

@@ -4,7 +4,7 @@ import type {
   KeyPage,
   MirrorInspector,
 } from "../../connector/inspection.ts";
-import type { BatchView } from "../../data/batch_view.ts";
+import { BatchView } from "../../data/batch_view.ts";
 import type {
   RowSet,
   SourceColumn,
@@ -38,7 +38,7 @@ export function storeInspector(
   store: MirrorStore,
   listing: StoreListing,
 ): MirrorInspector {
-  return {
+  const inspector: MirrorInspector = {
     compare: (batch) => compare(store, listing, batch),
     keys: async ({ table, after }) => {
       const target = store.targetOf(table);
@@ -46,11 +46,22 @@ export function storeInspector(
         ? await listing.keys(target, table, after)
         : { keys: [], strays: [] };
     },
+    async keysIfEqual(tables) {
+      const pages = [];
+      for (const { table, batch } of tables) {
+        const [wrong] = batch
+          ? await inspector.compare(new BatchView(batch))
+          : [];
+        pages.push(wrong ? undefined : await inspector.keys({ table }));
+      }
+      return pages;
+    },
     close: async () => {
       await listing.close?.();
       store[Symbol.dispose]();
     },
   };
+  return inspector;
 }
 
 async function compare(

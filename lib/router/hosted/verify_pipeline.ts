@@ -126,7 +126,11 @@ export async function partsOf(
   return {
     ...remembered(memory),
     source,
-    target: { keys: target.keys, compare: (it) => target.compare(it.bytes) },
+    target: {
+      keys: target.keys,
+      keysIfEqual: target.keysIfEqual,
+      compare: (it) => target.compare(it.bytes),
+    },
     tables: source.tables,
     leftOut: source.leftOut,
     notMirrored: async () => {

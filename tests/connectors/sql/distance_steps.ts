@@ -9,7 +9,7 @@ export async function statementTrips(
   work: () => Promise<unknown>,
 ): Promise<string[]> {
   const login =
-    /^connect$|^p |user \w+ database|_client_name|^\S? ?(set session|select version)/;
+    /^(connect|\/)$|^p |user \w+ database|_client_name|^\S? ?(set session|select version)/;
   return (await link.tripsOf(work)).filter((trip) => !login.test(trip));
 }
 

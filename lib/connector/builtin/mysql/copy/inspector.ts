@@ -173,17 +173,17 @@ export class MySqlSourceInspector implements SourceInspector {
   }
 
   /** Its versions differ from those of `lookUp`, so a verdict rests on three looks with counts. */
-  scan({ table, after }: PageStart): Promise<SourceRows & PageEnd> {
+  scan(from: readonly PageStart[]): Promise<(SourceRows & PageEnd)[]> {
     return this.#answer(async () => {
-      const known = this.#known(table);
-      const { chunk, last, isLast } = await this.#reader.range(
-        known,
-        after ? JSON.parse(after) : undefined,
-      );
-      return {
-        ...this.#rows(known, chunk, () => 1),
+      const wanted = from.map(({ table, after }) => ({
+        known: this.#known(table),
+        of: { after: after ? JSON.parse(after) : undefined },
+      }));
+      const pages = await this.#reader.ranges(wanted);
+      return pages.map(({ chunk, last, isLast }, n) => ({
+        ...this.#rows(wanted[n]!.known, chunk, () => 1),
         next: isLast ? undefined : JSON.stringify(last),
-      };
+      }));
     });
   }
 

@@ -123,19 +123,22 @@ export class PostgresSourceInspector implements SourceInspector {
     return this.#answer(notMirrored(this.#sql, tables));
   }
 
-  scan({ table, after }: PageStart): Promise<SourceRows & PageEnd> {
-    return this.#read(table, async (known) => {
-      const rows = await this.#reader.range(queried(known), {
-        after: after ? JSON.parse(after) : undefined,
+  scan(from: readonly PageStart[]): Promise<(SourceRows & PageEnd)[]> {
+    return this.#read(from[0]!.table, async () => {
+      const tables = from.map(({ table }) => this.#known(table));
+      const pages = await this.#reader.ranges(from.map(({ after }, n) => ({
+        known: queried(tables[n]!),
+        of: { after: after ? JSON.parse(after) : undefined },
+      })));
+      return pages.map((rows, n) => {
+        const described = this.#describe(tables[n]!);
+        const last = rows.isLast
+          ? undefined
+          : new Chunk(rows, described).lastKey();
+        const records = this.#records(described, rows);
+        rows.release();
+        return { ...records, next: last && JSON.stringify(last) };
       });
-      const described = this.#describe(known);
-      const last = rows.isLast
-        ? undefined
-        : new Chunk(rows, described).lastKey();
-      return {
-        ...this.#records(described, rows),
-        next: last && JSON.stringify(last),
-      };
     });
   }
 

@@ -52,7 +52,7 @@ export const ownRelations = `
     select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
 const sqlName = "format('%I.%I', nspname, relname)";
 /** A query can have 1,664 columns, and deep unions are slow. */
-const sequencesPerQuery = 200;
+const partsPerQuery = 200;
 
 export class SourceSide {
   readonly sql: Sql;
@@ -154,13 +154,16 @@ export class SourceSide {
 
   /** Each write gives a row another `xmin`, or changes the count. */
   async snapshot(): Promise<Snapshot> {
-    const entries: [string, string][] = [];
-    for (const { sqlName, from } of await this.tables()) {
-      const [row] = await this.sql.unsafe(
-        `select count(*) || '/' || coalesce(sum(hashtext(xmin::text)), 0) as sum from ${from}`,
-      );
-      entries.push([`table ${sqlName}`, row!.sum]);
-    }
+    const tables = await this.tables();
+    const sums = await unionOf<{ n: number; sum: string }>(
+      this.sql,
+      tables.map(({ from }, n) =>
+        `select ${n} as n, count(*) || '/' || coalesce(sum(hashtext(xmin::text)), 0) as sum from ${from}`
+      ),
+    );
+    const entries = sums.map((
+      { n, sum },
+    ) => [`table ${tables[n]!.sqlName}`, sum]);
     for (const { name, value, isCalled } of await sequenceValues(this.sql)) {
       entries.push([`sequence ${name}`, `${value}/${isCalled}`]);
     }
@@ -187,16 +190,19 @@ export async function sequenceValues(sql: Sql): Promise<SequenceValue[]> {
       ${sqlName}, ${sqlName}) as text
     from ${ownRelations} and relkind = 'S' order by 1`,
   );
-  const values: SequenceValue[] = [];
-  for (let at = 0; at < queries.length; at += sequencesPerQuery) {
-    const texts = queries.slice(at, at + sequencesPerQuery).map((it) =>
-      it.text
-    );
-    values.push(
-      ...await sql.unsafe<SequenceValue[]>(texts.join(" union all ")),
-    );
+  return await unionOf(sql, queries.map(({ text }) => text));
+}
+
+async function unionOf<Row extends object>(
+  sql: Sql,
+  queries: readonly string[],
+): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (let at = 0; at < queries.length; at += partsPerQuery) {
+    const text = queries.slice(at, at + partsPerQuery).join(" union all ");
+    rows.push(...await sql.unsafe<Row[]>(text));
   }
-  return values;
+  return rows;
 }
 
 export interface ServerFacts {

@@ -2,7 +2,7 @@
 import postgres from "postgres";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Difference } from "../../../move.ts";
-import { isTemporary, misfit, wordsOf } from "../database.ts";
+import { isTemporary, misfit, textParameter, wordsOf } from "../database.ts";
 import { plainName } from "./schema/sql_text.ts";
 import type { Step } from "./schema/types.ts";
 import {
@@ -45,7 +45,9 @@ export async function runStep(
 ): Promise<string[]> {
   for (const { name, columns } of alters) {
     const now = await sql`
-      select attname from pg_attribute where attrelid = to_regclass(${name}) and attnum > 0 and not attisdropped`;
+      select attname from pg_attribute where attrelid = to_regclass(${
+      textParameter(sql, name)
+    }) and attnum > 0 and not attisdropped`;
     const names = new Set(columns!.map((column) => plainName(column.name)));
     if (now.length === names.size && now.every((it) => names.has(it.attname))) {
       continue;
@@ -55,8 +57,10 @@ export async function runStep(
       `Table ${name} has changed meanwhile`,
     );
   }
-  await sql.unsafe(statements.join(";\n")).simple();
-  await target.remember(sql, creates.map((key) => ({ key })));
+  await Promise.all([
+    sql.unsafe(statements.join(";\n")).simple().execute(),
+    target.remember(sql, creates.map((key) => ({ key }))),
+  ]);
   for (const { key, create } of discards) {
     await sql`insert into conveyor.cutover_dropped values (${key}, ${create})`;
   }

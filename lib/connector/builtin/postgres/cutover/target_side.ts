@@ -2,7 +2,7 @@
 import postgres from "postgres";
 import type { StageName } from "../../../contract.ts";
 import type { Snapshot } from "../../../move.ts";
-import { connect, serverFault, type Sql } from "../database.ts";
+import { connect, serverFault, type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { cutoverDeadlocksMax } from "../limits.ts";
 import { valueSettings } from "./source_side.ts";
@@ -41,6 +41,16 @@ const tablesSql = `
 
 /** The mirror waits for this transaction, and then reads its tables again. */
 export const overtakeSql = "UPDATE conveyor.mirrors SET writes = writes + 1";
+const openingSql = `
+  select ${
+  Object.entries({ ...valueSettings, check_function_bodies: "off" })
+    .map(([name, value]) =>
+      `pg_catalog.set_config('${name}', '${value}', true)`
+    )
+};
+  do $$ begin set local session_replication_role = replica;
+  exception when insufficient_privilege then null; end $$;
+  ${overtakeSql}; ${tablesSql}`;
 /** The mirror refuses a table that is claimed under another name. */
 const sealedSuffix = " (cut over)";
 const deadlock = "40P01";
@@ -77,20 +87,15 @@ export class TargetSide {
 
   /** Runs the work while the mirror waits. No trigger fires, if the user may say so. */
   async change<T>(work: (sql: Transaction) => Promise<T>): Promise<T> {
-    const settings = { ...valueSettings, check_function_bodies: "off" };
     for (let attempt = 1;; attempt++) {
       try {
         return await this.sql.begin(async (sql) => {
-          await sql`
-            select pg_catalog.set_config(key, value, true)
-            from pg_catalog.json_each_text(${
-            JSON.stringify(settings)
-          }::text::json)`;
-          await sql.unsafe(`
-            do $$ begin set local session_replication_role = replica;
-            exception when insufficient_privilege then null; end $$;
-            ${overtakeSql}; ${tablesSql}`).simple();
-          return await work(sql);
+          // The work need not wait: if this fails, so does the transaction.
+          const opened = sql.unsafe(openingSql).simple().execute();
+          const [, result] = await Promise.allSettled([opened, work(sql)]);
+          await opened;
+          if (result.status === "rejected") throw result.reason;
+          return result.value;
         }) as T;
       } catch (error) {
         const isDeadlock = error instanceof postgres.PostgresError &&
@@ -145,14 +150,14 @@ export class TargetSide {
   }
 
   async remember(
-    sql: Pick<Sql, "unsafe">,
+    sql: Pick<Sql, "unsafe" | "typed">,
     objects: readonly Pick<Created, "key">[],
   ): Promise<void> {
     await sql.unsafe(
       `insert into conveyor.cutover_objects
       select distinct * from json_populate_recordset(null::conveyor.cutover_objects, $1::text::json)
       on conflict (key) do update set source_sum = excluded.source_sum, target_sum = excluded.target_sum`,
-      [JSON.stringify(objects)],
+      [textParameter(sql, JSON.stringify(objects))],
     );
   }
 

@@ -2,7 +2,7 @@
  * Reads a mirror's tables for `verify`. It compares texts, so types without an operator `=` work too. The
  * source's value gets the target's type only if a conversion proves that the cast does not round it.
  */
-import type { BatchView } from "../../../../data/batch_view.ts";
+import { BatchView } from "../../../../data/batch_view.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type {
   SourceColumn,
@@ -20,6 +20,7 @@ import type {
 } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { writeArray } from "../sink/cell_texts.ts";
+import { sharingRequests } from "../wire/shared_requests.ts";
 import {
   connect,
   disconnect,
@@ -57,7 +58,7 @@ const settingsSql = `
     ('IntervalStyle', 'iso_8601'), ('TimeZone', 'UTC')) settings (name, value)`;
 
 export function mirrorInspector(options: SinkOptions): MirrorInspector {
-  const sql = connect(options);
+  const sql = sharingRequests(connect(options));
   const fail = (error: unknown): never => {
     throw serverFault(options, error);
   };
@@ -77,6 +78,15 @@ export function mirrorInspector(options: SinkOptions): MirrorInspector {
           ? await keysAfter(sql, found, table, after)
           : { keys: [], strays: [] }
       ).catch(fail),
+    keysIfEqual: (tables) =>
+      Promise.all(tables.map(async ({ table, batch }) => {
+        const found = await find(table), view = batch && new BatchView(batch);
+        const [keys, differences] = await Promise.all([
+          found && keysAfter(sql, found, table, undefined),
+          found && view && compare(sql, found, view, new ExpectedRows(view)),
+        ]);
+        return differences?.length ? undefined : keys;
+      })).catch(fail),
     close: () => disconnect(sql),
   };
 }
