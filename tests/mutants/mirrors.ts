@@ -69,6 +69,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "isFenced: true",
   }],
 }, {
+  name: "mirror's copy keeps the old rows that its own batch has written",
+  job: "connectors/mirror/postgres_mirror_trips",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/table_copy.ts",
+    from: "target.known.noteWrite(place);",
+    to: "",
+  }],
+}, {
   name: "mirror keeps changes that a failover has lost",
   job: "lib/mirror/copy/delivered",
   edits: [{

@@ -90,7 +90,8 @@ function trial({ accepts = false, replace_rows = false } = {}) {
     loads: 0,
     load: (name: string) =>
       Promise.resolve(void (name === "history" && memory.loads++)),
-    save: () => Promise.resolve(),
+    saved: [] as string[],
+    save: (name: string) => Promise.resolve(void memory.saved.push(name)),
   };
   const stage = { ...stageOf("shop"), memory, ...accepts && { gaps } };
   const session = new MirrorSession({ mirror: true, replace_rows }, stage);
@@ -187,4 +188,27 @@ Deno.test("MirrorEngine finds no second gap if a batch comes again after its new
   for (const id of [3, 4, 5]) b.put({ id });
   await write(b.put({ id: 6 }));
   assertEquals(gapIds.size, 2, "a loss after the start of the copy is new");
+});
+
+Deno.test("MirrorEngine gives new tables one write, and stores the starts of their copies at once", async () => {
+  const { memory, write } = trial();
+  const details = [{ id: "1" }, { id: "2" }, { id: "3" }];
+  const a = new Changes("a"), b = new Changes("b", "first", 10n);
+  const announced = [a, b].map((each) => each.announce({ details }));
+  assertEquals(await write(...announced, a.start()[1]!, b.start()[1]!), [
+    ...["fit a", "fit b", "copy a", "copy b"],
+    "commit first",
+  ]);
+  assertEquals(memory.saved.map((name) => name.split("-")[0]).sort(), [
+    ...["history", "name", "name", "table", "table"],
+  ]);
+});
+
+Deno.test("MirrorEngine finds a new gap after a copy whose start only the target had before a crash", async () => {
+  const { target, gapIds, write } = trial({ accepts: true });
+  const a = new Changes("a"), [, begun] = a.start(), row = a.put({ id: 1 });
+  target.position = row.metadata!["conveyor.position"]!;
+  target.faults.set("a", { loss: () => "It is gone" });
+  await write(begun!, row);
+  assertEquals([...gapIds], [`first/${begun!.metadata!["conveyor.position"]}`]);
 });

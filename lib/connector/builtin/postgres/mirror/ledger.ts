@@ -89,13 +89,16 @@ export class Ledger {
     // A restored target has a lower position than the mirror's last known write.
     const committed = await history.load(origin);
     await createLedger(sql);
-    const [row] = await sql`
-      insert into conveyor.mirrors as m (mirror, origin) values (${mirror}, ${origin})
-      on conflict (mirror, origin) do update set writes = m.writes returning position, writes`;
+    const ledger = new Ledger(sql, session, origin);
+    const [row] = await ledger.#query(
+      `insert into conveyor.mirrors as m (mirror, origin) values ($1, $2)
+      on conflict (mirror, origin) do update set writes = m.writes returning position, writes`,
+      mirror,
+      origin,
+    );
     if (row!.position < committed) {
       await sql`update conveyor.mirror_tables set lost_changes = true where mirror = ${mirror}`;
     }
-    const ledger = new Ledger(sql, session, origin);
     ledger.position = row!.position;
     ledger.#writes = Number(row!.writes);
     ledger.isReplica = await mayBeReplica(sql);
@@ -143,13 +146,21 @@ export class Ledger {
     timeoutMs: number,
   ): Promise<void> {
     return this.#transaction(async (sql, begin, end) => {
-      await sql.batch([
+      const opened = sql.batch([
         begin,
         this.#opening(timeoutMs),
         ...queriesOf(this.#sql, statements),
-      ]);
-      await copyIn(sql, text, pieces);
-      await this.#advance(sql, reached(), [], [end]);
+      ]).then(() => {});
+      // The server stores the rows meanwhile. Only an open transaction gets their end.
+      const data = async function* () {
+        yield* pieces;
+        await opened;
+      };
+      const commit = () => this.#advance(sql, reached(), [], [end]);
+      const copied = copyIn(sql, text, data(), commit);
+      await Promise.allSettled([opened, copied]);
+      await opened;
+      await copied;
     });
   }
 
@@ -163,8 +174,11 @@ export class Ledger {
       const [, , [row]] = await sql.batch([
         begin,
         this.#opening(0),
-        sql`select writes from conveyor.mirrors
-          where mirror = ${this.#session.name} and origin = ${this.origin} for update`,
+        this.#query(
+          "select writes from conveyor.mirrors where mirror = $1 and origin = $2 for update",
+          this.#session.name,
+          this.origin,
+        ),
       ]);
       if (Number(row?.writes) !== this.#writes) throw new Overtaken();
       const result = await work(sql);
@@ -265,9 +279,11 @@ export async function takeClaim(
   source: string,
   mirror: string,
 ): Promise<Claim> {
-  const [claim] = await sql<Claim[]>`
-    insert into conveyor.mirror_tables as t (target, source, mirror) values (${target}, ${source}, ${mirror})
-    on conflict (target) do update set mirror = t.mirror returning *`;
+  const [claim] = await sql.unsafe<Claim[]>(
+    `insert into conveyor.mirror_tables as t (target, source, mirror) values ($1, $2, $3)
+    on conflict (target) do update set mirror = t.mirror returning *`,
+    [target, source, mirror].map((each) => textParameter(sql, each)),
+  );
   return claim!;
 }
 
@@ -282,6 +298,14 @@ export function claimUpdate(
   return `update conveyor.mirror_tables set ${settings} where target = ${
     literal(target)
   }`;
+}
+
+/** An earlier target of the table gets no more changes, also if the option "table" names it again. */
+export function twinsUpdate({ id, mirror, source }: Claim): string {
+  return `update conveyor.mirror_tables set lost_changes = true
+    where mirror = ${literal(mirror)} and source = ${
+    literal(source)
+  } and id <> ${id}`;
 }
 
 export function oldKeysOf({ id }: Claim): string {

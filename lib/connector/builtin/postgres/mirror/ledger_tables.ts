@@ -1,6 +1,6 @@
 /** Creates the tables of the schema "conveyor", which all mirrors of a database share. */
 import { mirrorStop } from "../../../../mirror/stops.ts";
-import type { Queries, Sql } from "../database.ts";
+import { type Queries, type Sql, textParameter } from "../database.ts";
 
 /** The stored form. Later versions must read it. */
 const tablesSql = `
@@ -93,7 +93,9 @@ export async function createOnce(
 }
 
 export async function hasTable(sql: Queries, name: string): Promise<boolean> {
-  const [row] = await sql`select to_regclass(${name}) is not null as found`;
+  const [row] = await sql`select to_regclass(${
+    textParameter(sql, name)
+  }) is not null as found`;
   return row!.found;
 }
 

@@ -27,12 +27,14 @@ export interface Place {
   readonly bytes: number;
   /** True if definitions that were set aside wait to be created again. */
   readonly hasSetAside: boolean;
+  /** True if the mirror has another place for the same table of the source, from an earlier option "table". */
+  readonly hasTwin: boolean;
 }
 
 /** At `apply` the ledger can be missing, or lack the states. */
 export type LedgerAccess = "missing" | "closed" | "open";
 
-type Found = Pick<Place, "hasSchema" | "bytes" | "hasSetAside"> & {
+type Found = Pick<Place, "hasSchema" | "bytes" | "hasSetAside" | "hasTwin"> & {
   readonly table: TargetTable | null;
   readonly claim?: Claim | null;
   readonly state?: TableState | null;
@@ -41,12 +43,14 @@ type Found = Pick<Place, "hasSchema" | "bytes" | "hasSetAside"> & {
 const claimSql =
   "(select to_json(c) from conveyor.mirror_tables c where target = wanted.name) as claim";
 const ledgerSql: Record<LedgerAccess, string> = {
-  missing: `false as "hasSetAside"`,
-  closed: `false as "hasSetAside", ${claimSql}`,
+  missing: `false as "hasSetAside", false as "hasTwin"`,
+  closed: `false as "hasSetAside", false as "hasTwin", ${claimSql}`,
   open: `wanted.name in (
       select target from conveyor.set_aside join conveyor.mirror_tables c on c.id = table_id
       where definition is not null
-    ) as "hasSetAside", ${claimSql},
+    ) as "hasSetAside", wanted.name in (
+      select unnest(array_agg(target)) from conveyor.mirror_tables group by mirror, source having count(*) > 1
+    ) as "hasTwin", ${claimSql},
     (select state from conveyor.mirror_tables join conveyor.table_states using (id) where target = wanted.name)`,
 };
 

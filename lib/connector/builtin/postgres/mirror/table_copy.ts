@@ -18,13 +18,13 @@ import { identifier } from "../../../sql/clauses.ts";
 import { postgresSmallTableBytes } from "../limits.ts";
 import type { Alteration } from "./alteration.ts";
 import { convertingReader } from "./converted_rows.ts";
-import { type Claim, claimUpdate, oldKeysOf } from "./ledger.ts";
+import { type Claim, claimUpdate, oldKeysOf, twinsUpdate } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
 import { isClaimedBy, type Place } from "./place.ts";
 import { beginRebuild, finishRebuild } from "./rebuild.ts";
 import { isOfRow, refusedWork, unknownField } from "./refusals.ts";
 import { unprovenChecks } from "./rules.ts";
-import { literal, sqlNameOf } from "./sql_names.ts";
+import { sqlNameOf } from "./sql_names.ts";
 import { fitTable } from "./table_fit.ts";
 import { rowsSql } from "./table_plan.ts";
 import { including } from "./table_state.ts";
@@ -153,11 +153,7 @@ export class PostgresCopy implements TableCopy {
         ]
         : [],
       claimUpdate(claim, changeOf(hasOld)),
-      // An earlier target of this table gets no more changes, also if the option "table" names it again.
-      `update conveyor.mirror_tables set lost_changes = true
-        where mirror = ${literal(claim.mirror)} and source = ${
-        literal(claim.source)
-      } and id <> ${claim.id}`,
+      ...place.hasTwin ? [twinsUpdate(claim)] : [],
     ];
     const hasKey = keyIndexOf(table, source.key) !== undefined;
     if (

@@ -1,5 +1,5 @@
 /** What a mirror remembers at the target about one table. It is written in the transaction of each migration. */
-import type { Queries } from "../database.ts";
+import { type Queries, textParameter } from "../database.ts";
 import type { Claim } from "./ledger.ts";
 
 /** The stored form, in `conveyor.table_states`. Later versions must read it. */
@@ -50,8 +50,9 @@ export async function stateOf(
   sql: Queries,
   claim: Claim,
 ): Promise<TableState> {
-  const [row] =
-    await sql`select state from conveyor.table_states where id = ${claim.id}`;
+  const [row] = await sql`select state from conveyor.table_states where id = ${
+    textParameter(sql, `${claim.id}`)
+  }::int`;
   return stateFrom(row?.state, claim);
 }
 

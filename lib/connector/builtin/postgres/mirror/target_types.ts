@@ -1,7 +1,7 @@
 /** Gives the target the types that a table of the source uses. It compares their definitions. */
 import type { SourceType } from "../../../../data/table_change.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import type { Queries } from "../database.ts";
+import { type Queries, textParameter } from "../database.ts";
 import type { Alteration } from "./alteration.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import { readCatalog } from "./target_table.ts";
@@ -91,7 +91,9 @@ async function readTypes(
           fields.types || array(select format_type(typbasetype, typtypmod) where typtype = 'd') ||
           array(select format_type(rngsubtype, null) from pg_range where rngtypid = t.oid)
         ) as parts
-      from json_array_elements(${names}::text::json) with ordinality wanted(type, place)
+      from json_array_elements(${
+      textParameter(sql, names)
+    }::json) with ordinality wanted(type, place)
       left join pg_namespace n on nspname = type->>0
       left join pg_type t on typnamespace = n.oid and typname = type->>1,
       lateral (

@@ -18,6 +18,8 @@ import {
   postgresCopyRowsMin,
   postgresKeptBytesMax,
   postgresSharedNoticesMax,
+  postgresSinkCopyBytesMin,
+  postgresSinkCopyRowsMin,
 } from "../limits.ts";
 import { reasonOf } from "./advice.ts";
 import { isRefusal } from "./alteration.ts";
@@ -251,7 +253,13 @@ export class Transactions {
   #startsCopy({ hasOldRows, reader, muted, conversions }: TablePair): boolean {
     if (!canCopy(conversions)) return false;
     const changes = this.changes, { batch, index, table } = changes;
-    const last = index + postgresCopyRowsMin - 1;
+    // A COPY has a commit of its own, which a few rows are not worth unless they end the batch.
+    const rows = Math.min(
+      postgresSinkCopyRowsMin,
+      Math.ceil(postgresSinkCopyBytesMin / batch.payload(index).length),
+      batch.count - index,
+    );
+    const last = index + Math.max(rows, postgresCopyRowsMin) - 1;
     if (hasOldRows || reader.hasOmitted || muted.length > 0) return false;
     if (this.#target.copyPause > 0 || last >= batch.count) return false;
     const isLong = changes.read(last) && changes.isCopied &&

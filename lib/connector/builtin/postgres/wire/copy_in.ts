@@ -8,16 +8,19 @@ import { frame, headOf } from "./frames.ts";
 
 /**
  * Runs a COPY in a transaction. A piece need only be valid until the next is taken. The pieces follow the
- * statement at once: a server that refuses the statement ignores them.
+ * statement at once: a server that refuses the statement ignores them. So do the queries of `next`, which the
+ * server refuses if the COPY has failed.
  */
 export async function copyIn(
   sql: Pick<Sql, "unsafe">,
   text: string,
   pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  next?: () => Promise<void>,
 ): Promise<void> {
   const query = sql.unsafe(text), socket = socketOf(query);
   const started = query.writable().then((stream) => stream);
   const ended = started.then((stream) => finished(stream));
+  let following: Promise<void> | undefined;
   try {
     await sent(socket, text, started.catch(() => ended));
     for await (const piece of pieces) {
@@ -26,10 +29,13 @@ export async function copyIn(
       await Promise.race([ended, written]);
     }
     (await started).end();
+    following = next?.();
   } catch (error) {
     await started.then((stream) => stream.destroy(error as Error), () => {});
   }
+  await Promise.allSettled([ended, following]);
   await ended;
+  await following;
 }
 
 /** Waits until the library has written the statement, or else for its answer. */
