@@ -11,6 +11,7 @@ import { checkCopy } from "../copy/copy_check.ts";
 import { databaseIdOf, misfit, type Sql, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { postgresCheckSearchMs } from "../limits.ts";
+import { byIndex, jsonParameter } from "./catalog_query.ts";
 import { inspect, type Inspection } from "./slot.ts";
 
 interface Server {
@@ -114,20 +115,20 @@ export function mirroredTables(
 ): Promise<SourceTables> {
   return withDatabase(options, async (sql) => {
     const { plan, slot } = await inspect(sql, options, stage);
-    const tables = await sql<SourceTables["tables"]>`
+    const query = sql<SourceTables["tables"]>`
       select nspname as schema, relname as name, exists (
         select from pg_class part
         where (part.oid = c.oid or part.oid in (select relid from pg_partition_tree(c.oid)))
           and part.relreplident <> 'f' and pg_relation_size(part.reltoastrelid) > 0
       ) as "mayOmit"
       from json_array_elements_text(${
-      JSON.stringify(plan.tables ?? [])
-    }::text::json) published
+      jsonParameter(sql, plan.tables ?? [])
+    }::json) published
       join pg_class c on c.oid = to_regclass(published)
       join pg_namespace n on n.oid = relnamespace order by 1, 2`;
     return {
       database: await databaseIdOf(sql),
-      tables: await withBrokenChecks(sql, tables),
+      tables: await withBrokenChecks(sql, await byIndex(sql, query)),
       patterns: options.tables?.filter(hasWildcard) ?? [],
       excluded: options.exclude ?? [],
       hasRun: Boolean(slot),

@@ -3,7 +3,7 @@ import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { StageName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { type Sql, withDatabase } from "../database.ts";
+import { type Sql, textParameter, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { postgresKeptLookMs } from "../limits.ts";
 import { lockTimeoutSql, planPublication } from "./publication.ts";
@@ -58,7 +58,9 @@ async function notKept(
   const [server] = await sql<{ hasSlot: boolean; writers: number[] }[]>`
     select exists(
         select from pg_replication_slots
-        where slot_name = ${slot} and confirmed_flush_lsn is not null
+        where slot_name = ${
+    textParameter(sql, slot)
+  } and confirmed_flush_lsn is not null
       ) as "hasSlot",
       to_json(array(
         select pid from pg_stat_activity where backend_xid is not null

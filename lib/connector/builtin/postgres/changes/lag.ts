@@ -74,7 +74,7 @@ export async function slotDistance(
       (confirmed_flush_lsn - '0/0')::float8 as confirmed
     from pg_replication_slots, lateral (select case when pg_is_in_recovery()
       then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end as lsn) as server
-    where slot_name = ${slot}`;
+    where slot_name = ${textParameter(sql, slot)}`;
   if (!row) {
     throw new ConveyorError(
       Code.NotFound,

@@ -2,12 +2,14 @@
  * Compares a publication with the tables that a source must read. The source never publishes a table
  * whose updates PostgreSQL would then refuse.
  */
+import type { PendingQuery } from "postgres";
 import { quote } from "../../../../base/errors.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { misfit, type Sql } from "../database.ts";
+import { misfit, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { postgresLockTimeoutMs, postgresWarningsMax } from "../limits.ts";
+import { jsonParameter } from "./catalog_query.ts";
 import {
   copyObstacle,
   describeTables,
@@ -60,13 +62,16 @@ export interface PublicationPlan {
   readonly warnings: readonly string[];
 }
 
-export async function publicationNamed(
+/** Has one row if the publication exists. */
+export function publicationNamed(
   sql: Sql,
   name: string,
-): Promise<Publication | undefined> {
-  const [publication] = await sql<Publication[]>`
+): PendingQuery<Publication[]> {
+  return sql<Publication[]>`
     select p.oid::bigint::float8 as id,
-      obj_description(p.oid, 'pg_publication') is not distinct from ${ownMark} as "isOwn",
+      obj_description(p.oid, 'pg_publication') is not distinct from ${
+    textParameter(sql, ownMark)
+  } as "isOwn",
       to_json(array(
         select prrelid::regclass::text from pg_publication_rel where prpubid = p.oid
       )) as tables,
@@ -75,8 +80,7 @@ export async function publicationNamed(
         select kind from unnest(array['insert', 'update', 'delete', 'truncate']) kind
         where to_jsonb(p) ->> ('pub' || kind) = 'false'
       )) as omitted
-    from pg_publication p where pubname = ${name}`;
-  return publication;
+    from pg_publication p where pubname = ${textParameter(sql, name)}`;
 }
 
 /** Changes nothing. Throws FailedPrecondition if the source has no publication that it can use. */
@@ -87,9 +91,28 @@ export async function planPublication(
   hasSlot: boolean,
 ): Promise<PublicationPlan> {
   const name = options.publication ?? slot;
-  const publication = await publicationNamed(sql, name);
-  const [server] = await sql`
-    select current_setting('server_version_num')::int >= 180000 as sends_generated`;
+  const { named: names = [], patterns = [] } = Object.groupBy(
+    options.tables ?? [],
+    (name) => hasWildcard(name) ? "patterns" : "named",
+  );
+  const [[publication], [server], found, all] = await sql.batch([
+    publicationNamed(sql, name),
+    sql`select current_setting('server_version_num')::int >= 180000 as sends_generated`,
+    sql<{ name: string; id: number | null }[]>`
+      select name, to_regclass(name)::oid::bigint::float8 as id
+      from json_array_elements_text(${jsonParameter(sql, names)}::json) name`,
+    // Tables of the server, of extensions and of a mirror's own schema never match a pattern.
+    sql<{ id: number; schema: string; name: string }[]>`
+      select c.oid::bigint::float8 as id, nspname as schema, relname as name
+      from pg_class c join pg_namespace n on n.oid = relnamespace
+      where ${
+      patterns.length > 0
+    } and relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+        and nspname not in ('pg_catalog', 'information_schema', 'conveyor')
+        and not exists(
+          select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e'
+        )`,
+  ]);
   const sendsGenerated: boolean = server!.sends_generated;
   if (!options.tables) {
     if (publication) {
@@ -110,13 +133,11 @@ export async function planPublication(
         'Otherwise PostgreSQL cannot send the changes since then: another "slot" reads on, and reports them as a gap',
     );
   }
-  const found = await sql<{ name: string; id: number | null }[]>`
-    select name, to_regclass(name)::oid::bigint::float8 as id
-    from json_array_elements_text(${
-    JSON.stringify(options.tables.filter((name) => !hasWildcard(name)))
-  }::text::json) name`;
   const ids = found.flatMap(({ id }) => id ?? []);
-  const matched = await matchingTables(sql, options);
+  const matches = matcherOf(patterns), isExcluded = matcherOf(options.exclude);
+  const matched = all.filter(({ schema, name }) =>
+    matches(schema, name) && !isExcluded(schema, name)
+  ).map(({ id }) => id);
   const trees = await describeTables(sql, [...ids, ...matched]);
   const named = new Map(found.map(({ name, id }) => [name, trees.get(id!)]));
   const published = new Set(publication?.tables);
@@ -328,28 +349,4 @@ function bounded(warnings: readonly string[]): readonly string[] {
   const all = [...new Set(warnings)];
   const more = all.splice(postgresWarningsMax).length;
   return more === 0 ? all : [...all, `${more} more warnings about tables`];
-}
-
-/**
- * The ids of the tables that the patterns in `tables` stand for. Those of the server, of extensions
- * and of a mirror's own schema never match.
- */
-async function matchingTables(
-  sql: Sql,
-  { tables = [], exclude }: SourceOptions,
-): Promise<number[]> {
-  const patterns = tables.filter(hasWildcard);
-  if (patterns.length === 0) return [];
-  const all = await sql<{ id: number; schema: string; name: string }[]>`
-    select c.oid::bigint::float8 as id, nspname as schema, relname as name
-    from pg_class c join pg_namespace n on n.oid = relnamespace
-    where relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
-      and nspname not in ('pg_catalog', 'information_schema', 'conveyor')
-      and not exists(
-        select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e'
-      )`;
-  const matches = matcherOf(patterns), isExcluded = matcherOf(exclude);
-  return all.filter(({ schema, name }) =>
-    matches(schema, name) && !isExcluded(schema, name)
-  ).map(({ id }) => id);
 }

@@ -11,7 +11,7 @@ import { pause } from "../../../../base/pause.ts";
 import { pollMs } from "../../../../base/poll.ts";
 import type { Connections } from "../../../connection/pool.ts";
 import type { ReadGap, StageMemory } from "../../../contract.ts";
-import { serverFault, type Sql } from "../database.ts";
+import { serverFault, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import {
   postgresNoteCharsMax,
@@ -190,7 +190,7 @@ export class PublicationKeeper {
     const entries = await sql<{ id: number; entry: number; name: string }[]>`
       select prrelid::bigint::float8 as id, r.oid::bigint::float8 as entry, prrelid::regclass::text as name
       from pg_publication_rel r join pg_publication p on p.oid = prpubid
-      where pubname = ${publication}
+      where pubname = ${textParameter(sql, publication)}
         and to_jsonb(r) ->> 'prqual' is null and to_jsonb(r) ->> 'prattrs' is null`;
     const returned = entries.filter(({ id, entry, name }) =>
       (this.#entries.get(id) ?? entry) !== entry && !added.includes(name)

@@ -5,7 +5,7 @@ import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
 import { pause } from "../../../../base/pause.ts";
 import type { StageContext, StageName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { misfit, type Sql, withDatabase } from "../database.ts";
+import { misfit, type Sql, textParameter, withDatabase } from "../database.ts";
 import { slotOf, type SourceOptions, unusedSlotAdvice } from "../definition.ts";
 import {
   postgresSlotLookMs,
@@ -63,10 +63,18 @@ export async function inspect(
   stage: StageName,
 ): Promise<Inspection> {
   const name = slotOf(options, stage);
-  const { level, encoding, offersFailover } = (await sql`
-    select current_setting('wal_level') as level, current_setting('server_encoding') as encoding,
+  const [[server], [slot]] = await sql.batch([
+    sql`select current_setting('wal_level') as level, current_setting('server_encoding') as encoding,
       current_setting('server_version_num')::int >= 170000
-        and not pg_is_in_recovery() as "offersFailover"`)[0]!;
+        and not pg_is_in_recovery() as "offersFailover"`,
+    sql<
+      Slot[]
+    >`select database = current_database() and plugin = 'pgoutput' as fits,
+      wal_status = 'lost' as "isLost", to_jsonb(s) ->> 'failover' = 'true' as "hasFailover",
+      active_pid as "readerPid", confirmed_flush_lsn::text as confirmed
+    from pg_replication_slots s where slot_name = ${textParameter(sql, name)}`,
+  ]);
+  const { level, encoding, offersFailover } = server!;
   if (level !== "logical") {
     throw misfit(
       `Cannot read changes: wal_level must be "logical", found ${
@@ -74,11 +82,6 @@ export async function inspect(
       }. Run "ALTER SYSTEM SET wal_level = logical", and restart the server`,
     );
   }
-  const [slot] = await sql<Slot[]>`
-    select database = current_database() and plugin = 'pgoutput' as fits,
-      wal_status = 'lost' as "isLost", to_jsonb(s) ->> 'failover' = 'true' as "hasFailover",
-      active_pid as "readerPid", confirmed_flush_lsn::text as confirmed
-    from pg_replication_slots s where slot_name = ${name}`;
   if (slot && !slot.fits) {
     throw misfit(
       `Cannot use replication slot "${name}": it belongs to another database or plugin. Check the database in "url". Only for a new source, set another "slot"`,
@@ -141,7 +144,9 @@ async function untilFree(
   const endMs = systemClock.monotonicMs() + postgresSlotWaitMs;
   while (systemClock.monotonicMs() < endMs && !signal.aborted) {
     const [isActive] =
-      await sql`select from pg_replication_slots where slot_name = ${name} and active`;
+      await sql`select from pg_replication_slots where slot_name = ${
+        textParameter(sql, name)
+      } and active`;
     if (!isActive) return;
     await pause(postgresSlotLookMs, signal);
   }
@@ -155,7 +160,9 @@ export function hasSlot(
   return withDatabase(
     options,
     async (sql) =>
-      (await sql`select from pg_replication_slots where slot_name = ${name}`)
+      (await sql`select from pg_replication_slots where slot_name = ${
+        textParameter(sql, name)
+      }`)
         .length > 0,
   );
 }
@@ -169,7 +176,7 @@ export async function dropLostSlot(
   await withDatabase(options, (sql) =>
     sql`
     select pg_drop_replication_slot(slot_name) from pg_replication_slots
-    where slot_name = ${name} and wal_status = 'lost'`);
+    where slot_name = ${textParameter(sql, name)} and wal_status = 'lost'`);
 }
 
 const queryCanceled = "57014";
@@ -180,9 +187,10 @@ async function createSlot(
   name: string,
   hasFailover: boolean,
 ): Promise<string> {
+  const slot = textParameter(sql, name);
   const creating = hasFailover
-    ? sql`select lsn::text from pg_create_logical_replication_slot(${name}, 'pgoutput', failover => true)`
-    : sql`select lsn::text from pg_create_logical_replication_slot(${name}, 'pgoutput')`;
+    ? sql`select lsn::text from pg_create_logical_replication_slot(${slot}, 'pgoutput', failover => true)`
+    : sql`select lsn::text from pg_create_logical_replication_slot(${slot}, 'pgoutput')`;
   const [created] = await creating.catch((error) => {
     throw error.code !== queryCanceled ? error : misfit(
       `Cannot create replication slot "${name}" until the open transactions of the server have ended`,
@@ -207,9 +215,11 @@ export function removeSlot(
     if (reason) return `Replication slot "${slot}" stays, because ${reason}`;
     const [found] = await sql`
       select from pg_replication_slots
-      where slot_name = ${slot} and database = current_database() and plugin = 'pgoutput'`;
+      where slot_name = ${
+      textParameter(sql, slot)
+    } and database = current_database() and plugin = 'pgoutput'`;
     // A slot cannot have a mark. But a source creates its publication only if there is no slot yet.
-    const isMarked = (await publicationNamed(sql, slot))?.isOwn;
+    const isMarked = (await publicationNamed(sql, slot))[0]?.isOwn;
     if (found && options.slot !== undefined && !isMarked) {
       await releaseSlot(sql, slot);
       return `Replication slot "${slot}" stays, because "slot" names it. ` +

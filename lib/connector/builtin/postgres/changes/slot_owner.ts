@@ -5,13 +5,13 @@
  */
 import { crc32c } from "../../../../base/crc32c.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { misfit, type Sql } from "../database.ts";
+import { misfit, type Sql, textParameter } from "../database.ts";
 
 /** The comment that names the owner of the slot, if it has one. */
 async function markOf(sql: Sql, slot: string): Promise<string | undefined> {
   const [found] = await sql`
     select obj_description(oid, 'pg_publication') as mark
-    from pg_publication where pubname = ${holderOf(slot)}`;
+    from pg_publication where pubname = ${textParameter(sql, holderOf(slot))}`;
   return found?.mark ?? undefined;
 }
 

@@ -4,6 +4,7 @@
  */
 import { quote } from "../../../../base/errors.ts";
 import type { Sql } from "../database.ts";
+import { byIndex, jsonParameter } from "./catalog_query.ts";
 
 export interface SourceTable {
   /** Quoted for SQL by the server. */
@@ -46,11 +47,11 @@ export async function describeTables(
   sql: Sql,
   ids: readonly number[],
 ): Promise<ReadonlyMap<number, TableTree>> {
-  const rows = await sql<Row[]>`
+  const query = sql<Row[]>`
     with recursive tree(root, id) as (
       select id::oid, id::oid from json_array_elements_text(${
-    JSON.stringify(ids)
-  }::text::json) id
+    jsonParameter(sql, ids)
+  }::json) id
       union select root, inhrelid from tree join pg_inherits on inhparent = id
     )
     select root::bigint::float8, id::bigint::float8, id::regclass::text as name,
@@ -92,6 +93,7 @@ export async function describeTables(
     from tree join pg_class c on c.oid = id
     where relkind in ('r', 'p', 'f') and relpersistence <> 't'
     order by name`;
+  const rows = await byIndex(sql, query);
   const trees = new Map<number, TableTree>();
   for (const [root, family] of Map.groupBy(rows, ({ root }) => root)) {
     const table = family.find(({ id }) => id === root);

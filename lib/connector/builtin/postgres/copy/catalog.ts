@@ -30,7 +30,6 @@ import {
   lockTimeout,
   type Settings,
   type Sql,
-  textParameter,
 } from "../database.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import type { Relation } from "../wire/pgoutput.ts";
@@ -40,6 +39,7 @@ import {
   postgresLockTimeoutMs,
   postgresTablesCheckShare,
 } from "../limits.ts";
+import { jsonParameter } from "../changes/catalog_query.ts";
 import { mirrorText } from "../changes/settings.ts";
 import { type TableRules, tableRules } from "./catalog_rules.ts";
 import {
@@ -200,7 +200,7 @@ export class Catalog {
     }));
     return this.#sql`
       select id::bigint::float8 as id from json_to_recordset(${
-      textParameter(this.#sql, JSON.stringify(known))
+      jsonParameter(this.#sql, known)
     }::json) t (id oid, schema name, name name, altered float8, generated boolean, tree float8)
       where not exists(
         select from pg_class c join pg_namespace n on n.oid = relnamespace

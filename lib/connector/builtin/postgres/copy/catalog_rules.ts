@@ -3,7 +3,8 @@
  * only after a change, and a locked table keeps its earlier rules.
  */
 import type { SourceConstraint } from "../../../../data/table_change.ts";
-import { lockTimeout, type Sql, textParameter } from "../database.ts";
+import { byIndex, jsonParameter } from "../changes/catalog_query.ts";
+import { lockTimeout, type Sql } from "../database.ts";
 import type { CatalogTable } from "./catalog_tables.ts";
 
 export interface TableRules {
@@ -29,7 +30,7 @@ export async function tableRules(
       family: [id, ...tree.slice(1).map(({ id }) => id)],
     }));
   if (due.length === 0) return all;
-  const rows = await sql<(TableRules & { id: number })[]>`
+  const query = sql<(TableRules & { id: number })[]>`
     select t.id::bigint::float8 as id, ruled,
       (select coalesce(json_agg(r order by r.id), '[]') from (
         select oid::text as id, conname as name, pg_get_constraintdef(oid) as definition
@@ -44,6 +45,7 @@ export async function tableRules(
         select 'column ' || attnum, attname, 'GENERATED' from pg_attribute
         where attrelid = t.id and attgenerated = 's' and not attisdropped
           and current_setting('server_version_num')::int < 180000
+        offset 0
       ) r where definition is not null) as constraints,
       to_json(array(
         select distinct tgname from pg_trigger
@@ -53,14 +55,14 @@ export async function tableRules(
         from pg_attribute join pg_attrdef on adrelid = attrelid and adnum = attnum
         where attrelid = t.id and attgenerated <> '') as generated
     from json_to_recordset(${
-    textParameter(sql, JSON.stringify(due))
+    jsonParameter(sql, due)
   }::json) t (id oid, ruled float8, family oid[])
     where not family && array(
-      select relation from pg_locks where mode = 'AccessExclusiveLock' and relation is not null)`
-    .catch((error) => {
-      if (error.code === lockTimeout || error.code === dropped) return [];
-      throw error;
-    });
+      select relation from pg_locks where mode = 'AccessExclusiveLock' and relation is not null)`;
+  const rows = await byIndex(sql, query).catch((error) => {
+    if (error.code === lockTimeout || error.code === dropped) return [];
+    throw error;
+  });
   for (const { id, ...rules } of rows) all.set(id, rules);
   return all;
 }

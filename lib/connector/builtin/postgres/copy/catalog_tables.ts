@@ -9,6 +9,7 @@ import { matcherOf } from "../../../names/table_patterns.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { postgresFillCharsMax } from "../limits.ts";
+import { byIndex, jsonParameter } from "../changes/catalog_query.ts";
 import { needsKey } from "../changes/source_tables.ts";
 import { sumOf } from "./layouts.ts";
 import type { TreeNode } from "./partitioning.ts";
@@ -149,7 +150,7 @@ export async function catalogTables(
       has_any_column_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage')
         and not row_security_active(c.oid) as "isReadable"
     from json_to_recordset(${
-    textParameter(sql, JSON.stringify(published))
+    jsonParameter(sql, published)
   }::json) p (id oid, "sendsGenerated" boolean)
     join pg_class c on c.oid = p.id join pg_namespace n on n.oid = relnamespace,
     lateral (
@@ -183,7 +184,9 @@ export async function catalogTables(
     lateral (
       select coalesce(json_object_agg(attname, fill), '{}') as fills from (
         select attname, case when count(*) = coalesce(cardinality(f.leaves), 1) and count(distinct text) = 1
-          and length(min(text)) <= ${postgresFillCharsMax} then min(text) end as fill
+          and length(min(text)) <= ${
+    sql.unsafe(`${postgresFillCharsMax}`)
+  } then min(text) end as fill
         from pg_attribute, array_to_string(attmissingval, '') text
         where attrelid = any(coalesce(f.leaves, f.ids)) and atthasmissing and not attisdropped group by attname
       ) missing
@@ -210,11 +213,7 @@ export async function catalogTables(
         and case relreplident when 'i' then indisreplident else indisprimary and relreplident <> 'n' end
     ) k
     order by nspname, relname`;
-  // The server expects a large tree, and would compile this query for seconds.
-  const [, rows] = await sql.batch([
-    sql`select set_config('jit', 'off', true)`,
-    query,
-  ]);
+  const rows = await byIndex(sql, query);
   const isExcluded = excluderOf({}, options);
   const entries = new Map(published.map((each) => [each.id, each]));
   return rows.map(({ attributes, fills, ...row }) => {

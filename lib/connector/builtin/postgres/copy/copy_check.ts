@@ -22,7 +22,9 @@ export async function checkCopy(
   const server = (await sql`
     select current_setting('server_version_num')::int as version, pg_is_in_recovery() as "isStandby",
       exists(
-        select from pg_publication where pubname = ${options.publication ?? ""}
+        select from pg_publication where pubname = ${
+    textParameter(sql, options.publication ?? "")
+  }
           and not (pubinsert and pubupdate and pubdelete and pubtruncate)
       ) as "omitsChanges"`)[0]!;
   if (server.version < 140_000 || server.isStandby) {
@@ -46,14 +48,14 @@ export async function checkCopy(
     }::json) name`)
       .map(({ id }) => ({ id, sendsGenerated }));
   const published = await named(names);
-  // A table that is left out is published when it gets a key.
-  const matching = [...published, ...await named([...leftOut?.keys() ?? []])];
-  const whole = { ...options, exclude_columns: undefined };
-  const warnings = await checkExclusions(
-    withoutPartitions(await catalogTables(sql, whole, matching)),
-    options,
-    memory,
-  );
+  const warnings: string[] = [];
+  if (options.exclude_columns) {
+    // A table that is left out is published when it gets a key.
+    const matching = [...published, ...await named([...leftOut?.keys() ?? []])];
+    const whole = { ...options, exclude_columns: undefined };
+    const all = withoutPartitions(await catalogTables(sql, whole, matching));
+    warnings.push(...await checkExclusions(all, options, memory));
+  }
   const tables = await catalogTables(sql, options, published);
   for (const table of withoutPartitions(tables)) {
     const name = `${table.schema}.${table.name}`;
