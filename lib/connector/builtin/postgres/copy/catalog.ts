@@ -58,6 +58,7 @@ import { CatalogTypes, type TypeUse } from "./catalog_types.ts";
 import type { CopyState } from "./copy_state.ts";
 import { sumOf } from "./layouts.ts";
 import { type MarkedColumn, nameSum } from "./table_marks.ts";
+import { type Snapshot, snapshotOf } from "./visibility.ts";
 
 export interface KnownTable extends CatalogTable {
   readonly columns: readonly (CatalogColumn & MarkedColumn)[];
@@ -90,6 +91,8 @@ export class Catalog {
   /** Tells this database from a copy of it. */
   database = "";
   dueMs = 0;
+  /** True if the catalog was read after this transaction. */
+  sees: Snapshot = () => false;
   isExcluded: Excluder = () => false;
   /** True if the options exclude tables or columns. */
   readonly isGuarded: boolean;
@@ -132,7 +135,8 @@ export class Catalog {
     const sql = this.#sql, options = this.options;
     const startMs = systemClock.monotonicMs(), withheld = [...this.#withheld];
     this.database ||= await databaseIdOf(sql);
-    this.#labelSum = await this.#readLabelSum();
+    const { labelSum, snapshot } = await this.#readHead();
+    this.#labelSum = labelSum;
     this.#published = await publishedTables(
       sql,
       this.#publication,
@@ -157,6 +161,7 @@ export class Catalog {
     const types = await CatalogTypes.read(sql, used);
     const rules = await tableRules(sql, found, this.tables);
     this.types = types;
+    this.sees = snapshotOf(snapshot);
     this.tables = new Map(found.map((table) => [table.id, {
       ...table,
       columns: table.columns.map((it) => ({ ...it, labels: types.labels(it) })),
@@ -185,7 +190,8 @@ export class Catalog {
 
   /** Afterwards, `types` has each label that a row has used until now. */
   async refreshLabels(): Promise<void> {
-    if (await this.#readLabelSum() !== this.#labelSum) await this.refresh();
+    const { labelSum } = await this.#readHead();
+    if (labelSum !== this.#labelSum) await this.refresh();
   }
 
   /**
@@ -246,10 +252,11 @@ export class Catalog {
     );
   }
 
-  async #readLabelSum(): Promise<string> {
+  async #readHead(): Promise<{ labelSum: string; snapshot: string }> {
     const [row] = await this.#sql`
-      select coalesce(sum(hashtext(oid || enumlabel)), 0)::text as sum from pg_enum`;
-    return row!.sum;
+      select coalesce(sum(hashtext(oid || enumlabel)), 0)::text as sum,
+        pg_current_snapshot()::text as snapshot from pg_enum`;
+    return { labelSum: row!.sum, snapshot: row!.snapshot };
   }
 
   /** The cluster knows each excluded column before the source uses the tables. */

@@ -179,7 +179,8 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     const catalog = this.#catalog, known = catalog.tables.get(relation.id);
     if (
       observer.isNew(relation) ||
-      known && (await this.inTime(catalog.outdated([known]))).length > 0
+      known && !catalog.sees(this.copier.visibility.open) &&
+        (await this.inTime(catalog.outdated([known]))).length > 0
     ) {
       // The transaction that made a type must be visible before the catalog has the type.
       while (await this.inTime(this.copier.visibility.hidden())) {

@@ -4,14 +4,24 @@
  */
 import type { Sql } from "../database.ts";
 
+/** True if it sees the transaction. The id has 32 bits, as in the stream. */
+export type Snapshot = (xid: number) => boolean;
+
+export function snapshotOf(text: string): Snapshot {
+  const [, xmax, ...ids] = text.match(/\d+/g)!
+    .map((id) => Number(BigInt.asUintN(32, BigInt(id))));
+  const running = new Set(ids);
+  return (xid) => (xid - xmax! | 0) < 0 && !running.has(xid);
+}
+
 export class Visibility {
+  /** The last transaction that has begun in the stream. */
+  open = 0;
   readonly #sql: Sql;
   /** The transactions that have passed, and that the last snapshot did not see. */
   #passed: number[] = [];
-  #open = 0;
-  /** The last snapshot, with ids of 32 bits as the stream has them. */
-  #xmax: number | undefined;
-  #running: ReadonlySet<number> = new Set();
+  /** The last snapshot. */
+  #sees: Snapshot = () => false;
   /** The writers before this id must end. Undefined until the next question. */
   #horizon: string | undefined;
   #isPastHorizon = false;
@@ -22,23 +32,20 @@ export class Visibility {
 
   /** Notes a transaction of the stream. */
   pass(xid: number): void {
-    this.#open = xid;
+    this.open = xid;
     if (!this.#sees(xid)) this.#passed.push(xid);
   }
 
   /** The open transaction has only a marker, so no query needs to see it. */
   excuse(): void {
-    if (this.#passed.at(-1) === this.#open) this.#passed.pop();
+    if (this.#passed.at(-1) === this.open) this.#passed.pop();
   }
 
   /** Returns a transaction that has passed and that queries cannot see yet. */
   async hidden(): Promise<number | undefined> {
     if (this.#passed.length === 0) return undefined;
     const [row] = await this.#sql`select pg_current_snapshot()::text as text`;
-    const [, xmax, ...running] = (row!.text as string).match(/\d+/g)!
-      .map((id) => Number(BigInt.asUintN(32, BigInt(id))));
-    this.#xmax = xmax;
-    this.#running = new Set(running);
+    this.#sees = snapshotOf(row!.text);
     this.#passed = this.#passed.filter((xid) => !this.#sees(xid));
     return this.#passed[0];
   }
@@ -62,10 +69,5 @@ export class Visibility {
       select pg_snapshot_xmin(pg_current_snapshot())::text as id`;
     this.#isPastHorizon = BigInt(row!.id) > BigInt(this.#horizon);
     return this.#isPastHorizon ? undefined : row!.id;
-  }
-
-  #sees(xid: number): boolean {
-    return this.#xmax !== undefined && (xid - this.#xmax | 0) < 0 &&
-      !this.#running.has(xid);
   }
 }
