@@ -20,6 +20,7 @@ import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { DataType } from "../table/data_type.ts";
+import type { Pulse } from "./connection/pulse.ts";
 import type { SinksBehind } from "./facts.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
@@ -44,6 +45,8 @@ export interface StageContext extends StageName {
   countValues(kind: ValueWarningKind, count: number): void;
   /** This field and the later ones are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
+  /** A note starts the router's timeouts of the stage's open writes again. */
+  readonly pulse?: Pulse | undefined;
   readonly gaps?: SinkGaps;
   readonly targetKeys?: TargetKeys;
   readonly feed?: MirrorFeed;
@@ -245,13 +248,10 @@ export interface Draft {
   readonly skipsConflicts: boolean;
 }
 
-export interface WriteCall {
+export interface WriteCall extends Pick<StageContext, "pulse"> {
   /** Aborts when the router no longer waits. */
   readonly signal: AbortSignal;
-  /**
-   * The time for the write, and its end on the monotonic clock. The stage waits a little longer, so
-   * that the driver can report that its server is at fault.
-   */
+  /** The time for the write, and its end on the monotonic clock. The stage waits a little longer for the driver's error. */
   readonly timeoutMs: number;
   readonly deadlineMs: number;
   /**

@@ -100,6 +100,7 @@ export class MirrorEngine {
       }
       if (!writer) {
         const id = idOf(table);
+        this.session.pulse.note();
         if (announcesCopy(notice)) skipped.delete(id);
         if (skipped.has(id) || !await this.#isWanted(changes, id)) continue;
         // A writer knows one description of its table.

@@ -1,4 +1,5 @@
 /** What the engine and the target know about their stage. A session lasts as long as one connection. */
+import { Pulse } from "../connector/connection/pulse.ts";
 import type { StageContext } from "../connector/contract.ts";
 import type { SourceTable } from "../data/table_change.ts";
 import { History } from "./history.ts";
@@ -9,6 +10,8 @@ export class MirrorSession {
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
   readonly name: string;
   readonly replacesRows: boolean;
+  /** Notes each table that the engine comes to, each step that ends, and what the target adds. */
+  readonly pulse: Pulse = new Pulse();
   /** The step that `takeTime` waits for. */
   longStep: string | undefined;
   /** One step can contain another. */
@@ -37,6 +40,7 @@ export class MirrorSession {
     this.longStep = step;
     this.#longSteps++;
     return work.finally(() => {
+      this.pulse.note();
       if (--this.#longSteps === 0) this.longStep = undefined;
     });
   }

@@ -49,6 +49,8 @@ export interface MirrorTarget {
   ): Promise<"done" | "copy">;
   /** True if the target is known to have the record at the cursor. Any other repeat must be harmless. */
   hasPassed?(changes: ChangeCursor): boolean;
+  /** Is asked during a long step without answers. True if the server says that it works on it, and waits for no lock. */
+  isWorking?(): Promise<boolean>;
   /** Is called if a write gets no answer in time. The server may still carry it out. */
   onTimeout?(): void;
   close(): Soon<void>;

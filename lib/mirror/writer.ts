@@ -4,6 +4,7 @@
  * is mended. If only one table must wait, the batch runs again without it.
  */
 import { abortable } from "../base/abortable.ts";
+import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { inTime } from "../base/pause.ts";
 import type { StageContext, Writer } from "../connector/contract.ts";
@@ -51,15 +52,23 @@ export function mirrorWriter(
         if (!waiting.signal.aborted) await own.write(batch, timeoutMs);
         return true;
       });
+      const startMs = systemClock.monotonicMs();
       try {
-        if (await inTime(timeoutMs, abortable(writing, signal))) return [];
+        if (await whileWorking(own, abortable(writing, signal), timeoutMs)) {
+          return [];
+        }
       } catch (error) {
         await close(own);
         if (error instanceof TableWait || error instanceof Overtaken) {
           return await writer.write(batch, call);
         }
         const isOutage = hasCode(error, Code.Unavailable);
-        throw isOutage ? error : mirrorStop(messageOf(error), error);
+        if (!isOutage) throw mirrorStop(messageOf(error), error);
+        // If the time has started again, the server can be the first to end a statement.
+        const isLate = systemClock.monotonicMs() - startMs > timeoutMs;
+        throw isLate && batch.count > 1
+          ? new ConveyorError(Code.DeadlineExceeded, messageOf(error))
+          : error;
       } finally {
         waiting.abort();
       }
@@ -81,4 +90,24 @@ export function mirrorWriter(
       void await Promise.all([close(), history.close(), waits.close()]),
   };
   return writer;
+}
+
+/** False after `timeoutMs` without progress. One statement of a long step can take hours, so the server is asked. */
+async function whileWorking(
+  { session, target }: Engine,
+  writing: Promise<boolean>,
+  timeoutMs: number,
+): Promise<boolean> {
+  const { pulse, stage } = session;
+  while (!await pulse.inTime(timeoutMs, writing, stage.pulse)) {
+    if (!session.longStep || !target.isWorking) return false;
+    const askedMs = systemClock.monotonicMs();
+    stage.pulse?.note();
+    const answer = Promise.race([writing, target.isWorking()]);
+    if (!await inTime(timeoutMs, answer) && !pulse.hasNotedSince(askedMs)) {
+      return false;
+    }
+    stage.pulse?.note();
+  }
+  return true;
 }

@@ -12,6 +12,9 @@ export const poolQuickMs = 1_000;
 export const poolWaitShare = 0.5;
 /** Pause after the server has refused a further connection. Meanwhile calls share the open ones. */
 export const poolRedialMs = 1_000;
+/** Pause between two looks at the progress of slow work. After the second time, progress no longer extends its timeout. */
+export const pulseLookMs = 200;
+export const pulseWaitMsMax = 3_600_000;
 /** Time without a call. Then a connection closes. */
 export const connectionIdleMs = 10_000;
 /** Time for which a query's pass or an HTTP request counts against the bound of its server. Then the next one starts beside it. */

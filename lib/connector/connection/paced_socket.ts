@@ -4,6 +4,7 @@
  */
 import { Duplex } from "node:stream";
 import { socketReadBytes } from "./limits.ts";
+import { Pulse } from "./pulse.ts";
 
 export interface Address {
   readonly host: string;
@@ -21,6 +22,7 @@ export interface Receiver {
 }
 
 export class PacedSocket {
+  readonly pulse: Pulse = new Pulse();
   /** As `pace` of a receiver, while the library still gets the bytes. */
   pace: Receiver["pace"] | undefined;
   #dialing: AbortController | undefined;
@@ -85,6 +87,7 @@ export class PacedSocket {
   async #read(tcp: Deno.Conn, plain: Duplex): Promise<void> {
     const buffer = new Uint8Array(socketReadBytes);
     for (let size; (size = await tcp.read(buffer)) !== null;) {
+      this.pulse.note();
       if (this.#secure || !this.#receiver) plain.push(buffer.slice(0, size));
       else this.#receiver.data(buffer.subarray(0, size));
       await (this.#receiver ?? this).pace?.(size);

@@ -6,7 +6,7 @@
  */
 import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import {
@@ -15,11 +15,15 @@ import {
   poolQuickMs,
   poolRedialMs,
   poolWaitShare,
+  pulseLookMs,
 } from "./limits.ts";
 import { nextTurn, type Usage } from "./pool_turn.ts";
+import type { Pulse } from "./pulse.ts";
 import { Shared } from "./shared.ts";
 
 export interface Pooled {
+  /** Notes each answer of the server. */
+  readonly pulse?: Pulse;
   /** Resolves when the server has accepted the connection. */
   ready?(): Promise<unknown>;
   /** Removes what the calls of another stage have left in the session. */
@@ -43,6 +47,8 @@ export interface PoolCall {
   readonly signal?: AbortSignal;
   /** The code if the server takes too long. A wait for other calls ends with Unavailable. @default Unavailable */
   readonly lateCode?: Code | undefined;
+  /** The pulse of the stage. With it, the time starts again at each answer of the server. */
+  readonly pulse?: Pulse | undefined;
 }
 
 export interface Loan {
@@ -127,35 +133,44 @@ export class Pool<Connection extends Pooled> {
     work: (connection: Connection, loan: Loan) => Promise<T>,
     call: PoolCall,
   ): Promise<T> {
-    const { timeoutMs, signal, lateCode = Code.Unavailable } = call;
+    const { timeoutMs, signal, pulse, lateCode = Code.Unavailable } = call;
     const askedMs = systemClock.monotonicMs();
     const entry = await this.#borrow(usage, call);
     const startMs = systemClock.monotonicMs();
     const waitedMs = Math.floor(startMs - askedMs);
-    const leftMs = Math.max(1, timeoutMs - waitedMs);
+    const leftMs = Math.ceil(
+      timeoutMs - Math.min(waitedMs, timeoutMs * poolWaitShare),
+    );
     const run = async (): Promise<{ result: T }> => {
       const { connection, isSpare, needsReset } = entry;
       if (needsReset) await connection.reset?.();
       const timeoutMs = isSpare ? Math.min(leftMs, poolQuickMs) : leftMs;
       return { result: await work(connection, { timeoutMs }) };
     };
-    try {
-      const done = await inTime(
-        leftMs,
-        signal ? abortable(run(), signal) : run(),
+    const late = () =>
+      new ConveyorError(
+        lateCode,
+        `${this.#options.server} did not answer within ${timeoutMs} ms`,
       );
+    try {
+      const running = signal ? abortable(run(), signal) : run();
+      const done = await (pulse && entry.connection.pulse
+        ? entry.connection.pulse.inTime(leftMs, running, pulse)
+        : inTime(leftMs, running));
       if (!done) {
-        throw new ConveyorError(
-          lateCode,
-          `${this.#options.server} did not answer within ${timeoutMs} ms`,
-        );
+        throw late();
       }
-      if (this.#busy.delete(entry)) this.#keep(entry);
+      if (this.#busy.delete(entry)) {
+        this.#keep(entry);
+      }
       return done.result;
     } catch (error) {
+      // If the time has started again, the server can be the first to end a statement.
+      const isLate = systemClock.monotonicMs() - startMs > leftMs &&
+        hasCode(error, Code.Unavailable);
       await this.#drop(entry.connection);
       this.#busy.delete(entry);
-      throw error;
+      throw isLate ? late() : error;
     } finally {
       usage.held--;
       usage.wasSlow = systemClock.monotonicMs() - startMs >= poolQuickMs;
@@ -184,7 +199,7 @@ export class Pool<Connection extends Pooled> {
 
   #borrow(
     usage: Usage,
-    { timeoutMs, signal, lateCode = Code.Unavailable }: PoolCall,
+    { timeoutMs, signal, pulse, lateCode = Code.Unavailable }: PoolCall,
   ): Promise<Entry<Connection>> {
     const { promise, resolve, reject } = Promise.withResolvers<
       Entry<Connection>
@@ -203,12 +218,27 @@ export class Pool<Connection extends Pooled> {
     this.#serve();
     if (!this.#waiting.has(waiting)) return promise;
     const waitMs = Math.ceil(timeoutMs * poolWaitShare);
-    cancel = systemScheduler.after(
-      waitMs,
-      () => waiting.reject(this.#lateError(waitMs, lateCode)),
-    );
+    const look = (sinceMs: number): void => {
+      const nowMs = systemClock.monotonicMs();
+      const moves = pulse && this.#movesFor(usage, sinceMs);
+      if (moves) pulse.note();
+      else if (nowMs - sinceMs >= waitMs) {
+        return waiting.reject(this.#lateError(waitMs, lateCode));
+      }
+      const fromMs = moves ? nowMs : sinceMs;
+      const ms = Math.min(Math.ceil(fromMs + waitMs - nowMs), pulseLookMs);
+      cancel = systemScheduler.after(ms, () => look(fromMs));
+    };
+    look(systemClock.monotonicMs());
     signal?.addEventListener("abort", abort);
     return promise;
+  }
+
+  /** True if a login, or another call of this stage, has got an answer since then. */
+  #movesFor(usage: Usage, sinceMs: number): boolean {
+    const own = [...this.#busy].filter((entry) => entry.usage === usage);
+    return [this.#dialing, ...own.map((entry) => entry.connection)]
+      .some((connection) => connection?.pulse?.hasNotedSince(sinceMs));
   }
 
   #serve(): void {

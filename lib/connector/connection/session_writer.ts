@@ -5,6 +5,7 @@ import type { BatchView } from "../../data/batch_view.ts";
 import type { Failure, WriteCall, Writer } from "../contract.ts";
 import { failureAt } from "../sink/write_encoded.ts";
 import { type Connections, ownSessions } from "./pool.ts";
+import type { Pulse } from "./pulse.ts";
 
 export interface Session {
   /**
@@ -48,7 +49,8 @@ export function sessionWrite<Connection>(
   sessionOn: (connection: Connection) => Pick<Session, "write">,
   lateCode?: Code,
 ): Writer["write"] {
-  return async (batch, { timeoutMs, signal, checkLease, lostAnswer }) => {
+  return async (batch, call) => {
+    const { timeoutMs, signal, checkLease, lostAnswer, pulse } = call;
     const settled: Iterable<number>[] = [];
     const refusals: Failure[] = [];
     const reports: Omit<SessionCall, "timeoutMs"> = {
@@ -64,7 +66,7 @@ export function sessionWrite<Connection>(
       await connections.use(
         (connection, loan) =>
           sessionOn(connection).write(batch, { ...reports, ...loan }),
-        { timeoutMs, signal, lateCode },
+        { timeoutMs, signal, lateCode, pulse },
       );
       return refusals;
     } catch (error) {
@@ -76,14 +78,16 @@ export function sessionWrite<Connection>(
   };
 }
 
-/** Resolves with the result of `work`. Rejects with `code` if that takes longer than `ms`. */
+/** Resolves with the result of `work`. Rejects with `code` if that takes longer than `ms`, or `pulse` rests so long. */
 export async function answerOf<T>(
   server: string,
   ms: number,
   work: Promise<T>,
   code: Code = Code.Unavailable,
+  pulse?: Pulse,
 ): Promise<T> {
-  const answer = await inTime(ms, work.then((value) => ({ value })));
+  const boxed = work.then((value) => ({ value }));
+  const answer = await (pulse ? pulse.inTime(ms, boxed) : inTime(ms, boxed));
   if (answer) return answer.value;
   throw new ConveyorError(
     code,

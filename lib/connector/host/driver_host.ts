@@ -11,6 +11,7 @@ import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type { ReadRequest } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
+import { Pulse } from "../connection/pulse.ts";
 import type {
   Draft,
   Driver,
@@ -105,6 +106,7 @@ export class DriverHost implements DriverCalls {
         countValues: (kind, count) =>
           this.#router.notify("countValues", { kind, count }),
         memory,
+        pulse: new Pulse(() => this.#router.notify("progressed", undefined)),
         gaps: {
           keep: (gap) => gaps.keep(0, gap),
           pass: (signal) => gaps.pass(0, signal),
@@ -235,7 +237,8 @@ export class DriverHost implements DriverCalls {
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
     const lostAnswer = () => this.#router.notify("lostAnswer", request.id);
-    const call = { ...callOf(request, signal), checkLease, lostAnswer };
+    const { pulse } = this.#loaded.stage;
+    const call = { ...callOf(request, signal), checkLease, lostAnswer, pulse };
     const failures = await this.#fallback!.write(writer, batch, call).catch(
       (thrown) => {
         if (thrown instanceof ConveyorError) throw thrown;
@@ -247,6 +250,7 @@ export class DriverHost implements DriverCalls {
       },
     );
     if (failures.length > 0) {
+      if (systemClock.monotonicMs() >= call.deadlineMs) lostAnswer();
       return { response: writeResults(batch, failures, this.#loaded.hide) };
     }
     const { bytes } = request;

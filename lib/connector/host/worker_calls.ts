@@ -191,6 +191,8 @@ export interface RouterCalls {
   leaseLeftMs(id: string): number;
   /** As in WriteCall. It comes before the answer of the write. */
   lostAnswer(writeId: number): void;
+  /** The server of a slow write still answers. */
+  progressed(): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   advanceCursors(

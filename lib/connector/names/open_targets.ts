@@ -1,6 +1,7 @@
 /** The open writers of a stage's targets. A target has at most one writer at a time. */
 import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
+import type { Pulse } from "../connection/pulse.ts";
 import type { Writer } from "../contract.ts";
 
 interface Target {
@@ -37,19 +38,24 @@ export class OpenTargets {
     });
   }
 
-  /** Rejects with Unavailable if the writer is not open after `waitMs`. Its opening goes on. */
+  /** Rejects with Unavailable if the writer is not open after `waitMs` without a note of `pulse`. Its opening goes on. */
   async use<T>(
     name: string,
     waitMs: number,
     work: (writer: Writer) => T,
+    pulse?: Pulse,
   ): Promise<Awaited<T>> {
     const target = this.#target(name);
     target.calls++;
     let isBroken = true;
     try {
-      const writer = await inTime(waitMs, target.writer);
+      const writer = await (pulse
+        ? pulse.inTime(waitMs, target.writer)
+        : inTime(waitMs, target.writer));
       isBroken = false;
-      if (writer) return await work(writer);
+      if (writer) {
+        return await work(writer);
+      }
       throw new ConveyorError(
         Code.Unavailable,
         `${quote(name)} is not open yet`,

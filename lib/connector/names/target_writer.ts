@@ -96,7 +96,8 @@ export function withTargets<Options>(
     },
     async open(options, stage) {
       if (isPlain(options)) return await driver.open(options, stage);
-      await targets.checkServer(options, stage);
+      const check = targets.checkServer(options, stage);
+      await (targets.share && stage.pulse?.during(check) || check);
       const shared: TargetDriver<Options> = targets.share?.(options, stage) ??
         driver;
       let hasWarned = false;
@@ -159,7 +160,7 @@ export function targetWrite(
     const names = writers.openFirst(groups.keys());
     const isLate = () => timeLeftMs(call) < call.timeoutMs * targetsTimeShare;
     const use = <T>(name: string, work: (writer: Writer) => T) =>
-      writers.use(name, timeLeftMs(call) * targetsTimeShare, work);
+      writers.use(name, timeLeftMs(call) * targetsTimeShare, work, call.pulse);
     let sharedMax = together && names.length > 1 ? togetherTargetsMax : 0;
 
     /** Writes the target at `at`, and perhaps some that follow it. Resolves with the failures of each. */
@@ -219,7 +220,13 @@ function timeLeftMs({ deadlineMs }: WriteCall): number {
 function restOf(call: WriteCall): WriteCall {
   // The retry of a call that has timed out may have been written already.
   call.signal.throwIfAborted();
-  return { ...call, timeoutMs: timeLeftMs(call) };
+  const { pulse, timeoutMs, deadlineMs } = call;
+  if (!pulse?.hasNotedSince(deadlineMs - timeoutMs)) {
+    return { ...call, timeoutMs: timeLeftMs(call) };
+  }
+  // The call is slow, but makes progress.
+  pulse.note();
+  return call;
 }
 
 /** The tag of a record in a RecordBatch. */

@@ -79,7 +79,7 @@ export function sharedConnections<
   };
   const together: TargetDriver<Options>["together"] = (
     parts,
-    { timeoutMs, signal, checkLease },
+    { timeoutMs, signal, checkLease, pulse },
   ) =>
     connections.use(async (connection, loan) => {
       const all: Rows<C>[] = [];
@@ -97,12 +97,12 @@ export function sharedConnections<
         tables.get(parts[n]!.writer)!.warnings.add(rows);
         return Array.from(rows.refusals, ([i, why]) => failureAt(i, why));
       });
-    }, { timeoutMs, signal, lateCode });
+    }, { timeoutMs, signal, lateCode, pulse });
   return {
     check: (options, stage) =>
       connections.use(
         (each) => check(each, options, tableOf(options, stage).sessionOn(each)),
-        { timeoutMs: checkMs },
+        { timeoutMs: checkMs, pulse: stage.pulse },
       ),
     open(options, stage) {
       const table = tableOf(options, stage);

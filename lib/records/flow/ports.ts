@@ -21,6 +21,11 @@ export interface CallLimits {
   readonly lease?: Lease;
   /** A connector calls it before its call ends, if its server may still apply a request of that call. */
   readonly lostAnswer?: () => void;
+  /**
+   * A connector calls it while a slow call makes progress, which starts the timeout again. If a part of such a call
+   * times out, the connector calls `lostAnswer`.
+   */
+  readonly progressed?: () => void;
 }
 
 /**

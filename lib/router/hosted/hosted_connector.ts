@@ -16,6 +16,7 @@ import { type Crash, groupOf } from "./connector_workers.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
+  type OpenWrite,
   RemoteDriver,
 } from "./remote_driver.ts";
 import { resolveConnector } from "./secrets.ts";
@@ -47,7 +48,7 @@ export class HostedConnector {
     { timeoutMs, signal, write }: {
       readonly timeoutMs: number | undefined;
       readonly signal?: AbortSignal;
-      readonly write?: { readonly id: number; readonly lostAnswer: () => void };
+      readonly write?: OpenWrite & { readonly id: number };
     },
   ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
     const started = this.#started();
@@ -55,7 +56,8 @@ export class HostedConnector {
     const driver = started instanceof Promise ? await started : started;
     const call = new AbortController();
     const abort = (): void => call.abort();
-    const cancel = timeoutMs &&
+    const startTimer = () =>
+      timeoutMs &&
       systemScheduler.after(timeoutMs, () => {
         void driver.endIfBlocked();
         call.abort(
@@ -65,9 +67,15 @@ export class HostedConnector {
           ),
         );
       });
+    let cancel = startTimer();
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
-    if (write) driver.openWrites.set(write.id, write.lostAnswer);
+    const progressed = (): void => {
+      if (cancel) cancel();
+      cancel = startTimer();
+      write!.progressed();
+    };
+    if (write) driver.openWrites.set(write.id, { ...write, progressed });
     try {
       return await driver.call(name, request, call.signal);
     } catch (error) {

@@ -47,11 +47,16 @@ export class HostedSink {
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);
       }
-      const { timeoutMs, signal, lostAnswer = () => {} } = limits;
+      const {
+        timeoutMs,
+        signal,
+        lostAnswer = () => {},
+        progressed = () => {},
+      } = limits;
       const answer = await this.#connector.call("write", request, {
         timeoutMs,
         signal,
-        write: { id: request.id, lostAnswer },
+        write: { id: request.id, lostAnswer, progressed },
       });
       if (answer.bytes) keepBuffer(answer.bytes.buffer as ArrayBuffer);
       return answer.response ?? written;

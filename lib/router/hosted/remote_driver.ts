@@ -81,10 +81,15 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
 
 export type ConnectorStage = StageName & ConnectorSettings;
 
+export interface OpenWrite {
+  lostAnswer(): void;
+  progressed(): void;
+}
+
 export class RemoteDriver implements Tenant {
   readonly secrets: Secrets;
-  /** The `lostAnswer` of each open write, by the id of its request. */
-  readonly openWrites: PassingMap<number, () => void> = new PassingMap();
+  /** By the id of the request. */
+  readonly openWrites: PassingMap<number, OpenWrite> = new PassingMap();
   readonly pool: string | undefined;
   readonly #worker: ConnectorWorker;
   readonly #link: Link<RouterCalls, DriverCalls>;
@@ -125,7 +130,7 @@ export class RemoteDriver implements Tenant {
     }
     this.crashed = (crash) => {
       if (this.#endedBy) return;
-      for (const lostAnswer of this.openWrites.values()) lostAnswer();
+      for (const write of this.openWrites.values()) write.lostAnswer();
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
@@ -155,7 +160,10 @@ export class RemoteDriver implements Tenant {
         ),
       countValues: ({ kind, count }) => values.add(stage, kind, count),
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
-      lostAnswer: (id) => this.openWrites.get(id)?.(),
+      lostAnswer: (id) => this.openWrites.get(id)?.lostAnswer(),
+      progressed: () => {
+        for (const write of this.openWrites.values()) write.progressed();
+      },
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

@@ -101,6 +101,11 @@ for (const flavor of flavors) {
         Error,
         words,
       );
+      await using many = await openSink(
+        sink,
+        optionsWith({ table: "t{{json.id}}" }),
+      );
+      await assertRejects(() => many.write(['{"id":1}']), Error, words);
       await sink.check!(optionsWith({ key: ["id"] }), stageOf());
       await using keyed = await openSink(sink, optionsWith({ key: ["id"] }));
       assertEquals(await keyed.write(['{"id":1}']), ["ok"]);

@@ -2,8 +2,9 @@
 import type { Duplex } from "node:stream";
 import mysql from "mysql2";
 import { abortable } from "../../../base/abortable.ts";
-import { messageOf } from "../../../base/errors.ts";
+import { Code, messageOf } from "../../../base/errors.ts";
 import { PacedSocket, type Receiver } from "../../connection/paced_socket.ts";
+import type { Pulse } from "../../connection/pulse.ts";
 import { answerOf } from "../../connection/session_writer.ts";
 import { misfit, serverFault, serverOf } from "./faults.ts";
 import { mysqlKeepAliveMs, mysqlSetupTimeoutMs } from "./limits.ts";
@@ -36,6 +37,7 @@ const offersTls = 0x800;
 
 export class Connection {
   readonly socket: PacedSocket = new PacedSocket();
+  readonly pulse: Pulse = this.socket.pulse;
   /** Such as `8.4.2` or `10.11.6-MariaDB`. It is known after `ready`. */
   version = "";
   serverId = 0;
@@ -180,7 +182,13 @@ export async function withConnection<T>(
   try {
     await connection.ready();
     const server = serverOf(options);
-    return await answerOf(server, mysqlSetupTimeoutMs, work(connection));
+    return await answerOf(
+      server,
+      mysqlSetupTimeoutMs,
+      work(connection),
+      Code.Unavailable,
+      connection.pulse,
+    );
   } catch (error) {
     throw serverFault(options, error);
   } finally {

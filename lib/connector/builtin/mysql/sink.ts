@@ -54,7 +54,8 @@ function share(
     connections: joinDatabase(options),
     lateCode: Code.DeadlineExceeded,
     checkMs: mysqlSetupTimeoutMs,
-    check: (connection, own, { keeper }) => checkTable(connection, own, keeper),
+    check: (connection, own, { keeper }) =>
+      checkTable(connection, own, keeper, own.table === options.table),
     session: (connection, own, warnings) =>
       new TableSession(connection, own, stage, warnings),
     commitAll,
@@ -66,6 +67,7 @@ async function checkTable(
   connection: Connection,
   options: SinkOptions,
   keeper: TableKeeper<MySqlColumn>,
+  isOnly: boolean,
 ): Promise<readonly string[]> {
   const table = await keeper.check();
   const name = nameOf(options);
@@ -75,7 +77,8 @@ async function checkTable(
         stringOf(`create table ${name} (n int)`)
       }; drop prepare trial`,
     );
-    await checkKeyless(connection, options);
+    // With several tables, a refusal would make dead letters. The first write stops instead.
+    if (isOnly) await checkKeyless(connection, options);
     return [];
   }
   const kept = table.onConflict === "update" ? table.requiredColumns : [];

@@ -1,6 +1,7 @@
 /** Connects to PostgreSQL, and decides what its errors mean for a stage. */
 import postgres from "postgres";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { Pulse } from "../../connection/pulse.ts";
 import { answerOf } from "../../connection/session_writer.ts";
 import type { ServerOptions } from "./definition.ts";
 import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "./limits.ts";
@@ -53,11 +54,12 @@ export function lockTimeoutOf(
 export function connect(
   { url, tls }: ServerOptions,
   settings: Settings = {},
-  { transport = nodeTransport, defaults, closesIdle, isStuck }: {
+  { transport = nodeTransport, defaults, closesIdle, isStuck, pulse }: {
     readonly transport?: Transport;
     readonly defaults?: Settings;
     readonly closesIdle?: boolean;
     readonly isStuck?: Login["isStuck"];
+    readonly pulse?: Pulse;
   } = {},
 ): Sql {
   const plan = loginPlanOf(url, tls);
@@ -65,7 +67,13 @@ export function connect(
   const given = Object.entries({ ...defaults, ...plan.settings })
     .filter(([name]) => !Object.hasOwn(settings, name));
   const all = { ...Object.fromEntries(given), ...settings };
-  const login = { plan: { ...plan, settings: all }, tls, transport, isStuck };
+  const login = {
+    plan: { ...plan, settings: all },
+    tls,
+    transport,
+    isStuck,
+    pulse,
+  };
   return clientOf(login, {
     ...closesIdle && { idle_timeout: plan.idleMs / 1_000 },
     // A text parameter can be UTF-8 already.
@@ -82,9 +90,15 @@ export async function withDatabase<T>(
   work: (sql: Sql) => Promise<T>,
   settings?: Settings,
 ): Promise<T> {
-  const sql = connect(options, settings);
+  const pulse = new Pulse(), sql = connect(options, settings, { pulse });
   try {
-    return await answerOf(serverOf(options), postgresSetupTimeoutMs, work(sql));
+    return await answerOf(
+      serverOf(options),
+      postgresSetupTimeoutMs,
+      work(sql),
+      Code.Unavailable,
+      pulse,
+    );
   } catch (error) {
     throw serverFault(options, error);
   } finally {

@@ -5,6 +5,7 @@ import {
   joinPool,
   type Pool,
 } from "../../connection/pool.ts";
+import { Pulse } from "../../connection/pulse.ts";
 import { Shared } from "../../connection/shared.ts";
 import {
   connect,
@@ -28,7 +29,7 @@ export function joinDatabase(
   const max = poolSizeOf(options);
   const connections = joinPool(pools, [url, tls, settings, max], {
     server: serverOf(options),
-    open: () => new PooledClient(connect(options, settings)),
+    open: () => new PooledClient(options, settings),
     max,
     idleMs,
   });
@@ -65,9 +66,13 @@ const setByPoolers = [
 ];
 
 export class PooledClient {
+  readonly pulse: Pulse = new Pulse();
+  readonly sql: Sql;
   #atLogin: readonly (readonly [string, unknown])[] = [];
 
-  constructor(readonly sql: Sql) {}
+  constructor(options: ServerOptions, settings: Settings) {
+    this.sql = connect(options, settings, { pulse: this.pulse });
+  }
 
   async ready(): Promise<void> {
     (await this.sql.reserve()).release();

@@ -31,11 +31,11 @@ export function fencedCall(
   if (cancel) signal.addEventListener("abort", cancel);
   const end = beginCall(stage, { fences, held }, { cancel });
   const startMs = clock.monotonicMs();
-  let isLost = false;
+  let isLost = false, hasProgressed = false;
   const ended = (how: CallEnd): void => {
     if (cancel) signal.removeEventListener("abort", cancel);
     const share = (clock.monotonicMs() - startMs) / timeoutMs;
-    isLost ||= hasTimedOut(stage, how === "answered", share);
+    isLost ||= hasTimedOut(stage, how === "answered", share, hasProgressed);
     end(isLost ? "unanswered" : how);
   };
   // All open fences of a router have the same lease.
@@ -46,6 +46,10 @@ export function fencedCall(
     lostAnswer: () => {
       isLost = true;
       limits.lostAnswer?.();
+    },
+    progressed: () => {
+      hasProgressed = true;
+      limits.progressed?.();
     },
     ...lease.leftMs() < Infinity && { lease },
   });
@@ -64,9 +68,10 @@ export function hasTimedOut(
   { settings }: StageScope,
   isAnswered: boolean,
   share: number,
+  hasProgressed: boolean,
 ): boolean {
   if (!isAnswered) return share >= timedOutShare;
-  return share >= writeTimeoutShare &&
+  return share >= writeTimeoutShare && !hasProgressed &&
     settings.selector.hosted?.kind === "connector";
 }
 

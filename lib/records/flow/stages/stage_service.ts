@@ -42,6 +42,7 @@ export interface EndedCall<Kind extends ServedKind> {
   readonly lastPass: Pass | undefined;
   /** True if the target can have records of the call without having said so. */
   isUnanswered?: boolean;
+  hasProgressed?: boolean;
 }
 
 export class StageService<Kind extends ServedKind> {
@@ -214,6 +215,7 @@ export class StageService<Kind extends ServedKind> {
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: run.signalFor(hasTimeout),
       lostAnswer: () => isLost = true,
+      progressed: () => this.#noteProgress(call),
     }, sent).then((answer) => {
       calls.end(id);
       this.#noteEnd(call, sent, true, isLost);
@@ -228,6 +230,16 @@ export class StageService<Kind extends ServedKind> {
     });
   }
 
+  /** A retry that hangs has progress too, as it logs in. So an earlier failure is past only once a call outlives its timeout. */
+  #noteProgress(call: EndedCall<Kind>): void {
+    const { run, settings: { retry, onUnavailable } } = this.#stage;
+    const ms = run.context.ports.clock.monotonicMs() - call.startMs;
+    call.hasProgressed = true;
+    if (ms > retry.attemptTimeoutMs && onUnavailable === "block") {
+      this.#trouble = undefined;
+    }
+  }
+
   /** Records without a fence have no watch, so a warning must do. */
   #noteEnd(
     call: EndedCall<Kind>,
@@ -239,7 +251,12 @@ export class StageService<Kind extends ServedKind> {
     if (!hasTimeout) return;
     const ms = run.context.ports.clock.monotonicMs() - call.startMs;
     call.isUnanswered = isLost ||
-      hasTimedOut(stage, isAnswered, ms / settings.retry.attemptTimeoutMs);
+      hasTimedOut(
+        stage,
+        isAnswered,
+        ms / settings.retry.attemptTimeoutMs,
+        call.hasProgressed === true,
+      );
     if (call.isUnanswered && writesOf(stage, held(), undefined)) {
       warnOfUnanswered(stage, ++this.#unansweredWrites);
     }

@@ -33,6 +33,9 @@ import { stringOf } from "./literals.ts";
 import { type MySqlColumn, nameOf, readCatalog } from "./table.ts";
 import { isName } from "./table_names.ts";
 
+/** The errors of MySQL and of MariaDB for a table without the primary key that a setting requires. */
+const keyErrors = [3750, 1173];
+
 export class CreatedTable implements TableStore<MySqlColumn> {
   readonly names: NameRules = {
     isUsable: (name) =>
@@ -82,6 +85,7 @@ export class CreatedTable implements TableStore<MySqlColumn> {
       const change = { ...wanted, widened };
       await this.connection.query(this.#statementOf(change, catalog)).catch(
         (error) => {
+          if (keyErrors.includes(error.errno)) throw keyMisfit(this.#table);
           const isFixed = widened.length > 0 && isServerError(error) &&
             !isTemporary(error);
           throw isFixed ? new FixedColumn(wordsOf(error)) : error;
@@ -196,11 +200,14 @@ export async function checkKeyless(
   const on = (await connection.lists<[string]>(
     "show variables where variable_name like '%_primary_key' and value = 'ON'",
   )).join();
-  if (!/require|force/.test(on) || on.includes("generate")) return;
-  throw misfit(
-    `Cannot create table ${
-      nameOf(options)
-    }: the server requires a primary key. Name its columns in "key", or create the table yourself`,
+  if (/require|force/.test(on) && !on.includes("generate")) {
+    throw keyMisfit(nameOf(options));
+  }
+}
+
+function keyMisfit(table: string): ConveyorError {
+  return misfit(
+    `Cannot create table ${table}: the server requires a primary key. Name its columns in "key", or create the table yourself`,
   );
 }
 

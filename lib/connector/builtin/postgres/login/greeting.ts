@@ -10,6 +10,7 @@ import { connect as connectTls } from "node:tls";
 import postgres from "postgres";
 import { abortable } from "../../../../base/abortable.ts";
 import { ConveyorError } from "../../../../base/errors.ts";
+import type { Pulse } from "../../../connection/pulse.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresGreetingBytesMax } from "../limits.ts";
 import { errorOf } from "../wire/frames.ts";
@@ -28,6 +29,8 @@ export interface Login {
   readonly transport: Transport;
   /** True while the connection would hold up a fast shutdown of the server. */
   readonly isStuck?: (() => boolean) | undefined;
+  /** Gets a note at each answer of the server. */
+  readonly pulse?: Pulse | undefined;
 }
 
 export interface Greeting {
@@ -93,6 +96,7 @@ class Attempt {
     try {
       signal.throwIfAborted();
       this.#stream = this.#plain = await transport.open(server, plan, signal);
+      this.login.pulse?.note();
       if (wantsTls) await this.#startTls(mayLackTls);
       return await this.#startUp();
     } catch (error) {
@@ -140,7 +144,7 @@ class Attempt {
     if (type === "E") throw errorOf(answer.subarray(5, sizeOf(answer)));
     if (type !== "R" || answer.length < 9) throw foreignAnswer();
     return {
-      socket: replaying(this.#stream!, answer),
+      socket: replaying(this.#stream!, answer, this.login.pulse),
       wantsScram: answer.readUint32BE(5) === scramRequest,
     };
   }
@@ -154,6 +158,7 @@ class Attempt {
     const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
     let answer = Buffer.alloc(0);
     const take = (bytes: Uint8Array): void => {
+      this.login.pulse?.note();
       answer = Buffer.concat([answer, bytes]);
       if (!isWhole(answer)) return;
       stream.pause();
@@ -173,13 +178,18 @@ class Attempt {
 }
 
 /** The library begins with its own startup message. The stream drops that, and gives it the answer to ours. */
-function replaying(stream: Duplex, answer: Buffer): Greeting["socket"] {
+function replaying(
+  stream: Duplex,
+  answer: Buffer,
+  pulse?: Pulse,
+): Greeting["socket"] {
   const { write } = stream;
   return Object.assign(stream, {
     negotiated: true,
     write(): boolean {
       stream.write = write;
       stream.unshift(answer);
+      if (pulse) stream.on("data", pulse.note);
       stream.resume();
       return true;
     },

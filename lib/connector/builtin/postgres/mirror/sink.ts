@@ -31,7 +31,7 @@ export const driver: SinkDriver<SinkOptions> = {
         new PostgresTarget(
           session,
           options,
-          connect(options, {}, { closesIdle: true }),
+          connect(options, {}, { closesIdle: true, pulse: session.pulse }),
           refusals,
         ),
     );

@@ -33,6 +33,7 @@ import { Alteration, isRefusal, shownWords } from "./alteration.ts";
 import { KnownPlaces } from "./known_places.ts";
 import { claimOf, Ledger, mayBeReplica, takeClaim } from "./ledger.ts";
 import { hasLedger, requireLedgerRights } from "./ledger_tables.ts";
+import { isWriting } from "./activity.ts";
 import { isClaimedBy, type Place, readPlaces } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import type { Refusals } from "./refusals.ts";
@@ -295,6 +296,10 @@ export class PostgresTarget implements MirrorTarget {
 
   hasPassed(): boolean {
     return this.transactions!.hasPassed();
+  }
+
+  isWorking(): Promise<boolean> {
+    return isWriting(this.#options);
   }
 
   close(): Promise<void> {
