@@ -13,6 +13,7 @@ import {
   postgresSink,
   postgresSource,
 } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { postgresSinkCopyRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
 import { postgresDialect } from "../../../lib/connector/builtin/postgres/query/session.ts";
 import { copyIn } from "../../../lib/connector/builtin/postgres/wire/copy_in.ts";
@@ -52,7 +53,7 @@ testOrSkip(
     await distanceSteps(t, trial, link);
 
     await t.step(
-      "a large batch has its statements in two round trips",
+      "the commit of a large batch waits only for a lease",
       async () => {
         await sql`create table large (n int primary key, command text default left(current_query(), 4))`;
         await using sink = await trial.open("large", { create: false });
@@ -60,8 +61,26 @@ testOrSkip(
           { length: postgresSinkCopyRowsMin },
           (_, n) => `{"n":${n}}`,
         );
+        const ended = new ConveyorError(
+          Code.Unavailable,
+          "The lease has ended",
+        );
+        await assertRejects(
+          () =>
+            sink.write(
+              batch,
+              undefined,
+              undefined,
+              () => Promise.reject(ended),
+            ),
+          Error,
+          ended.message,
+        );
+        assertEquals(await server.count("large"), 0);
+        await sink.write([]);
         const trips = await statementTrips(link, () => sink.write(batch));
-        assertTrips(trips.filter((trip) => /^[PQ] .*[a-z]{4}/.test(trip)), 2);
+        // The data and its end do not wait, but an answer can come before them.
+        assertTrips(trips.filter((trip) => /^[PQ] .*[a-z]{4}/.test(trip)), 1);
         assertEquals(
           await trial.rows("select command, count(*) from large group by 1"),
           [`copy|${batch.length}`],

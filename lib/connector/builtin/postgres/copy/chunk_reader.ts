@@ -38,10 +38,6 @@ export class ChunkReader {
     this.#settings = { ...settings, ...planning };
   }
 
-  async range(known: CatalogTable, of: Start): Promise<Range> {
-    return (await this.ranges([{ known, of }]))[0]!;
-  }
-
   /** Answers the first of them in one request. It throws only if the first one fails. */
   async ranges(
     ranges: readonly { known: CatalogTable; of: Start }[],

@@ -26,7 +26,9 @@ const parameterBytes = new WeakMap<Sql, ByteWriter>();
 
 /**
  * Resolves with the number of inserted rows. COMMIT has its own round trip, so a write that has timed out
- * cannot commit after its retry. Throws `TableChanged` if the rows were made for another version of a table.
+ * cannot commit after its retry. Behind a COPY it waits only for a lease: a COPY replaces no row, and its
+ * end is sent only when the server's timeout runs. Throws `TableChanged` if the rows were made for another
+ * version of a table.
  */
 export async function commit(
   client: Sql,
@@ -41,6 +43,8 @@ export async function commit(
     timeoutMs,
     checkLease ? postgresSharedIdleMs : Infinity,
   );
+  const end = async (): Promise<void> => void await sql`commit`;
+  const endsAtOnce = copy && !checkLease;
   let added: number;
   try {
     // After an INSERT the transaction has the table's lock, so no change can follow the version.
@@ -59,7 +63,7 @@ export async function commit(
       }
       return results.reduce((sum, { count }) => sum + count, 0);
     });
-    const copying = copy?.run(sql, opening);
+    const copying = copy?.run(sql, opening, endsAtOnce ? end : undefined);
     await Promise.allSettled([opening, copying]);
     added = await opening;
     await copying;
@@ -70,7 +74,7 @@ export async function commit(
     await sql`rollback`.catch(() => {});
     throw error;
   }
-  await sql`commit`;
+  if (!endsAtOnce) await end();
   return added;
 }
 

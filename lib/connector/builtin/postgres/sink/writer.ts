@@ -1,5 +1,5 @@
 /**
- * Writes each batch to a table in one transaction: with INSERT in two round trips, or with COPY in three.
+ * Writes each batch to a table in one transaction, with INSERT or with COPY.
  * If the server refuses a row, the sink inserts the batch in halves until that row fails alone.
  */
 import postgres from "postgres";
