@@ -16,6 +16,7 @@ import type {
 } from "../../connector/contract.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { chunkBytesMax, copyStepTimeoutMs } from "../limits.ts";
+import { Commits, commitTable, type Reached } from "./commits.ts";
 import type { Arrival, Copier, Forms, Pause, Read } from "./copier.ts";
 import {
   afterRead,
@@ -48,6 +49,7 @@ export interface ReadParts {
 export abstract class MirrorRead<F extends Forms> {
   abstract readonly copier: Copier<F>;
   protected readonly records: CopyRecords;
+  protected readonly commits: Commits;
   protected readonly stage: StageContext;
   /** The cursor of the last event. Records that are not in the server's log repeat it. */
   protected cursor = "";
@@ -61,6 +63,7 @@ export abstract class MirrorRead<F extends Forms> {
     const stage = this.stage = parts.stage;
     this.#parts = parts;
     this.records = new CopyRecords(stage);
+    this.commits = new Commits(stage);
     this.#sent = new SentTables(stage.log, stage.memory);
   }
 
@@ -70,6 +73,8 @@ export abstract class MirrorRead<F extends Forms> {
   protected abstract takeFacts(): BatchFacts<F>;
   /** The place behind all that has passed. Undefined if the state is ahead of it. */
   protected abstract streamCursor(): string | undefined;
+  /** A place behind all changes that have passed. It has the commit of an open transaction. */
+  protected abstract reached(): Reached;
   /** Prepares the records of a step. Each place is not before the last one, and behind all earlier records if a copy begins or ends. */
   protected abstract enter(arrival: Arrival<F>): Promise<() => Place>;
   /** Adds a notice for each table whose last one is outdated. `settled` is given if the tables are of a step's catalog. */
@@ -95,10 +100,13 @@ export abstract class MirrorRead<F extends Forms> {
       if (until && copier.isDone && mayEnd()) return yield this.#progress();
       if (wait?.holds) await pause(wait.ms, signal);
       else if (!copier.hasArrived) {
+        await this.commits.check();
         for await (const event of this.pass(wait?.ms)) {
           if (event.kind === "records") yield* this.#changes(event);
           else yield event;
         }
+        this.#addCommit();
+        yield* this.#taken();
       }
       if (copier.hasArrived) yield* this.#step(await copier.arrive());
       if (systemClock.monotonicMs() >= progressDueMs) {
@@ -118,12 +126,30 @@ export abstract class MirrorRead<F extends Forms> {
     { batch, cursorAfter: inStream }: ReadRecords,
   ): AsyncGenerator<ReadEvent> {
     const { tables, states, place } = this.takeFacts();
-    await this.announce([...tables], states[0]!.state, place);
+    const { commits, cursor: before } = this;
+    await this.announce([...tables], states[0]!.state, commits.sending(place));
     yield* this.#taken();
     const cursorAfter = (i: number): string =>
       cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));
     this.cursor = cursorAfter(batch.count - 1);
-    yield { kind: "records", batch, cursorAfter };
+    if (!commits.areSent) return yield { kind: "records", batch, cursorAfter };
+    this.#addCommit(batch);
+    // `verify` takes a cursor behind a transaction as proof that the target shows it. So it waits for the notice.
+    const { cursor } = this, last = batch.count - 1;
+    yield {
+      kind: "records",
+      batch,
+      cursorAfter: (i) => i === last ? cursor : before,
+    };
+  }
+
+  /** In the batch of its changes, the notice reaches the target with them. */
+  #addCommit(batch?: BatchBuilder): void {
+    const place = this.commits.due(() => this.reached());
+    if (!place) return;
+    const table = commitTable(this.copier.state.origin);
+    this.records.notice(table, { kind: "commit" }, place, batch);
+    this.cursor = this.#cursorNow() ?? this.cursor;
   }
 
   /** Records of one kind follow each other, so that a target can write many tables at once. */
@@ -221,9 +247,13 @@ export abstract class MirrorRead<F extends Forms> {
     return { kind: "records", batch, cursorAfter: () => cursor };
   }
 
-  #progress(): ReadEvent {
+  #cursorNow(): string | undefined {
     const inStream = this.streamCursor();
-    const cursor = inStream && cursorWith(this.copier.state, inStream);
+    return inStream && cursorWith(this.copier.state, inStream);
+  }
+
+  #progress(): ReadEvent {
+    const cursor = this.#cursorNow();
     if (!cursor || cursor === this.cursor) return { kind: "idle" };
     return { kind: "progress", cursor: this.cursor = cursor };
   }

@@ -29,6 +29,8 @@ export interface CopiedTable {
   readonly text: string;
 }
 
+export type NamedTable = Omit<CopiedTable, "id">;
+
 /** The rows of a chunk. Both writers are about the row of the last `moveTo`. */
 export interface CopiedRows {
   readonly count: number;
@@ -56,8 +58,14 @@ export class CopyRecords {
     return batch;
   }
 
-  notice(table: CopiedTable, notice: Notice, place: Place): void {
-    const batch = this.#next();
+  /** With `into`, the notice becomes the last record of that batch. */
+  notice(
+    table: NamedTable,
+    notice: Notice,
+    place: Place,
+    into?: BatchBuilder,
+  ): void {
+    const batch = this.#next(into);
     batch.payload.text(noticePayload(table.name));
     batch.fields.raw(
       fieldsOf("notice", table, place, {
@@ -117,8 +125,8 @@ export class CopyRecords {
   }
 
   /** Starts a record. */
-  #next(): BatchBuilder {
-    const batch = this.#batch ??= new BatchBuilder(), head = this.#keyHead;
+  #next(batch = this.#batch ??= new BatchBuilder()): BatchBuilder {
+    const head = this.#keyHead;
     batch.idempotencyKey.range(head, 0, head.byteLength).decimal(this.#count++);
     return batch;
   }
@@ -156,7 +164,7 @@ function headOf(op: string, { name }: CopiedTable): string {
 
 function fieldsOf(
   op: string,
-  { name, text }: CopiedTable,
+  { name, text }: NamedTable,
   { position, metadata, eventTime }: Place,
   more: Record<string, string>,
 ): Uint8Array {

@@ -54,7 +54,7 @@ export function sortRecords(
   const reader = new ChangeReader(batch), changed = new ChangedTables(batch);
   const highest = encoder.encode(kept?.position ?? positionText(0n, 0));
   const last = viewOf(highest), { view } = batch;
-  let isKept = kept !== undefined;
+  let isKept = kept !== undefined, takenAt = 0;
   changed.reset(kept?.tables);
   const endTransaction = (): void => {
     if (isKept) sorted.rest = sorted.unfinished.slice();
@@ -66,6 +66,11 @@ export function sortRecords(
   for (let i = 0; i < batch.count; sorted.count = ++i) {
     if (!reader.read(i) || reader.table.origin !== origin) break;
     const { notice, isOpen, positionAt } = reader;
+    // The rows of a chunk share their metadata.
+    if (positionAt === takenAt && !isOpen) {
+      sorted.whole.push(i);
+      continue;
+    }
     const order = orderOf(view, positionAt, last);
     if (order === "later" || order === "same" && !isOpen) endTransaction();
     if (notice?.kind === "table") {
@@ -76,6 +81,7 @@ export function sortRecords(
       sorted.hasTableNotice = true;
     } else if (order !== "repeat" && notice?.kind !== "commit") {
       (isOpen ? sorted.unfinished : sorted.whole).push(i);
+      takenAt = positionAt;
       for (let at = 0; at < highest.length; at += 4) {
         last.setInt32(at, view.getInt32(positionAt + at));
       }

@@ -5,6 +5,8 @@
  * Debian's PostgreSQL and on 18. The first round starts with the first copy. A PostgreSQL target has half
  * of the tables from `pg_dump`, and must never stop. At another target the test takes the advice of a stop.
  *
+ * At PostgreSQL and SQLite, a reader must never see a part of a transaction. The seed draws the conditions.
+ *
  * Each round has `--scenes` groups of tables, and five kinds of migration for each.
  * With `--kinds PATTERN [--dumped] [--behind] [--18]`, each kind of migration whose name matches runs alone
  * and without crashes.
@@ -19,6 +21,8 @@ import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { flavors, mysqlMissing } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { postgres18Missing } from "../servers/postgres18.ts";
+import { Auditor, Bank } from "./bank.ts";
+import { drawConditions } from "./conditions.ts";
 import { runFromMySql } from "./from_mysql/rounds.ts";
 import { runEachKind } from "./migrations/each_kind.ts";
 import { churnSql, drawScenes, type Scene } from "./migrations/scene.ts";
@@ -90,8 +94,12 @@ async function runKinds(name: string, version: 18 | undefined): Promise<void> {
 
 async function run(name: string, version: 18 | undefined): Promise<void> {
   const random = seededRandom(Number(flags.seed) + (version ?? 0));
-  await using source = await PostgresServer.start(version);
-  await using target = await targets[name]!({ version });
+  const drawn = drawConditions(random, name);
+  await using source = await PostgresServer.start({ version, ...drawn.source });
+  await using target = await targets[name]!({
+    version,
+    ...drawn.target,
+  });
   await using router = await HostedRouter.start();
   const workload = new Workload(source.sql, random, Number(flags.rows));
   const inRound = Number(flags.scenes);
@@ -109,14 +117,17 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   await target.restore?.(await source.dumpSchema());
   await create(1);
   await workload.create();
+  const bank = new Bank("postgres", random, drawn.cascades);
+  await workload.insist(bank.tablesSql);
   const mirror = new RunningMirror(
     "shop",
     postgresSource(source),
     target,
     router,
   );
-  await mirror.apply();
+  await mirror.apply(target.firstRow && drawn.batch);
   await mirror.begun();
+  await using auditor = target.firstRow && new Auditor(target, bank);
   const crashes = [
     () => router.restart(),
     () => source.crash(),
@@ -125,10 +136,14 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
 
   for (let round = 1; round <= Number(flags.rounds); round++) {
     const playing = scenes.splice(0, inRound);
-    const steps = stepsOf(random, workload, playing, crashes, mirror);
+    const steps = stepsOf(random, workload, playing, crashes, mirror)
+      .flatMap((step, at) =>
+        at % 6 === 0 ? [step, bank.transaction(drawn.entriesMax)] : [step]
+      );
     try {
       await mirror.play(steps, (text) => workload.run(text));
       await mirror.equal();
+      if (auditor) console.log(`${auditor.assertWhole()} states were whole`);
     } catch (error) {
       console.error(router.process.lines.join("\n"));
       console.error((await router.ctl("status")).stdout);

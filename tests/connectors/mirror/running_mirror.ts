@@ -52,7 +52,8 @@ export class RunningMirror {
     readonly router: { readonly url: string | readonly string[] },
   ) {}
 
-  async apply(): Promise<void> {
+  /** `batch` is that of the mirror's stage. */
+  async apply(batch?: object): Promise<void> {
     const [file] = readPipelines(
       "pipeline.yaml",
       JSON.stringify({
@@ -60,7 +61,7 @@ export class RunningMirror {
         enabled: true,
         stages: [
           { id: "read", connector: this.source.connector },
-          { id: "copy", connector: this.target.connector },
+          { id: "copy", connector: this.target.connector, batch },
         ],
         edges: ["read -> copy"],
       }),

@@ -66,6 +66,12 @@ export function sqliteTarget(): StoreTarget & { readonly file: SqliteFile } {
       Promise.resolve(
         `${file.values(`select max(${column}) from public_${table}`)}`,
       ),
+    firstRow: (query) =>
+      Promise.try(() => {
+        // A reader would create the file, and then it had no WAL.
+        Deno.statSync(file.path);
+        return file.values(query.replace(/\b(public|shop)\./g, "$1_"))[0];
+      }),
     lacksNegativeZero: true,
     // The file has no server. It crashes with the router.
     crash: () => Promise.resolve(),

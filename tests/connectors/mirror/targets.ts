@@ -27,6 +27,8 @@ export interface Target extends AsyncDisposable {
   rows(table: Table, source: postgres.Sql): Promise<readonly string[]>;
   /** The same rows with the texts that the target has. */
   texts(table: Table): Promise<readonly Texts[]>;
+  /** Only a target that shows whole transactions has it. The query names tables as `schema.table`. */
+  firstRow?(query: string): Promise<readonly unknown[] | undefined>;
   /** Takes the advice of a stop. False if it has none. A target without this method must never stop. */
   obey?(trouble: string): Promise<boolean>;
   /** Runs the output of `pg_dump --schema-only`. */
@@ -54,6 +56,7 @@ export const targets: Record<
             `select ${texts} from ${schema}.${identifier(name)}`,
           ).values();
         }),
+      firstRow: async (query) => (await server.sql.unsafe(query).values())[0],
       restore: (script) => server.restore(script),
       [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
     };

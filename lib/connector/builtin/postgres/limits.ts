@@ -73,6 +73,8 @@ export const postgresReadAheadBytes = 384 * 1024;
 /** Records and payload bytes that a source yields at a time. More go into its next event. */
 export const postgresEventRecords = 2_500;
 export const postgresEventBytes = 1024 * 1024;
+/** The source of a mirror waits this long for the rest of a transaction. Then it yields the changes that it has. */
+export const postgresCommitWaitMs = 10;
 /** Pause between two looks at the catalog. A new column or table is noticed within this time. */
 export const postgresCatalogCheckMs = 2_000;
 /** Characters of the default of a new column that a notice has. With more, the table is copied again. */

@@ -4,10 +4,13 @@
  * has a failover. In every second round the replica lacks transactions. Only then may the mirror report a gap.
  */
 import { assertEquals } from "@std/assert";
+import { seededRandom } from "../../../../lib/base/random.ts";
 import { onLoopback } from "../../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../../fixtures/routers/router_cluster.ts";
 import { Chance } from "../../../simulation/chance.ts";
 import type { Flavor } from "../../servers/mysql.ts";
+import { Auditor, Bank } from "../bank.ts";
+import { drawConditions } from "../conditions.ts";
 import { RunningMirror, type Step } from "../running_mirror.ts";
 import { targets } from "../targets.ts";
 import { Primary } from "./primary.ts";
@@ -29,8 +32,10 @@ export async function runFromMySql(
   name: string,
   plan: Plan,
 ): Promise<void> {
-  await using source = await Primary.start(flavor);
-  await using target = await targets[name]!();
+  const random = seededRandom(plan.seed);
+  const drawn = drawConditions(random, name);
+  await using source = await Primary.start(flavor, drawn.source);
+  await using target = await targets[name]!(drawn.target);
   await using routers = await RouterCluster.start(plan.routers, {
     deno: onLoopback,
   });
@@ -38,10 +43,14 @@ export async function runFromMySql(
   const chance = new Chance(plan.seed, `${flavor} ${name}`);
   const workload = new Workload(flavor, chance, plan.rows, plan.kinds);
   for (const script of workload.create()) await source.insist(script);
+  const bank = new Bank("mysql", random, false);
+  await source.insist(bank.tablesSql);
   const mirror = new RunningMirror("shop", source, target, {
     url: routers.urls,
   });
-  await mirror.apply();
+  await mirror.apply(target.firstRow && drawn.batch);
+  await using auditor = target.firstRow &&
+    new Auditor(target, bank, () => mirror.mayHaveGap);
   const crashes = [
     ...routers.nodes.map((node) => async () => {
       await routers.restart([node], { deno: onLoopback });
@@ -52,10 +61,19 @@ export async function runFromMySql(
   ];
 
   for (let round = 1; round <= plan.rounds; round++) {
-    const steps = stepsOf(workload, source, mirror, crashes, round % 2 === 0);
+    const steps = stepsOf(workload, source, mirror, crashes, round % 2 === 0)
+      .flatMap((step, at): Step[] =>
+        // Changes from before the first notices arrive only with the copy.
+        at === 8
+          ? [step, () => mirror.begun()]
+          : at > 8 && at % 4 === 0
+          ? [step, bank.transaction(drawn.entriesMax)]
+          : [step]
+      );
     try {
       await mirror.play(steps, (script) => source.run(script));
       await mirror.equal();
+      if (auditor) console.log(`${auditor.assertWhole()} states were whole`);
     } catch (error) {
       for (const { lines } of processes) console.error(lines.join("\n"));
       console.error((await routers.ctl("status", "shop")).stdout);

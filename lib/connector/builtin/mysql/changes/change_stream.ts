@@ -28,7 +28,7 @@ import {
   type StreamTable,
   TableDescriber,
 } from "./stream_table.ts";
-import { Transactions } from "./transactions.ts";
+import { type Transaction, Transactions } from "./transactions.ts";
 import { UnloggedChanges } from "./unlogged.ts";
 
 /** Names the first cursor in the memory of the stage. A crash before the first checkpoint must not move the start. */
@@ -83,6 +83,10 @@ export class ChangeStream implements Disposable {
   /** The place after the last complete transaction. */
   get cursor(): Cursor {
     return this.#transactions.cursor;
+  }
+
+  get transaction(): Transaction | undefined {
+    return this.#transactions.open;
   }
 
   /** True if a part of a transaction has been read, also by an earlier read. */

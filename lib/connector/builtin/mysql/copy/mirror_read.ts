@@ -1,5 +1,7 @@
 /** What a read with `existing_rows` needs of the binlog. */
 import { systemClock } from "../../../../base/clock.ts";
+import { positionText } from "../../../../data/table_change.ts";
+import type { Reached } from "../../../../mirror/copy/commits.ts";
 import type { Arrival } from "../../../../mirror/copy/copier.ts";
 import { aheadWarning, Delivered } from "../../../../mirror/copy/delivered.ts";
 import {
@@ -51,7 +53,12 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     const progressMs = mysqlProgressMs / 4;
     super({ stage, start, server: serverOf(options), progressMs });
     this.copier = new MySqlCopier(state, db, options, rules, stage);
-    this.observer = new StreamTables(this.copier, rules, db.serverId);
+    this.observer = new StreamTables(
+      this.copier,
+      rules,
+      db.serverId,
+      this.commits,
+    );
     this.#db = db;
     this.#changed = new ChangedValues(stage);
     this.#positions = new StepPositions(stage.memory);
@@ -94,6 +101,15 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
   protected streamCursor(): string | undefined {
     const { isInTransaction, cursor } = this.#stream;
     return isInTransaction ? undefined : cursorText(cursor);
+  }
+
+  /** The next commit lies between a transaction and the steps behind it. */
+  protected reached(): Reached {
+    const { isInTransaction, transaction: open, cursor } = this.#stream;
+    const commit = commitOf(this.copier.state, (open?.start ?? cursor).number) +
+      (isInTransaction ? 0 : 1);
+    const place = placeAt(positionText(BigInt(commit), open?.rows ?? 0));
+    return { place, isInTransaction };
   }
 
   protected async enter(

@@ -5,6 +5,7 @@ import {
 } from "../../../../data/batch_builder.ts";
 import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
+import type { Commits } from "../../../../mirror/copy/commits.ts";
 import type { TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Cells } from "../binlog/rows.ts";
@@ -43,10 +44,17 @@ const positionEntry = viewOf(
 export class StreamTables implements ChangeObserver {
   readonly #copier: MySqlCopier;
   readonly #rules: Rules;
+  readonly #commits: Commits;
   readonly #sent = new WeakMap<StreamTable, Sent>();
   #facts = noFacts();
 
-  constructor(copier: MySqlCopier, rules: Rules, readonly server: number) {
+  constructor(
+    copier: MySqlCopier,
+    rules: Rules,
+    readonly server: number,
+    commits: Commits,
+  ) {
+    this.#commits = commits;
     this.#copier = copier;
     this.#rules = rules;
   }
@@ -106,7 +114,7 @@ export class StreamTables implements ChangeObserver {
     writeHex(bytes, length - 16, commit / 2 ** 32 | 0);
     writeHex(bytes, length - 8, commit % 2 ** 32 | 0);
     writeHex(bytes, length, nth);
-    batch.fields.range(entry, 0, entry.byteLength);
+    this.#commits.mark(batch.fields.range(entry, 0, entry.byteLength));
     const facts = this.#facts;
     if (batch.count === 0) facts.position = positionText(BigInt(commit), nth);
     facts.tables.add(described);

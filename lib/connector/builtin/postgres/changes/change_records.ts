@@ -140,12 +140,25 @@ export class ChangeRecords {
       // A keepalive says how far the server has read the WAL.
       moveBetween(this.#complete, view, at + 1);
     }
+    return this.#hasRoom;
+  };
+
+  get isInTransaction(): boolean {
+    return this.#inTransaction;
+  }
+
+  /** True if the batch can take more changes of its last transaction. */
+  get awaitsCommit(): boolean {
+    return this.#inTransaction && this.#batch !== undefined && this.#hasRoom;
+  }
+
+  get #hasRoom(): boolean {
     if (this.#observer?.mustPause) return false;
     const batch = this.#batch;
     return !batch ||
       batch.count < postgresEventRecords &&
         batch.payload.length < postgresEventBytes;
-  };
+  }
 
   /** The records since the last call, if there are any. */
   take(): ReadRecords | undefined {

@@ -1,6 +1,8 @@
 /** What a read with `existing_rows` needs of PostgreSQL's stream. */
+import { systemClock } from "../../../../base/clock.ts";
 import { pause } from "../../../../base/pause.ts";
 import { pollMs } from "../../../../base/poll.ts";
+import type { Reached } from "../../../../mirror/copy/commits.ts";
 import type { Arrival } from "../../../../mirror/copy/copier.ts";
 import {
   type BatchFacts,
@@ -26,7 +28,7 @@ import {
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { slotDistance } from "../changes/lag.ts";
-import { postgresStatusMs } from "../limits.ts";
+import { postgresCommitWaitMs, postgresStatusMs } from "../limits.ts";
 import type { Position } from "../changes/position.ts";
 import type { WalStream } from "../wire/wal_stream.ts";
 import { Announcer } from "./announcer.ts";
@@ -81,7 +83,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     const reader = new ChunkReader(options, settings);
     const parts = { sql, catalog, reader, slot, stage };
     const copier = this.copier = new PostgresCopier(parts, state);
-    this.observer = new StreamTables(copier, catalog);
+    this.observer = new StreamTables(copier, catalog, this.commits);
     this.#announcer = new Announcer(catalog, this.records);
     this.reporter = new CopyReporter({
       distance: (cursor) => slotDistance(sql, slot, cursor),
@@ -112,6 +114,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     const { wal, changes, gaps } = this.#stream, { copier } = this;
     await wal.ready(this.#count, waitMs);
     wal.read(changes.add);
+    if (this.commits.areSent) await this.#readToCommit();
     const hasGap = gaps.length > 0;
     while (gaps.length > 0) yield gaps.shift()!;
     const records = changes.take();
@@ -130,6 +133,15 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     const { changes, slotStart } = this.#stream;
     changes.progress(slotStart);
     return changes.cursor(slotStart);
+  }
+
+  /** The transaction of a marker has no changes. */
+  protected reached(): Reached {
+    return {
+      place: this.#placeAt(this.observer.position()),
+      isInTransaction: this.#stream.changes.isInTransaction &&
+        !this.copier.hasArrived,
+    };
   }
 
   protected enter(
@@ -172,6 +184,16 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     await this.copier.checkLevel(stateOf(start.cursor) ? "later" : "always");
     yield* this.run(changes.cursor(slotStart), () => gaps.length === 0);
     if (!start.signal.aborted) yield* wal.finish();
+  }
+
+  /** The server sends each message alone. Without their commit, the target would have to keep the changes. */
+  async #readToCommit(): Promise<void> {
+    const { wal, changes } = this.#stream;
+    const endMs = systemClock.monotonicMs() + postgresCommitWaitMs;
+    while (changes.awaitsCommit && systemClock.monotonicMs() < endMs) {
+      await wal.ready(0, postgresCommitWaitMs);
+      wal.read(changes.add);
+    }
   }
 
   async *#describe(): AsyncGenerator<ReadEvent> {

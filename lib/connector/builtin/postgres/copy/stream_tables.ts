@@ -8,6 +8,7 @@ import {
 } from "../../../../data/batch_builder.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import { changeEntry, positionText } from "../../../../data/table_change.ts";
+import type { Commits } from "../../../../mirror/copy/commits.ts";
 import { copyAgain } from "../../../../mirror/copy/progress.ts";
 import type { ChangeObserver } from "../changes/change_records.ts";
 import type { Relation, Tuple } from "../wire/pgoutput.ts";
@@ -43,6 +44,7 @@ export class StreamTables implements ChangeObserver {
   undescribed: Relation | undefined;
   readonly #copier: PostgresCopier;
   readonly #catalog: Catalog;
+  readonly #commits: Commits;
   /** For each table, the description for which the catalog was last read. */
   readonly #learned = new Map<number, string>();
   readonly #relations = new Map<number, Relation>();
@@ -56,7 +58,8 @@ export class StreamTables implements ChangeObserver {
   #commit = 0;
   #nth = 0;
 
-  constructor(copier: PostgresCopier, catalog: Catalog) {
+  constructor(copier: PostgresCopier, catalog: Catalog, commits: Commits) {
+    this.#commits = commits;
     this.#copier = copier;
     this.#catalog = catalog;
   }
@@ -143,6 +146,7 @@ export class StreamTables implements ChangeObserver {
     writeHex(bytes, length - 8, this.#commit % 2 ** 32 | 0);
     writeHex(bytes, length, this.#nth);
     fields.range(table.entry, 0, table.entry.byteLength);
+    this.#commits.mark(fields);
     const { tables, states } = this.#facts, { state } = this.#copier;
     if (batch.count === 0) this.#facts.position = this.position();
     tables.add(table);

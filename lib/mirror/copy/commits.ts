@@ -1,0 +1,83 @@
+/**
+ * Tells a mirror where the transactions of its source end. Each change is marked as open, and a change of a later
+ * commit ends its transaction. So only the last transaction of an event needs the notice "commit". Functions do not
+ * get notices, so they cannot drop that end.
+ */
+import { systemClock } from "../../base/clock.ts";
+import type { StageContext } from "../../connector/contract.ts";
+import { isLevelOpen } from "../../connector/sink/router_level.ts";
+import { sharedFields } from "../../data/batch_builder.ts";
+import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import {
+  changeEntry,
+  commitDigits,
+  commitName,
+  tableText,
+} from "../../data/table_change.ts";
+import { commitsCheckMs } from "../limits.ts";
+import type { NamedTable, Place } from "./records.ts";
+
+const openMetadata = { [changeEntry.open]: "true" };
+const openEntry = viewOf(sharedFields({ metadata: openMetadata }));
+
+export interface Reached {
+  readonly place: Place;
+  readonly isInTransaction: boolean;
+}
+
+export class Commits {
+  /** False if no mirror needs commits, or if a router of an earlier version could get the records. */
+  areSent = false;
+  readonly #stage: StageContext;
+  #dueMs = 0;
+  /** The first commit whose end a mirror may wait for. An earlier read can have left any. */
+  #awaited: string | undefined;
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+  }
+
+  /** Must come before the first change, and only when all changes are taken. */
+  async check(): Promise<void> {
+    const stage = this.#stage, nowMs = systemClock.monotonicMs();
+    if (nowMs < this.#dueMs) return;
+    this.areSent = Boolean((await stage.sinksBehind?.())?.needCommits) &&
+      await isLevelOpen(5, stage);
+    if (this.areSent && this.#dueMs === 0) this.#awaited = "";
+    this.#dueMs = nowMs + commitsCheckMs;
+  }
+
+  /** Adds the mark to the fields of a change. */
+  mark(fields: ByteWriter): void {
+    if (this.areSent) fields.range(openEntry, 0, openEntry.byteLength);
+  }
+
+  /** Notes an event whose first change is at this place. Returns the place for the notices that precede it. */
+  sending(first: Place): Place {
+    if (!this.areSent) return first;
+    this.#awaited ??= first.position.slice(0, commitDigits);
+    return opened(first);
+  }
+
+  /** The place of a notice "commit", if one is due. */
+  due(reached: () => Reached): Place | undefined {
+    if (this.#awaited === undefined) return;
+    const { place, isInTransaction } = reached();
+    const commit = place.position.slice(0, commitDigits);
+    if (isInTransaction && this.#awaited === commit) return;
+    // PostgreSQL has no position before the first transaction of a read.
+    if (/^0+$/.test(commit)) return;
+    this.#awaited = isInTransaction ? commit : undefined;
+    return isInTransaction ? opened(place) : place;
+  }
+}
+
+export function commitTable(origin: string): NamedTable {
+  const [schema = "", name = ""] = commitName.split(".");
+  const table = { origin, schema, name, key: [], columns: [] };
+  return { name: commitName, text: tableText(table) };
+}
+
+function opened(place: Place): Place {
+  return { ...place, metadata: { ...place.metadata, ...openMetadata } };
+}
