@@ -1,10 +1,5 @@
 /** A PostgreSQL mirror writes into tables whose types the user has chosen. The test makes the records. */
-import {
-  assert,
-  assertEquals,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
 import { mirrorInspector } from "../../../lib/connector/builtin/postgres/mirror/inspector.ts";
@@ -62,13 +57,8 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
     alter database postgres set timezone = 'Asia/Tokyo'`,
   );
   const options = optionsOf(postgresSink, { url, mirror: true });
-  const stage = stageOf(), logged: string[] = [];
-  const info = (_: string, fields = {}) =>
-    logged.push(Object.values(fields).join(" "));
-  await using sink = await openSink(driver, options, {
-    ...stage,
-    log: { ...stage.log, info },
-  });
+  const stage = stageOf(), { logged } = stage;
+  await using sink = await openSink(driver, options, stage);
   const inspector = mirrorInspector(options);
   await using _ = {
     [Symbol.asyncDispose]: async () => await inspector.close(),
@@ -114,7 +104,7 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
         c.put({ id: 300, v: given }),
       ]);
       assertEquals(await valuesOf(name), [stored]);
-      assert(!logged.some((line) => line.includes("alter")), `${logged}`);
+      assertEquals(logged, []);
       assertEquals(await differences(c, given), []);
       if (lossy === undefined) return;
       assertEquals(await differences(c, lossy), ["v"]);
@@ -165,6 +155,22 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
     ]);
     assertEquals(await valuesOf(name), [`${2 ** 40}`]);
     assertStringIncludes(`${logged}`, `"${name}" alter "v" type numeric(20,0)`);
+  });
+
+  await t.step("the log has the name that a column gets", async () => {
+    const c = new Changes("boxes", "first", 1_000n * BigInt(++count));
+    c.table = { ...c.table, columns: [["id", "integer"], ["xmin", "integer"]] };
+    await sink.write([...c.start(), c.put({ id: 1, xmin: 7 }), c.end()]);
+    assertStringIncludes(logged.at(-1)!, 'target: "source_xmin"');
+    assertEquals(await texts("select source_xmin::text from boxes"), ["7"]);
+    c.table = {
+      ...c.table,
+      columns: [...c.table.columns, ["source_xmin", "text"]],
+    };
+    assertStringIncludes(
+      await refusalOf(sink.write([c.announce({ hasCopy: true })])),
+      "Rename or exclude one",
+    );
   });
 
   await t.step("a type that is chosen later stays too", async () => {

@@ -61,8 +61,9 @@ export class Alteration {
 
   /** For the time after the commit. */
   report(log: Log): void {
+    const level = this.state.isAdopted ? "warn" : "info";
     for (const statement of this.#statements) {
-      log.info("Altered the target", { table: this.sqlName, statement });
+      log[level]("Altered the target", { table: this.sqlName, statement });
     }
     for (const warning of this.warnings) log.warn(warning);
   }

@@ -83,10 +83,14 @@ function logFit(
 ): void {
   const label = tableLabel(source), target = sqlNameOf(name);
   if (isShortened(name.name) || isShortened(name.schema)) {
-    log.info("Table has another name at the target", { table: label, target });
+    log[table ? "info" : "warn"]("Table has another name at the target", {
+      table: label,
+      target,
+    });
   }
   for (const [column, ...types] of source.columns) {
     const usable = usableName(column), fields = { table: label, column };
+    const isNew = !state.types?.some(([each]) => each === usable);
     if (usable !== column) {
       if (source.columns.some(([other]) => other === usable)) {
         throw new TableWait(
@@ -97,15 +101,14 @@ function logFit(
             "which another column has. Rename or exclude one of them",
         );
       }
-      log.info("Column has another name at the target", {
+      log[isNew ? "warn" : "info"]("Column has another name at the target", {
         ...fields,
         target: usable,
       });
     }
     const { type } = table && columnOf(table, usable) || {};
     if (
-      isChosen(type, [usable, ...types], state) &&
-      !state.types?.some(([each]) => each === usable)
+      isChosen(type, [usable, ...types], state) && isNew
     ) {
       log.info("Column keeps its type, and values are converted", {
         ...fields,
@@ -212,6 +215,7 @@ async function create(
   }
   await alteration.requireSchema(name.schema);
   await alteration.run(tableCreation(sqlNameOf(name), source, serials));
+  alteration.state = withTypes(alteration.state, source, undefined);
   if (alteration.state.rebuild) await awaitRebuild(alteration);
 }
 

@@ -168,6 +168,7 @@ export function planRules(
       ),
     state: {
       ...withTypes(state, { columns }, found, details),
+      isAdopted: state.isAdopted || Boolean(found) && state.types?.length === 0,
       constraints: [...now ?? [], ...lost === gone ? [] : gone],
       required: [...required, ...isCurrent ? [] : relaxed],
       domains: including(state.domains, ...domains),

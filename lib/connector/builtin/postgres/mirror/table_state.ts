@@ -15,6 +15,8 @@ export interface TableState {
   readonly hasPartitions: boolean;
   /** True if d4ace07 has copied the table. That version took no rule away, and its users may rely on them. */
   readonly isInherited: boolean;
+  /** True if the table was there before the mirror. */
+  readonly isAdopted: boolean;
   /** The columns that a function fills. */
   readonly fields: readonly string[];
   /** The earlier names of columns, each with the present one. */
@@ -39,6 +41,7 @@ export const newState: TableState = {
   triggers: [],
   hasPartitions: false,
   isInherited: false,
+  isAdopted: false,
   fields: [],
   renamed: [],
   rebuild: null,
