@@ -48,7 +48,7 @@ export function mirrorWriter(
       const { timeoutMs, signal } = call;
       const own = engine ??= open();
       const waiting = new AbortController();
-      const writing = running = running.then(async () => {
+      const writing = running = running.then<boolean>(async () => {
         if (!waiting.signal.aborted) await own.write(batch, timeoutMs);
         return true;
       });
