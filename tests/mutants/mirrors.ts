@@ -10,6 +10,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mirror forgets the later tables of a group in a crash",
+  job: "lib/mirror/copy/mirror_read",
+  edits: [{
+    file: "lib/mirror/copy/progress.ts",
+    from: "queue: [...jobs, ...state.queue], again",
+    to: "again",
+  }],
+}, {
   name: "mirror from postgres lets a setting of the server round floats",
   job: "connectors/postgres/server_settings",
   edits: [{

@@ -128,6 +128,7 @@ export abstract class Copier<F extends Forms> {
   async advance(): Promise<Pause | undefined> {
     this.isDone = false;
     const hasRows = Boolean(this.state.running ?? this.state.again[0]);
+    if (!hasRows) this.#failure = undefined;
     const leftMs = this.#retryMs - systemClock.monotonicMs();
     const isDue = hasRows && leftMs <= 0;
     const pause = await this.look(isDue || this.#needsStep);
