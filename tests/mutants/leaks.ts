@@ -78,6 +78,14 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mysql sends an excluded column after an exchange of partitions",
+  job: "lib/connector/builtin/mysql/copy/exchanges",
+  edits: [{
+    file: "lib/connector/builtin/mysql/copy/copy_state.ts",
+    from: "afterExchanges(before, alteration)",
+    to: "before",
+  }],
+}, {
   // Undoes a fix of 1d9fa99b.
   name: "mysql sends the shadow table of an excluded table",
   job: "lib/connector/builtin/mysql/changes/selection",

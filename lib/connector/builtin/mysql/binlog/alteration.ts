@@ -13,6 +13,8 @@ export interface Alteration {
   readonly droppedSchema?: string;
   /** Has the tables that `DROP TABLE` names. */
   readonly dropped?: readonly TableName[];
+  /** A partition has moved between these tables. */
+  readonly exchanged?: readonly TableName[];
   readonly table?: TableName;
   /** They happen at once, so each `from` is a name from before the statement. */
   readonly columns: readonly ColumnChange[];
@@ -43,6 +45,9 @@ const renamesTables = start("rename tables? (?:if exists )?(.*)");
 const move = start(`${table}${wait}to ${table}$`);
 const altersTable = start(
   `alter (?:online )?table (?:if exists )?${table}${wait}(.*)`,
+);
+const movesPartition = start(
+  `(?:exchange|convert) (?:partition ${name}(?:with|to) )?table ${table}`,
 );
 const clauses = {
   harmless: start(
@@ -115,7 +120,9 @@ function altered(words: Words, table: TableName, text: string): Alteration {
       );
     }
   }
-  return { rewritten, table, columns, moves };
+  const [, other] = movesPartition.exec(text) ?? [];
+  const exchange = other && { exchanged: [table, words.table(other)] };
+  return { rewritten, table, columns, moves, ...exchange };
 }
 
 /** The value that old rows get. Undefined if only the server knows it. */

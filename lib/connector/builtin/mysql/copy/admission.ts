@@ -22,6 +22,7 @@ import {
   withoutLeftOut,
   withSeen,
 } from "./copy_state.ts";
+import { exchangeDoubts } from "./exchanges.ts";
 
 /** A table as the catalog or a change has it. */
 export interface Shape extends TableName {
@@ -82,12 +83,16 @@ export function follow<T extends Shape>(
     const seen = before.tables[id] ?? { schema, name };
     return { ...numbered(id, seen, table), seen, table };
   });
-  const { exclusions, doubts } = review(
+  const { exclusions, doubts: own } = review(
     before.exclusions ?? {},
     found,
     { ...rules, letters: "any" },
     ({ seen }) => seen.key !== undefined && !seen.isLeftOut,
   );
+  const doubts = new Map([
+    ...own,
+    ...exchangeDoubts(before, exclusions, found, rules),
+  ]);
   const guarded = new Set(heldIds(exclusions, Object.keys(exclusions)));
   const isExcluded = columnFilter(exclusions, rules);
   const tables: Record<number, Seen> = Object.fromEntries(kept),

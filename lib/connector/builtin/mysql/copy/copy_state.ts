@@ -14,10 +14,12 @@ import {
 import type { TableName } from "../../../contract.ts";
 import { matcherOf, nameKey } from "../../../names/table_patterns.ts";
 import type { Alteration, ColumnChange } from "../binlog/alteration.ts";
+import { afterExchanges, type Exchanges } from "./exchanges.ts";
 
 /** The stored form. Later versions must read it. */
 export interface CopyState extends CopyProgress<Seen> {
   readonly exclusions?: Exclusions | undefined;
+  readonly exchanges?: Exchanges | undefined;
   /** The entry of `exclude` that a table had before a rename, by its present name, which need not be selected. */
   readonly withheld?: Texts | undefined;
   /** The ids of tables that a cascade may have changed. They are queued when no copy runs, so that each copy ends. */
@@ -151,15 +153,17 @@ function released(
 /** `tag` makes the ids of new columns unique. */
 export function afterStatement(
   before: CopyState,
-  { rewritten, dropped = [], droppedSchema, table, columns, moves }: Alteration,
+  alteration: Alteration,
   tag: string,
   rules: Rules,
 ): CopyState {
+  const { rewritten, dropped = [], droppedSchema, table, columns, moves } =
+    alteration;
   const emptied = Object.values(before.tables).filter(({ schema }) =>
     schema === droppedSchema
   );
   let state = [...rewritten, ...emptied].flatMap((it) => idOf(before, it) ?? [])
-    .reduce(copyAgain, before);
+    .reduce(copyAgain, afterExchanges(before, alteration));
   state = released(
     state,
     (key) =>
