@@ -69,6 +69,15 @@ export function readCatalog(
   database: Database,
   table: string,
 ): Catalog<SqliteColumn> | undefined {
+  return readLayout(database, table, tableSqlOf(database, table));
+}
+
+/** The same, with the marks of `sql` only. Its time does not grow with the number of tables. */
+export function readLayout(
+  database: Database,
+  table: string,
+  sql = "",
+): Catalog<SqliteColumn> | undefined {
   const all = database.all<ColumnInfo>(
     "select * from pragma_table_xinfo(?)",
     table,
@@ -94,10 +103,9 @@ export function readCatalog(
   if (id) {
     keys.unshift({ columns: [id.name], isPlain: true, matchesNulls: false });
   }
-  const isStrict =
+  const isStrict = all.some(({ type }) => /^any$/i.test(type)) &&
     database.all("select 1 from pragma_table_list(?) where strict", table)
-      .length > 0;
-  const sql = tableSqlOf(database, table);
+        .length > 0;
   const columns = all.filter(({ hidden }) => !hidden)
     .map((info) => columnOf(info, info === id, isStrict, sql));
   return {

@@ -24,7 +24,7 @@ import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { Database, labelOf, rowFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { type Affinity, creationOf, readCatalog } from "../table.ts";
+import { type Affinity, creationOf, readLayout } from "../table.ts";
 import { SqliteEditor } from "./editor.ts";
 import {
   columnsNamed,
@@ -131,7 +131,7 @@ export class SqliteStore implements MirrorStore {
     { columns, key }: SourceTable,
   ): Promise<ChosenTypes> {
     const asText = await this.#keepsText();
-    const found = readCatalog(this.database, target)?.columns ?? [];
+    const found = readLayout(this.database, target)?.columns ?? [];
     return found.flatMap(({ name, type }) => {
       const column = columns.find(([each]) => each === name);
       return column &&
@@ -160,8 +160,8 @@ export class SqliteStore implements MirrorStore {
       [...definitions, versionDefinition],
       key,
     );
-    if (!readCatalog(database, target)) database.exec(creation);
-    const [primary] = readCatalog(database, target)!.keys;
+    if (!readLayout(database, target)) database.exec(creation);
+    const [primary] = readLayout(database, target)!.keys;
     const found = this.affinities(target);
     if (
       !primary?.isPlain || primary.columns.length !== key.length ||
@@ -258,7 +258,7 @@ export class SqliteStore implements MirrorStore {
 
   /** The columns of a table. Empty if it is missing. It needs a transaction. */
   affinities(target: string): ReadonlyMap<string, Affinity> {
-    const { columns = [] } = readCatalog(this.database, target) ?? {};
+    const { columns = [] } = readLayout(this.database, target) ?? {};
     return new Map(columns.map(({ name, affinity }) => [name, affinity]));
   }
 
