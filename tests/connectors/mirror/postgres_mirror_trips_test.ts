@@ -105,6 +105,26 @@ testOrSkip(postgresMissing, "a mirror into a distant PostgreSQL", async (t) => {
     await assertIds(tables, "1");
   });
 
+  await t.step("a type of each table costs one", async () => {
+    const tables = new Tables("typed", 10), { schema } = tables;
+    await using sink = await open(tables);
+    const withLabels = (...labels: string[]) =>
+      tables.each((it) => {
+        const name = `${it.table.name}_mood`, { columns } = it.table;
+        it.table = {
+          ...it.table,
+          columns: columns.with(1, ["email", `${schema}.${name}`]),
+        };
+        const types = [{ kind: "enum", schema, name, labels }];
+        return [it.announce({ types })];
+      });
+    const rows = (id: number, email: string) =>
+      tables.each((it) => [it.put({ id, email })]);
+    await sink.writeIn(6 + 10, [...withLabels("glad"), ...rows(1, "glad")]);
+    await sink.write([...withLabels("glad", "sad"), ...rows(2, "sad")]);
+    await assertIds(tables, "1,2");
+  });
+
   await t.step("a copy removes the rows of its own batch", async () => {
     const tables = new Tables("twice", 2);
     await using sink = await open(tables);

@@ -11,7 +11,7 @@ import { databaseIdOf } from "../database.ts";
 import type { Place } from "./place.ts";
 import { sqlNameOf } from "./sql_names.ts";
 import type { PostgresTarget } from "./target.ts";
-import { hasTypes } from "./target_types.ts";
+import { missingTypes } from "./target_types.ts";
 import type { TypeGoal } from "./type_plan.ts";
 
 export class KnownPlaces {
@@ -60,15 +60,15 @@ export class KnownPlaces {
     return bytes === 0 && !this.#written.has(sqlNameOf(name));
   }
 
-  async hasTypes(
+  /** The types to create. Undefined if another one must change. From now on all count as fit, until `clear`. */
+  async missingTypes(
     types: readonly SourceType[],
     goal: TypeGoal,
-  ): Promise<boolean> {
+  ): Promise<SourceType[] | undefined> {
     const keyOf = (type: SourceType): string => goal + JSON.stringify(type);
     const unknown = types.filter((type) => !this.#types.has(keyOf(type)));
-    if (!await hasTypes(this.#target.sql, unknown, goal)) return false;
     for (const type of unknown) this.#types.add(keyOf(type));
-    return true;
+    return await missingTypes(this.#target.sql, unknown, goal);
   }
 
   async databaseId(): Promise<string> {

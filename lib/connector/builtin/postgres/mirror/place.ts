@@ -1,5 +1,6 @@
 /** What the target has for the tables of the source. One query reads many of them. */
 import type { TableName } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { type Queries, textParameter } from "../database.ts";
 import { type Claim, claimOf, nextTableOf } from "./ledger.ts";
 import { sqlNameOf } from "./sql_names.ts";
@@ -101,4 +102,11 @@ export async function readPlaces(
 /** True if the mirror keeps the copy of this table of the source there. */
 export function isClaimedBy({ claim, source }: Place, mirror: string): boolean {
   return claim?.mirror === mirror && claim.source === sqlNameOf(source);
+}
+
+/** For a schema that exists, `if not exists` would still need the right to create one. */
+export function schemaCreation({ name, hasSchema }: Place): string[] {
+  return hasSchema
+    ? []
+    : [`create schema if not exists ${identifier(name.schema)}`];
 }

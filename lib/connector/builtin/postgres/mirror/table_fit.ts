@@ -14,7 +14,7 @@ import type { Alteration } from "./alteration.ts";
 import { resetCollation, widenColumn } from "./columns.ts";
 import { claimUpdate } from "./ledger.ts";
 import { fitPartitions, hasPartitions } from "./partitions.ts";
-import type { Place } from "./place.ts";
+import { type Place, schemaCreation } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { followRules } from "./rules.ts";
 import { isShortened, literal, sqlNameOf } from "./sql_names.ts";
@@ -34,6 +34,7 @@ import {
   sourceTriggers,
   type TargetTable,
 } from "./target_table.ts";
+import { provideTypes } from "./target_types.ts";
 import { usableName, usableTable } from "./usable_names.ts";
 
 export async function fitTable(
@@ -47,15 +48,16 @@ export async function fitTable(
   logFit(target, place, changes.table);
   // The target has seen later changes, so it may rightly differ.
   const isOld = transactions.hasPassed();
-  if (await target.fitTypes(place, notice.types, isOld ? "add" : "hold")) {
+  const mayShare = transactions.takesNotices && !place.state.rebuild &&
+    !target.session.waits.get(idOf(source));
+  const goal = isOld ? "add" : "hold";
+  if (await provideTypes(target, place, notice.types, goal, mayShare)) {
     place = await target.placeOf(source);
   }
   let lacksValues = false;
   const state = await stateWithoutAlter(target, place, source, notice, isOld);
   const isSettled = place.table && place.claim && !place.claim.lost_changes &&
     JSON.stringify(state) === JSON.stringify(place.state);
-  const mayShare = transactions.takesNotices && !place.state.rebuild &&
-    !target.session.waits.get(idOf(source));
   if (!isSettled && state && mayShare) {
     target.known.forget(place);
     await transactions.addNotice(taking(target, place, source, notice, state));
@@ -180,12 +182,12 @@ async function stateWithoutAlter(
 /** The statements that claim a place, and create its table if it is missing. They fail if another mirror was faster. */
 function taking(
   { session }: PostgresTarget,
-  { name, table, claim, hasSchema }: Place,
+  place: Place,
   source: SourceTable,
   { serials = [] }: TableNotice,
   state: TableState,
 ): string[] {
-  const sqlName = sqlNameOf(name);
+  const { name, table, claim } = place, sqlName = sqlNameOf(name);
   const claiming = claim
     ? claimUpdate(claim, { lost_changes: false })
     : `insert into conveyor.mirror_tables (target, source, mirror)
@@ -196,9 +198,7 @@ function taking(
       literal(JSON.stringify(state))
     } from claim
       on conflict (id) do update set state = excluded.state`,
-    ...hasSchema
-      ? []
-      : [`create schema if not exists ${identifier(name.schema)}`],
+    ...schemaCreation(place),
     ...table ? [] : [tableCreation(sqlName, source, serials)],
   ];
 }

@@ -1,10 +1,6 @@
 /** The target of `postgres` with `mirror: true`. It writes by its ledger, which each transaction advances. */
 import type postgres from "postgres";
-import type {
-  Notice,
-  SourceType,
-  TableNotice,
-} from "../../../../data/table_change.ts";
+import type { Notice, TableNotice } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
@@ -44,9 +40,9 @@ import { PostgresCopy } from "./table_copy.ts";
 import { renameTable } from "./table_rename.ts";
 import { saveState, stateOf, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
-import { fitTypes } from "./target_types.ts";
+import { provideTypes } from "./target_types.ts";
 import { Transactions } from "./transactions.ts";
-import { type TypeGoal, typesOf } from "./type_plan.ts";
+import { typesOf } from "./type_plan.ts";
 
 const doings = {
   table: "migrating",
@@ -242,18 +238,6 @@ export class PostgresTarget implements MirrorTarget {
     }
   }
 
-  /** True if a type has changed. That takes a transaction of its own, so that later ones can use new labels. */
-  async fitTypes(
-    place: Place,
-    types: readonly SourceType[],
-    goal: TypeGoal,
-  ): Promise<boolean> {
-    if (await this.known.hasTypes(types, goal)) return false;
-    await this.alter(place, "", (it) => fitTypes(it, types, goal));
-    this.forgetTables();
-    return true;
-  }
-
   /** Asks for a copy that builds the table again. Until then the table keeps its rows as they are. */
   async skipUntilCopy({ table }: ChangeCursor, reason: string): Promise<void> {
     const { session } = this;
@@ -346,7 +330,7 @@ export class PostgresTarget implements MirrorTarget {
         step.kind === "retype" ? step.to : step.column,
         notice.types,
       );
-      await this.fitTypes(place, types, isCopied ? "equal" : "hold");
+      await provideTypes(this, place, types, isCopied ? "equal" : "hold");
     }
     const { nameOf } = this, keepsRules = this.keepsRules(place.state);
     return await this.alter(place, "", async (alteration) => {

@@ -3,7 +3,9 @@ import type { SourceType } from "../../../../data/table_change.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { type Queries, textParameter } from "../database.ts";
 import type { Alteration } from "./alteration.ts";
+import { type Place, schemaCreation } from "./place.ts";
 import { sqlNameOf } from "./sql_names.ts";
+import type { PostgresTarget } from "./target.ts";
 import { readCatalog } from "./target_table.ts";
 import {
   type FoundType,
@@ -12,21 +14,48 @@ import {
   type TypeGoal,
 } from "./type_plan.ts";
 
-export async function hasTypes(
+/**
+ * True if a type has changed. That takes a transaction of its own, so that later ones can use new labels.
+ * With `mayShare`, new types of the table's schema join the open transaction.
+ */
+export async function provideTypes(
+  target: PostgresTarget,
+  place: Place,
+  types: readonly SourceType[],
+  goal: TypeGoal,
+  mayShare = false,
+): Promise<boolean> {
+  const missing = await target.known.missingTypes(types, goal);
+  if (missing?.length === 0) return false;
+  const isPlain = ({ kind, schema }: SourceType): boolean =>
+    kind !== "extension" && schema === place.name.schema;
+  if (mayShare && missing?.every(isPlain)) {
+    const texts = [...schemaCreation(place), ...missing.map(typeCreation)];
+    await target.transactions!.addNotice(texts);
+    return false;
+  }
+  await target.alter(place, "", (it) => fitTypes(it, types, goal));
+  target.forgetTables();
+  return true;
+}
+
+/** The types that the target lacks. Undefined if one that it has must change. */
+export async function missingTypes(
   sql: Queries,
   types: readonly SourceType[],
   goal: TypeGoal,
-): Promise<boolean> {
-  if (types.length === 0) return true;
+): Promise<SourceType[] | undefined> {
+  if (types.length === 0) return [];
   const found = await readTypes(sql, types);
-  return types.every((type, at) => {
-    const plan = planType(type, found[at], goal);
+  const othersFit = types.every((type, at) => {
+    const plan = found[at] ? planType(type, found[at], goal) : [];
     return plan !== "replace" && plan.length === 0;
   });
+  return othersFit ? types.filter((_, at) => !found[at]) : undefined;
 }
 
 /** No statement of the same transaction can use a new label. */
-export async function fitTypes(
+async function fitTypes(
   alteration: Alteration,
   types: readonly SourceType[],
   goal: TypeGoal,
