@@ -12,7 +12,7 @@ import { failureAt } from "../sink/write_encoded.ts";
 import { FieldWarnings } from "./field_warnings.ts";
 import type { Rows } from "./rows.ts";
 import type { StoredColumn } from "./table.ts";
-import type { TableKeeper } from "./table_keeper.ts";
+import { TableChanged, type TableKeeper } from "./table_keeper.ts";
 
 export interface Tables<Options, Connection, C extends StoredColumn> {
   readonly connections: Connections<Connection>;
@@ -30,12 +30,21 @@ export interface Tables<Options, Connection, C extends StoredColumn> {
     options: Options,
     warnings: FieldWarnings,
   ): TableWrites<C>;
-  /** Writes the rows of several tables in one transaction. False if the server refuses that, or a table has changed. */
-  commitAll?(
-    connection: Connection,
-    all: readonly Rows<C>[],
-    call: CommitCall,
-  ): Promise<boolean>;
+  /** For a server that can write several tables in one transaction. */
+  readonly transaction?: {
+    commit(
+      connection: Connection,
+      parts: readonly TablePart<C>[],
+      call: CommitCall,
+    ): Promise<unknown>;
+    /** True if the server has answered with this error, so nothing is written. */
+    isRefusal(error: unknown): boolean;
+  };
+}
+
+export interface TablePart<C extends StoredColumn> {
+  readonly rows: Rows<C>;
+  readonly indexes: readonly number[];
 }
 
 export type SharedDriver<Options> =
@@ -53,12 +62,9 @@ export function sharedConnections<
   Connection extends object,
   C extends StoredColumn,
 >(
-  { connections, lateCode, checkMs, check, session, commitAll }: Tables<
-    Options,
-    Connection,
-    C
-  >,
+  given: Tables<Options, Connection, C>,
 ): SharedDriver<Options> {
+  const { connections, lateCode, checkMs, check, session, transaction } = given;
   interface Table {
     readonly warnings: FieldWarnings;
     sessionOn(connection: Connection): TableWrites<C>;
@@ -82,18 +88,23 @@ export function sharedConnections<
     { timeoutMs, signal, checkLease, pulse },
   ) =>
     connections.use(async (connection, loan) => {
-      const all: Rows<C>[] = [];
+      const all: TablePart<C>[] = [];
       for (const { writer, batch } of parts) {
         const { keeper } = tables.get(writer)!.sessionOn(connection);
         const rows = await keeper.rowsAsBefore(batch());
         if (!rows) break;
-        all.push(rows);
+        all.push({ rows, indexes: rows.accepted });
       }
       if (all.length < 2) return [];
-      if (
-        !await commitAll!(connection, all, { ...loan, checkLease })
-      ) return undefined;
-      return all.map((rows, n) => {
+      try {
+        await transaction!.commit(connection, all, { ...loan, checkLease });
+      } catch (error) {
+        if (
+          error instanceof TableChanged || transaction!.isRefusal(error)
+        ) return;
+        throw error;
+      }
+      return all.map(({ rows }, n) => {
         tables.get(parts[n]!.writer)!.warnings.add(rows);
         return Array.from(rows.refusals, ([i, why]) => failureAt(i, why));
       });
@@ -112,7 +123,7 @@ export function sharedConnections<
       tables.set(writer, table);
       return writer;
     },
-    ...commitAll && { together },
+    ...transaction && { together },
     close: () => connections.close(),
   };
 }

@@ -12,12 +12,13 @@ import { keyWarnings } from "../../sql/table.ts";
 import type { TableKeeper } from "../../sql/table_keeper.ts";
 import { type Connection, quoted, withConnection } from "./connection.ts";
 import type { SinkOptions } from "./definition.ts";
+import { isServerError } from "./faults.ts";
 import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
 import { checkKeyless } from "./sink/created_table.ts";
 import { drafts } from "./sink/drafts.ts";
 import { stringOf } from "./sink/literals.ts";
-import { commitAll, TableSession } from "./sink/session.ts";
+import { commit, TableSession } from "./sink/session.ts";
 import { conflictClause } from "./sink/statements.ts";
 import { type MySqlColumn, nameOf } from "./sink/table.ts";
 import { tableNaming } from "./sink/table_names.ts";
@@ -58,7 +59,7 @@ function share(
       checkTable(connection, own, keeper, own.table === options.table),
     session: (connection, own, warnings) =>
       new TableSession(connection, own, stage, warnings),
-    commitAll,
+    transaction: { commit, isRefusal: isServerError },
   });
 }
 

@@ -7,7 +7,7 @@ import type { StageContext } from "../../../contract.ts";
 import type { FieldWarnings } from "../../../sql/field_warnings.ts";
 import { inHalves } from "../../../sql/halves.ts";
 import type { Rows } from "../../../sql/rows.ts";
-import type { CommitCall } from "../../../sql/shared_connections.ts";
+import type { CommitCall, TablePart } from "../../../sql/shared_connections.ts";
 import { TableChanged, TableKeeper } from "../../../sql/table_keeper.ts";
 import type { Connection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -124,7 +124,7 @@ export class TableSession {
     indexes: readonly number[],
     call: SessionCall,
   ): Promise<void> {
-    await commit(this.connection, [[rows, indexes]], call);
+    await commit(this.connection, [{ rows, indexes }], call);
     call.written(indexes.filter((i) => !rows.refusals.has(i)));
   }
 
@@ -138,25 +138,10 @@ export class TableSession {
   }
 }
 
-export function commitAll(
-  connection: Connection,
-  all: readonly Rows<MySqlColumn>[],
-  call: CommitCall,
-): Promise<boolean> {
-  return commit(connection, all.map((rows) => [rows, rows.accepted]), call)
-    .then(
-      () => true,
-      (error) =>
-        error instanceof TableChanged || isServerError(error)
-          ? false
-          : Promise.reject(error),
-    );
-}
-
 /** COMMIT has its own round trip, so a write that has timed out cannot commit after its retry. */
-async function commit(
+export async function commit(
   connection: Connection,
-  parts: readonly (readonly [Rows<MySqlColumn>, indexes: readonly number[]])[],
+  parts: readonly TablePart<MySqlColumn>[],
   { timeoutMs, checkLease }: CommitCall,
 ): Promise<void> {
   const idleMs = Math.min(timeoutMs, checkLease ? mysqlSharedIdleMs : Infinity);
@@ -174,24 +159,20 @@ async function commit(
     } else script += `;${statement}`;
   };
   try {
-    for (const [rows, indexes] of parts) {
+    for (const { rows, indexes } of parts) {
       for (const each of statementsOf(rows, indexes, packetBytes)) {
         await add(each);
       }
     }
     // The transaction has the locks of the tables, so no change can follow their versions. DO makes the answer a list.
-    await add(
-      `do 0;${
-        parts.map(([{ table }]) => `show create table ${table.name}`).join(";")
-      }`,
+    const shows = parts.map(({ rows }) =>
+      `show create table ${rows.table.name}`
     );
-    const shown = (await connection.query<object[]>(script)).slice(
-      -parts.length,
-    );
-    for (const [n, [{ table }, indexes]] of parts.entries()) {
-      if (versionIn(shown[n]!) !== table.version) {
-        throw new TableChanged(indexes[0]);
-      }
+    await add(`do 0;${shows.join(";")}`);
+    const answers = await connection.query<object[]>(script);
+    for (const [n, { rows, indexes }] of parts.entries()) {
+      const version = versionIn(answers.at(n - parts.length)!);
+      if (version !== rows.table.version) throw new TableChanged(indexes[0]);
     }
     await checkLease?.();
   } catch (error) {

@@ -1,6 +1,6 @@
 /** The transaction in which a sink writes rows to one table or to several. */
 import { ByteWriter } from "../../../../data/byte_writer.ts";
-import type { CommitCall } from "../../../sql/shared_connections.ts";
+import type { CommitCall, TablePart } from "../../../sql/shared_connections.ts";
 import { TableChanged } from "../../../sql/table_keeper.ts";
 import { type Sql, textParameter } from "../database.ts";
 import {
@@ -9,10 +9,16 @@ import {
   postgresSharedIdleMs,
 } from "../limits.ts";
 import type { BatchCopy } from "./copied_rows.ts";
-import { argumentOf, type Parameter } from "./inserts.ts";
-import { type Table, versionSql } from "./table.ts";
+import { argumentOf, insertOf, type Parameter } from "./inserts.ts";
+import { parametersOf } from "./parameters.ts";
+import { type PostgresColumn, type Table, versionSql } from "./table.ts";
 
 type Query = ReturnType<Sql["unsafe"]>;
+
+interface Part extends TablePart<PostgresColumn> {
+  readonly oneRowEach?: boolean;
+  readonly allRowsAreNew?: boolean;
+}
 
 /** The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection. */
 const openingSql = `
@@ -32,9 +38,8 @@ const parameterBytes = new WeakMap<Sql, ByteWriter>();
  */
 export async function commit(
   client: Sql,
-  tables: readonly Table[],
+  parts: readonly Part[],
   { timeoutMs, checkLease }: CommitCall,
-  inserts: () => Query[],
   copy?: BatchCopy,
 ): Promise<number> {
   // A client that is not reserved could reconnect, and then commit nothing without an error.
@@ -54,12 +59,19 @@ export async function commit(
         openingSql,
         [timeoutMs, idleMs].map((ms) => textParameter(sql, `${ms}`)),
       ),
-      ...inserts(),
-      ...tables.map((table) => versionOf(sql, table)),
+      ...queriesOf(
+        client,
+        parts,
+        (each, { rows: { table }, allRowsAreNew }) =>
+          insertOf(each, table, allRowsAreNew ? "error" : table.onConflict),
+      ),
+      ...parts.map(({ rows }) => versionOf(sql, rows.table)),
     ]).then(([, , ...results]) => {
-      const versions = results.splice(-tables.length);
-      if (tables.some((it, n) => it.version !== versions[n]![0]!.version)) {
-        throw new TableChanged();
+      for (const [n, [found]] of results.splice(-parts.length).entries()) {
+        const { rows, indexes } = parts[n]!;
+        if (found!.version !== rows.table.version) {
+          throw new TableChanged(indexes[0]);
+        }
       }
       return results.reduce((sum, { count }) => sum + count, 0);
     });
@@ -90,14 +102,22 @@ export function versionOf(
 /** The queries must be sent before the next call, which reuses the memory of their parameters. */
 export function queriesOf(
   sql: Sql,
-  statementsIn: (out: ByteWriter) => (readonly [string, Parameter[]])[],
+  parts: readonly Part[],
+  textOf: (parameters: readonly Parameter[], part: Part) => string,
 ): Query[] {
   const out = parameterBytes.get(sql) ?? new ByteWriter();
   out.length = 0;
-  const statements = statementsIn(out);
+  const queries = parts.flatMap((part) =>
+    parametersOf(part.rows, part.indexes, out, part.oneRowEach ?? false).map((
+      each,
+    ) =>
+      sql.unsafe(
+        textOf(each, part),
+        each.map((it) => textParameter(sql, argumentOf(it))),
+      )
+    )
+  );
   if (out.length > postgresKeptBytesMax) parameterBytes.delete(sql);
   else parameterBytes.set(sql, out);
-  return statements.map(([text, parameters]) =>
-    sql.unsafe(text, parameters.map((it) => textParameter(sql, argumentOf(it))))
-  );
+  return queries;
 }

@@ -11,7 +11,6 @@ import type { SinkDriver, StageContext } from "../../../contract.ts";
 import type { FieldWarnings } from "../../../sql/field_warnings.ts";
 import { inHalves } from "../../../sql/halves.ts";
 import {
-  type CommitCall,
   openOneTable,
   sharedConnections,
   type SharedDriver,
@@ -27,14 +26,13 @@ import {
   writeFault,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { conversionOf, insertOf, type Parameter } from "./inserts.ts";
+import { conversionOf } from "./inserts.ts";
 import {
   postgresCopyPauseBatches,
   postgresNewRowsMin,
   postgresPlainInsertRowsMin,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
-import { parametersOf } from "./parameters.ts";
 import { joinDatabase, type PooledClient } from "../pool.ts";
 import { checkSink, checkTable, keeperOf } from "./check.ts";
 import type { PostgresColumn, Rows } from "./table.ts";
@@ -57,33 +55,12 @@ export function share(
     check: ({ sql }, own, { keeper }) => checkTable(sql, own, keeper),
     session: ({ sql }, own, warnings) =>
       new TableSession(sql, own, stage, warnings),
-    commitAll: ({ sql }, all, call) => commitAll(sql, all, call),
+    transaction: {
+      commit: ({ sql }, parts, call) => commit(sql, parts, call),
+      isRefusal: (error) =>
+        error instanceof postgres.PostgresError && error.severity === "ERROR",
+    },
   });
-}
-
-async function commitAll(
-  sql: Sql,
-  all: readonly Rows[],
-  call: CommitCall,
-): Promise<boolean> {
-  const inserts = () =>
-    queriesOf(
-      sql,
-      (out) =>
-        all.flatMap((rows) =>
-          parametersOf(rows, rows.accepted, out, false).map((each) =>
-            [insertOf(each, rows.table, rows.table.onConflict), each] as const
-          )
-        ),
-    );
-  return await commit(sql, all.map(({ table }) => table), call, inserts).then(
-    () => true,
-    (error) =>
-      error instanceof TableChanged ||
-        error instanceof postgres.PostgresError && error.severity === "ERROR"
-        ? false
-        : Promise.reject(error),
-  );
 }
 
 class TableSession {
@@ -148,7 +125,8 @@ class TableSession {
     if (!copy) return false;
     try {
       // The server reads the texts of COPY by the types that the columns have, so it needs no lock first.
-      await commit(this.#sql, [copy.slices[0]!.table], call, () => [], copy);
+      const part = { rows: copy.slices[0]!, indexes: [] };
+      await commit(this.#sql, [part], call, copy);
     } catch (error) {
       if (this.#blamesGuess(error, allRowsAreNew)) {
         this.#copyPause = postgresCopyPauseBatches;
@@ -200,8 +178,9 @@ class TableSession {
         this.#oneRowEach = true;
         return await this.#writeInHalves(rows, indexes, call);
       }
+      const part = { rows, indexes, oneRowEach: this.#oneRowEach };
       const convert = () =>
-        this.#sql.batch(this.#queries(rows, indexes, conversionOf));
+        this.#sql.batch(queriesOf(this.#sql, [part], conversionOf));
       const refusal = indexes.length > 0 && await rowFault(error, convert);
       if (!refusal) {
         const fault = writeFault(this.#options, error);
@@ -225,31 +204,9 @@ class TableSession {
     call: SessionCall,
     allRowsAreNew = false,
   ): Promise<void> {
-    const { table } = rows;
-    const onConflict = allRowsAreNew ? "error" : table.onConflict;
-    const inserts = () =>
-      this.#queries(rows, indexes, (each) => insertOf(each, table, onConflict));
-    const added = await commit(this.#sql, [table], call, inserts).catch((
-      error,
-    ) =>
-      Promise.reject(
-        error instanceof TableChanged ? new TableChanged(indexes[0]) : error,
-      )
-    );
+    const part = { rows, indexes, allRowsAreNew, oneRowEach: this.#oneRowEach };
+    const added = await commit(this.#sql, [part], call);
     call.written(indexes);
     this.#newRows = added === indexes.length ? this.#newRows + added : 0;
-  }
-
-  #queries(
-    rows: Rows,
-    indexes: readonly number[],
-    textOf: (parameters: readonly Parameter[]) => string,
-  ): ReturnType<Sql["unsafe"]>[] {
-    return queriesOf(
-      this.#sql,
-      (out) =>
-        parametersOf(rows, indexes, out, this.#oneRowEach)
-          .map((each) => [textOf(each), each]),
-    );
   }
 }
