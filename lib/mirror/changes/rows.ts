@@ -58,8 +58,8 @@ export class RowReader {
   unknownField: string | undefined;
   readonly #batch: BatchView;
   readonly #labels: readonly DataView[];
-  /** The start of a payload up to its new row, which was its last member. Most payloads start alike. */
-  #head: { readonly bytes: DataView; readonly op: Operation } | undefined;
+  /** The start of a payload up to its new row, which was its last member. Most payloads of an operation start alike. */
+  readonly #heads: { [op in "insert" | "update"]?: DataView } = {};
 
   constructor(
     batch: BatchView,
@@ -76,21 +76,12 @@ export class RowReader {
 
   /** Reads record `i`, which is no notice. Throws MalformedChange. */
   read(i: number): Operation {
-    const { view, payloads } = this.#batch;
+    const { payloads } = this.#batch, { insert, update } = this.#heads;
     const start = payloads.starts[i]!, end = payloads.ends[i]!;
-    const head = this.#head;
     this.hasBefore = this.hasOmitted = this.hasNewKey = false;
     this.unknownField = undefined;
-    if (head && view.getUint8(end - 1) === 0x7d) {
-      const rowAt = start + head.bytes.byteLength;
-      if (
-        rowAt < end && isText(view, start, rowAt, head.bytes) &&
-        this.#readRow(rowAt, end - 1, this.after)
-      ) {
-        this.#requireKey(this.after);
-        return head.op;
-      }
-    }
+    if (insert && this.#readAfter(insert, start, end)) return "insert";
+    if (update && this.#readAfter(update, start, end)) return "update";
     return this.#readWhole(start, end);
   }
 
@@ -101,6 +92,16 @@ export class RowReader {
     if (start === sqlNull) return null;
     const json = textIn(this.#batch.bytes, start, cells[at + 2 * n + 1]!);
     return json[0] === '"' && !this.isJson[n] ? JSON.parse(json) : json;
+  }
+
+  /** Reads the new row, if the payload has only this head before it. */
+  #readAfter(head: DataView, start: number, end: number): boolean {
+    const { view } = this.#batch, rowAt = start + head.byteLength;
+    const isRead = rowAt < end && view.getUint8(end - 1) === 0x7d &&
+      isText(view, start, rowAt, head) &&
+      this.#readRow(rowAt, end - 1, this.after);
+    if (isRead) this.#requireKey(this.after);
+    return isRead;
   }
 
   #readWhole(start: number, end: number): Operation {
@@ -149,8 +150,11 @@ export class RowReader {
       !hasBefore && afterAt === outer.count - 1 && unchangedAt + nullsAt < -1
     ) {
       const size = outer.valueStarts[afterAt]! - start;
-      const bytes = new DataView(view.buffer, view.byteOffset + start, size);
-      this.#head = { bytes, op };
+      this.#heads[op] = new DataView(
+        view.buffer,
+        view.byteOffset + start,
+        size,
+      );
     }
     return op;
   }
