@@ -154,6 +154,14 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "'off'",
   }],
 }, {
+  name: "postgres commits a COPY that the sink has given up",
+  job: "connectors/postgres/distance",
+  edits: [{
+    file: "lib/connector/builtin/postgres/sink/copied_rows.ts",
+    from: "this.#pieces(opening));",
+    to: 'this.#pieces(opening), async () => void await sql.unsafe("commit"));',
+  }],
+}, {
   name: "mysql clamps a number that does not fit its column",
   job: "connectors/mysql/tables",
   edits: [{

@@ -21,6 +21,7 @@ import { RowBuffer } from "../../../lib/connector/sql/query/row_buffer.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { trialOf } from "../sql/created_tables.ts";
@@ -50,17 +51,20 @@ testOrSkip(
       (text) => sql.unsafe(text).values(),
     );
 
+    const large = Array.from(
+      { length: postgresSinkCopyRowsMin },
+      (_, n) => `{"n":${n}}`,
+    );
+    const waitsForLock = async () =>
+      (await sql`select from pg_locks where not granted`).length > 0;
+
     await distanceSteps(t, trial, link);
 
     await t.step(
-      "the commit of a large batch waits only for a lease",
+      "a large batch has its statements in two round trips, and checks its lease",
       async () => {
         await sql`create table large (n int primary key, command text default left(current_query(), 4))`;
         await using sink = await trial.open("large", { create: false });
-        const batch = Array.from(
-          { length: postgresSinkCopyRowsMin },
-          (_, n) => `{"n":${n}}`,
-        );
         const ended = new ConveyorError(
           Code.Unavailable,
           "The lease has ended",
@@ -68,7 +72,7 @@ testOrSkip(
         await assertRejects(
           () =>
             sink.write(
-              batch,
+              large,
               undefined,
               undefined,
               () => Promise.reject(ended),
@@ -78,15 +82,53 @@ testOrSkip(
         );
         assertEquals(await server.count("large"), 0);
         await sink.write([]);
-        const trips = await statementTrips(link, () => sink.write(batch));
+        const trips = await statementTrips(link, () => sink.write(large));
         // The data and its end do not wait, but an answer can come before them.
-        assertTrips(trips.filter((trip) => /^[PQ] .*[a-z]{4}/.test(trip)), 1);
+        assertTrips(trips.filter((trip) => /^[PQ] .*[a-z]{4}/.test(trip)), 2);
         assertEquals(
           await trial.rows("select command, count(*) from large group by 1"),
-          [`copy|${batch.length}`],
+          [`copy|${large.length}`],
         );
       },
     );
+
+    await t.step("a COPY that is given up does not commit later", async () => {
+      await sql.unsafe(`create table given_up (n int);
+        create function rest() returns trigger language plpgsql as $$ begin
+          perform pg_advisory_xact_lock(1); return null;
+        end $$;
+        create trigger rest after insert on given_up execute function rest()`);
+      await using sink = await trial.open("given_up", { create: false });
+      using locker = await sql.reserve();
+      await locker`select pg_advisory_lock(1)`;
+      const stop = new AbortController();
+      const ended = assertRejects(() =>
+        sink.write(large, undefined, stop.signal)
+      );
+      await until(waitsForLock);
+      stop.abort();
+      await ended;
+      await locker`select pg_advisory_unlock(1)`;
+      await sink.write(large);
+      await locker.unsafe("begin; lock table given_up; commit");
+      assertEquals(await server.count("given_up"), large.length);
+    });
+
+    await t.step("tables that meet a deadlock are written alone", async () => {
+      const options = { create: false, unknown_fields: "ignore" };
+      await using sink = await trial.open("{{json.to}}", options);
+      using other = await sql.reserve();
+      await other.unsafe(
+        "begin; set local deadlock_timeout = '1min'; lock far1",
+      );
+      const writing = sink.write(
+        ["far0", "far1", "far2"].map((to) => `{"to":"${to}","id":6}`),
+      );
+      await until(waitsForLock);
+      await other.unsafe("lock far0; commit");
+      assertEquals(await writing, ["ok", "ok", "ok"]);
+      assertEquals(await trial.rows("select max(id) from far2"), ["6"]);
+    });
 
     await t.step(
       "COPY sends its data before the server has answered",

@@ -73,14 +73,10 @@ export class BatchCopy {
   }
 
   /** Throws if a later slice needs other columns. It ends only after `opening` has succeeded. */
-  run(
-    sql: Pick<Sql, "unsafe">,
-    opening: Promise<unknown>,
-    next?: () => Promise<void>,
-  ): Promise<void> {
+  run(sql: Pick<Sql, "unsafe">, opening: Promise<unknown>): Promise<void> {
     const { name } = this.slices[0]!.table;
     const text = `copy ${name} (${namesOf(this.#columns)}) from stdin`;
-    return copyIn(sql, text, this.#pieces(opening), next);
+    return copyIn(sql, text, this.#pieces(opening));
   }
 
   async *#pieces(opening: Promise<unknown>): AsyncGenerator<Uint8Array> {

@@ -31,10 +31,9 @@ const openingSql = `
 const parameterBytes = new WeakMap<Sql, ByteWriter>();
 
 /**
- * Resolves with the number of inserted rows. COMMIT has its own round trip, so a write that has timed out
- * cannot commit after its retry. Behind a COPY it waits only for a lease: a COPY replaces no row, and its
- * end is sent only when the server's timeout runs. Throws `TableChanged` if the rows were made for another
- * version of a table.
+ * Resolves with the number of inserted rows. COMMIT has its own round trip, also behind a COPY, so a write
+ * that was given up cannot commit beside its retry.
+ * Throws `TableChanged` if the rows were made for another version of a table.
  */
 export async function commit(
   client: Sql,
@@ -48,8 +47,6 @@ export async function commit(
     timeoutMs,
     checkLease ? postgresSharedIdleMs : Infinity,
   );
-  const end = async (): Promise<void> => void await sql`commit`;
-  const endsAtOnce = copy && !checkLease;
   let added: number;
   try {
     // After an INSERT the transaction has the table's lock, so no change can follow the version.
@@ -75,7 +72,7 @@ export async function commit(
       }
       return results.reduce((sum, { count }) => sum + count, 0);
     });
-    const copying = copy?.run(sql, opening, endsAtOnce ? end : undefined);
+    const copying = copy?.run(sql, opening);
     await Promise.allSettled([opening, copying]);
     added = await opening;
     await copying;
@@ -86,7 +83,7 @@ export async function commit(
     await sql`rollback`.catch(() => {});
     throw error;
   }
-  if (!endsAtOnce) await end();
+  await sql`commit`;
   return added;
 }
 
