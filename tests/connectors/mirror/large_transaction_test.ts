@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console -- it reports the figures
 /** One transaction of 1 GB arrives whole. The router is killed while the target keeps it, and while it is written. */
 import { assert, assertEquals } from "@std/assert";
-import { pssOf, treeOf } from "../../bench/process_usage.ts";
+import { cpuMsOf, pssOf, treeOf } from "../../bench/process_usage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -33,7 +33,14 @@ testOrSkip(postgresMissing, "a transaction of 1 GB", async () => {
     target.unsafe(query).values().then(([row]) => Number(row![0]), () => 0);
   const keptParts = () => measure("select count(*) from conveyor.kept_changes");
   const tableBytes = () => measure("select pg_relation_size('items')");
-  const progress = async () => `${await keptParts()} ${await tableBytes()}`;
+  // After a restart, the server sends the transaction again from its start, and nothing is written meanwhile.
+  const progress = async () => {
+    const senders = await source`select pid from pg_stat_replication`;
+    const walMib = await measure(
+      "select round((pg_current_wal_insert_lsn() - '0/0') / 2 ^ 20)",
+    );
+    return `${walMib} ${senders.map(({ pid }) => cpuMsOf(pid) >> 8)}`;
+  };
   const reach = async (step: string, isDone: () => Promise<boolean>) => {
     const startMs = performance.now();
     await until(isDone, { pollMs: 200, progress });
