@@ -22,7 +22,7 @@ export class ChangeCursor extends ChangeReader {
   index = 0;
   #lastIndexes: Map<SourceTable, number> | undefined;
 
-  /** `timeoutMs` is the time for the batch. */
+  /** `timeoutMs` is the time for the batch, or 0 for no limit. */
   constructor(batch: BatchView, readonly timeoutMs: number) {
     super(batch);
   }

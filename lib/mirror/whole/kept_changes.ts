@@ -26,7 +26,6 @@ interface Note {
 
 /** No table has this name. The history has `highest` as its mark, while changes are kept. */
 const shelfName = { schema: "", name: "" };
-const nothing = new Uint8Array(0);
 
 export class KeptChanges {
   /** All kept records, if they are few and this session has stored them. */
@@ -91,7 +90,7 @@ export class KeptChanges {
 
   /** Forgets the kept records once `work` has written them, and keeps these of the next transaction. */
   replace(
-    records: Uint8Array = nothing,
+    records: Uint8Array = new Uint8Array(0),
     open?: OpenTransaction,
     work?: () => Promise<void>,
   ): Promise<void> {

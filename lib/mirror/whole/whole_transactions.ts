@@ -61,34 +61,33 @@ export class WholeTransactions {
     { ahead, rest, whole, unfinished, open }: Sorted,
   ): Promise<void> {
     const { batch, timeoutMs } = changes, kept = this.#kept;
-    const write = async (
-      ...lists: (number[] | Uint8Array)[]
-    ): Promise<void> => {
+    const write = async (...lists: Lists): Promise<void> => {
       const joined = join(batch, lists, this.#joined);
       if (joined.count > 0) await this.#engine.write(joined, timeoutMs);
     };
     requireReadable(changes, unfinished);
     const records = serialized(batch, [unfinished], this.#unfinished);
-    if (!rest && kept.open) {
+    if (!kept.open && !open) return await write(whole);
+    if (kept.open && !rest) {
       await write(ahead);
       if (unfinished.length > 0) await kept.append(records, open!);
-    } else if (!rest) {
-      await (open
-        ? kept.replace(records, open, () => write(whole))
-        : write(whole));
-    } else if (kept.atHand && batch.bytes.length < 2 * mirrorBatchBytes) {
-      const start = kept.atHand;
-      await kept.replace(records, open, () => write(ahead, start, rest, whole));
+    } else if (
+      !rest || kept.atHand && batch.bytes.length < 2 * mirrorBatchBytes
+    ) {
+      const lists = [ahead, kept.atHand ?? [], rest ?? [], whole];
+      await kept.replace(records, open, () => write(...lists));
     } else {
       await write(ahead);
+      const writing = this.#shelf.atomically(async () => {
+        // After a timeout the stage halves its batch, which would not make these smaller.
+        for await (const each of kept.batches(this.#joined)) {
+          await this.#engine.write(each, 0);
+        }
+        await write(rest);
+      });
       await this.#engine.session.takeTime(
         "writing a large transaction",
-        this.#shelf.atomically(async () => {
-          for await (const each of kept.batches(this.#joined)) {
-            await this.#engine.write(each, timeoutMs);
-          }
-          await write(rest);
-        }),
+        writing,
       );
       await kept.replace(records, open, () => write(whole));
     }
