@@ -1099,7 +1099,7 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Tables that `tables` does not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** Accepts tables that a [foreign key changes](#cascades). Default: refused. */
+    /** What to do with tables that a [foreign key changes](#cascades). Default: by the target. */
     cascades?: "copy" | "ignore" | undefined;
     /** Also copies the rows that the tables have, for a [mirror](#as-the-source-of-a-mirror). @default false */
     existing_rows?: boolean | undefined;

@@ -79,6 +79,32 @@ export interface TableNotice {
   readonly isArchive?: boolean;
 }
 
+/** Says how to find the rows that a foreign key has changed, which MySQL does not log. It is a change of its transaction. */
+export interface CascadeNotice {
+  readonly kind: "cascade";
+  /** For each changed row of the parent, the texts that the key of the first step refers to. */
+  readonly values: readonly (readonly string[])[];
+  /** The way from the parent to the table of the record. Only the rows of the last step change. */
+  readonly steps: readonly CascadeStep[];
+  /** Their new values. Without it, they are deleted. */
+  readonly set?: readonly (readonly [column: string, text: string | null])[];
+}
+
+/** The rows that refer by `key` to those of the step before, and then all rows that refer to them by one of `loops`. */
+export interface CascadeStep {
+  /** Absent in the last step. */
+  readonly table?: SourceTable | undefined;
+  readonly key: ForeignKey;
+  readonly loops: readonly ForeignKey[];
+}
+
+export type ForeignKey = readonly {
+  readonly column: string;
+  readonly referenced: string;
+  /** True if `a` and `A` are equal. Such a column has only ASCII. */
+  readonly ignoresCase: boolean;
+}[];
+
 export interface ColumnDetail {
   /** Stays if the column is renamed. It is the name if the table has no id. */
   readonly id: string;

@@ -24,7 +24,7 @@ import {
 } from "./migrations/partitions.ts";
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
-import { mirrorStop, tableLabel, TableWait } from "./stops.ts";
+import { cascadeWait, mirrorStop, tableLabel, TableWait } from "./stops.ts";
 import type { MirrorTarget, TableCopy, TableWriter } from "./target.ts";
 
 type Writers = Map<SourceTable, TableWriter>;
@@ -124,6 +124,10 @@ export class MirrorEngine {
         writers.set(table, writer = await copy.open(changes));
         opened.add(id);
       }
+      if (changes.cascade) {
+        await this.#cascade(changes, writer, writers, skipped);
+        continue;
+      }
       let op = changes.operation(writer.reader);
       while (writer.reader.unknownField !== undefined) {
         await writer.addField(writer.reader.unknownField);
@@ -133,6 +137,40 @@ export class MirrorEngine {
       if (step) await step;
     }
     await flush(writers);
+  }
+
+  /** A cascade finds its rows through other tables, so it needs all their changes. */
+  async #cascade(
+    changes: ChangeCursor,
+    writer: TableWriter,
+    writers: Writers,
+    skipped: ReadonlySet<string>,
+  ): Promise<void> {
+    const { table, cascade, index } = changes, passed: TableWriter[] = [];
+    if (writer.isSkipping) return;
+    if (!writer.cascade) throw cascadeWait(table);
+    await writer.flush();
+    for (const { table: other } of cascade!.steps.slice(0, -1)) {
+      const id = idOf(other!), text = tableText(other!);
+      const open = [...writers].filter(([it]) => it.id === id);
+      for (const [, each] of open) await each.flush();
+      let own = open.find(([it]) => tableText(it) === text)?.[1];
+      if (!own) {
+        changes.table = other!;
+        const copy = !skipped.has(id) && await this.#isWanted(changes, id) &&
+          await this.#enter(changes, id);
+        if (copy) writers.set(other!, own = await copy.open(changes));
+        changes.moveTo(index);
+      }
+      if (!own || own.isSkipping) {
+        throw cascadeWait(
+          table,
+          `it passes the table ${tableLabel(other!)}, which waits`,
+        );
+      }
+      passed.push(own);
+    }
+    await writer.cascade(passed);
   }
 
   /** Another router may have written before a read that announces its tables. */

@@ -51,6 +51,14 @@ export function misfitWords(column: string, type: string): string {
   } has the type ${type} at the target`;
 }
 
+/** The copy that ends the wait makes up for the cascade. */
+export function cascadeWait(
+  table: TableName,
+  reason = 'this target needs "cascades: copy"',
+): TableWait {
+  return new TableWait(table, `a cascade cannot run there, because ${reason}`);
+}
+
 /** Names the table only if a shell needs no quotes for it. */
 export function recopyCommand(pipelineId: string, table: TableName): string {
   const name = `${table.schema}.${table.name}`;

@@ -90,7 +90,7 @@ export interface TableCopy {
   open(changes: ChangeCursor): Soon<TableWriter>;
 }
 
-/** Takes the changes of one table. The engine drops it after `flush`. */
+/** Takes the changes of one table. After a notice, the engine flushes and drops it. */
 export interface TableWriter {
   /** The engine reads each change with it. */
   readonly reader: RowReader;
@@ -100,6 +100,10 @@ export interface TableWriter {
    */
   add(op: RowOperation): Promise<void> | undefined;
   truncate(): Promise<void>;
+  /** Runs the cascade at the cursor, behind all changes that were flushed. `passed` has the tables of its earlier steps. */
+  cascade?(passed: readonly TableWriter[]): Promise<void>;
+  /** True if it drops all changes, because a copy will bring its table. */
+  readonly isSkipping?: boolean;
   /** Gives `reader` a column for a field that a function has added. */
   addField(name: string): Soon<void>;
   /** Puts the changes that were added before all later ones. They need be durable only at the end of `write`. */

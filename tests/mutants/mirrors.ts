@@ -102,6 +102,24 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name:
+    "mirror from mysql trusts a cascade through a table that is being copied",
+  job: "lib/connector/builtin/mysql/copy/stale_tables",
+  edits: [{
+    file: "lib/connector/builtin/mysql/copy/stale_tables.ts",
+    from: "?.isSecond ?? !isRead(state, id)",
+    to: "?.isSecond ?? true",
+  }],
+}, {
+  name:
+    "mirror from mysql deletes a row before a cascade has found its children",
+  job: "lib/connector/builtin/mysql/copy/cascade_paths",
+  edits: [{
+    file: "lib/connector/builtin/mysql/copy/cascade_paths.ts",
+    from: "found.paths.push(",
+    to: "found.paths.unshift(",
+  }],
+}, {
   name: "cutover switches although the source was written meanwhile",
   job: "lib/mirror/cutover/cutover",
   edits: [{

@@ -5,6 +5,7 @@ import { isText, sameRange } from "../../base/same_bytes.ts";
 import type { BatchView, EntryVisitor } from "../../data/batch_view.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import {
+  type CascadeNotice,
   changeEntry,
   type Notice,
   type SourceTable,
@@ -18,6 +19,8 @@ export class ChangeReader {
   /** True if the transaction of the record may go on. */
   isOpen = false;
   notice: Notice | undefined;
+  /** This notice is a change, so it is not in `notice`. */
+  cascade: CascadeNotice | undefined;
   /** The digits of the position start here in the bytes of the batch. */
   positionAt = 0;
   /** By the hash of their text. A text whose hash is taken gets the next number. */
@@ -35,7 +38,7 @@ export class ChangeReader {
       this.#copiedRow = -1;
       this.positionAt = 0;
       this.isCopied = this.isOpen = this.#hasTable = false;
-      this.notice = undefined;
+      this.notice = this.cascade = undefined;
       this.batch.eachEntry(i, this.#visit);
       if (this.isCopied) this.#copiedRow = i;
     }
@@ -83,7 +86,9 @@ export class ChangeReader {
     } else if (isText(view, nameStart, nameEnd, names.copied)) {
       this.isCopied = true;
     } else if (isText(view, nameStart, nameEnd, names.notice)) {
-      this.notice = JSON.parse(textIn(bytes, start, end));
+      const notice = JSON.parse(textIn(bytes, start, end));
+      if (notice.kind === "cascade") this.cascade = notice;
+      else this.notice = notice;
     }
   };
 

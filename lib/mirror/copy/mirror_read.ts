@@ -108,7 +108,9 @@ export abstract class MirrorRead<F extends Forms> {
         this.#addCommit();
         yield* this.#taken();
       }
-      if (copier.hasArrived) yield* this.#step(await copier.arrive());
+      if (copier.hasArrived) {
+        yield* this.#step(await this.inTime(copier.arrive()));
+      }
       if (systemClock.monotonicMs() >= progressDueMs) {
         progressDueMs = systemClock.monotonicMs() + this.#parts.progressMs;
         yield this.#progress();

@@ -29,6 +29,8 @@ export interface CopyProgress<Seen = unknown> {
 export interface Job {
   readonly table: number;
   readonly partition?: number | undefined;
+  /** True if the target has all rows, so that the copy only has to remove some. */
+  readonly isSecond?: true;
 }
 
 export interface Running extends Job {

@@ -3,7 +3,11 @@
  * version wins. So a repeat or a late write changes nothing.
  */
 import type { SourceTables, TableName } from "../../connector/contract.ts";
-import type { SourceColumn, SourceTable } from "../../data/table_change.ts";
+import type {
+  CascadeNotice,
+  SourceColumn,
+  SourceTable,
+} from "../../data/table_change.ts";
 import type { Part, Shelf } from "../whole/shelf.ts";
 import type { Misfit } from "../stops.ts";
 import type { StoreEditor } from "./store_editor.ts";
@@ -57,6 +61,11 @@ export interface MirrorStore extends Disposable {
   ): Promise<bigint | Refusal>;
   /** Deletes each row with a lower version. The deletes get this version. Returns a mark. */
   removeBelow(table: StoreTable, version: bigint): Promise<bigint>;
+  /** `tables` has the table of each step. Returns a mark, or why the last table cannot take the cascade. */
+  cascade?(
+    notice: CascadeNotice,
+    tables: readonly VersionedTable[],
+  ): Promise<bigint | string>;
   /** False if the target has lost that write. Marks grow with later writes, and 0 stands for none. */
   hasMark(target: string, mark: bigint): Promise<boolean>;
   /** A text that changes if another table or index takes this name. */
@@ -74,6 +83,9 @@ export interface StoreTable {
 
 /** The columns that keep the types that the user has given them. */
 export type ChosenTypes = readonly (readonly [name: string, type: string])[];
+
+/** Each table has its own version for a position. */
+export type VersionedTable = readonly [table: StoreTable, version: bigint];
 
 /** Keeps a position up to which a mirror has written everything, its last delete included. */
 export interface DeleteLog {

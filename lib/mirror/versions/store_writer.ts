@@ -3,6 +3,7 @@ import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import { type Cells, type RowOperation, RowReader } from "../changes/rows.ts";
 import type { ChangeCursor } from "../cursor.ts";
 import { mirrorReadBytesMax, mirrorReadKeysMax } from "../limits.ts";
+import { cascadeWait } from "../stops.ts";
 import type { TableWriter } from "../target.ts";
 import type { Key } from "./store.ts";
 import type { StoreCopy } from "./store_copy.ts";
@@ -48,6 +49,20 @@ export class StoreWriter implements TableWriter {
   truncate(): Promise<void> {
     this.#pending = [];
     return this.#copy.removeOld(this.#changes, this.#changes.position);
+  }
+
+  async cascade(passed: readonly TableWriter[]): Promise<void> {
+    const target = this.#target, { store, marks, session } = target;
+    const { table, position, cascade } = this.#changes, copy = this.#copy;
+    if (!store.cascade) throw cascadeWait(table);
+    const tables = [...passed.map((it) => (it as StoreWriter).#copy), copy];
+    target.reach(position, true);
+    const result = await session.takeTime(
+      `running a cascade in ${target.labelOf(table)}`,
+      store.cascade(cascade!, tables.map((it) => [it, it.versionAt(position)])),
+    );
+    if (typeof result === "string") throw cascadeWait(table, result);
+    marks.wrote(table, result);
   }
 
   async addField(name: string): Promise<void> {

@@ -101,7 +101,8 @@ function requireReadable(
 ): void {
   const readers = new Map<SourceTable, RowReader>();
   for (const i of indexes) {
-    const { table, batch } = changes.moveTo(i);
+    const { table, batch, cascade } = changes.moveTo(i);
+    if (cascade) continue;
     if (!readers.has(table)) readers.set(table, new RowReader(batch, table));
     changes.operation(readers.get(table)!);
   }

@@ -275,7 +275,7 @@ for (const flavor of flavors) {
       );
 
       await t.step(
-        "leaves a table with a new cascade out, until cascades: copy follows it",
+        "follows a new cascade, also with cascades: copy",
         async () => {
           const query = "select id, mid from shop.leaf";
           await source.query(
@@ -291,14 +291,9 @@ for (const flavor of flavors) {
             "alter table leaf add foreign key (mid) references other.mid (id) on delete cascade on update set null",
             "delete from other.top where id = 1",
           );
-          if (!await source.logsCascades()) {
-            await until(async () =>
-              /Set "cascades: copy"/.test(await status())
-            );
-          }
+          await has(query, ["2,2", "3,3"]);
           cascades = "copy";
           await apply();
-          await has(query, ["2,2", "3,3"]);
           await source.query(
             "update other.top set id = 9 where id = 2",
             "delete from other.top where id = 3",

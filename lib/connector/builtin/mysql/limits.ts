@@ -32,8 +32,14 @@ export const mysqlSetupTimeoutMs = 20_000;
 export const mysqlCatalogCheckMs = 5_000;
 /** The share of time that these looks may take. With slower ones, the pause is longer. */
 export const mysqlCatalogCheckShare = 0.1;
-/** Pause between the end of the copies for `cascades: copy` and the next ones. */
+/** Pause between the end of the copies of stale tables and the next ones. */
 export const mysqlCascadePauseMs = 2_000;
+/** Ways on which one change reaches other tables. The tables at further ones are copied again. */
+export const mysqlCascadePathsMax = 1_000;
+/** Rows of a table without a key. A larger one is left out. */
+export const mysqlKeylessRowsMax = 50_000;
+/** Rows of such tables that are copied in a second, on average. With more, the pause between their copies grows. */
+export const mysqlKeylessRowsPerSecond = 5_000;
 /** Pause between two looks for requests of `recopy`. */
 export const mysqlRequestPollMs = 500;
 /** Characters of the keys of one request. With more, the table is copied again. */

@@ -32,8 +32,8 @@ const sourceOptions = group({
   exclude: optional(patterns, "Tables that `tables` does not stand for."),
   cascades: optional(
     choice("copy", "ignore"),
-    "Accepts tables that a [foreign key changes](#cascades).",
-    { unset: "refused" },
+    "What to do with tables that a [foreign key changes](#cascades).",
+    { unset: "by the target" },
   ),
   ...copyFields,
 }, copyConflict);

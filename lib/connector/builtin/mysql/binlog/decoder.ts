@@ -22,6 +22,7 @@ import { readTableMap, type TableMap } from "./table_map.ts";
 import { inflated } from "./values.ts";
 import { Words } from "./words.ts";
 
+const noKeyChecksFlag = 2;
 const checksumBytes = 4;
 export const event = {
   query: 2,
@@ -301,7 +302,7 @@ export class BinlogDecoder implements Disposable {
   #rows(type: number, op: RowOperation, input: Bytes): Rows | undefined {
     this.#needTransaction();
     const table = this.#byId.get(input.uint(6))?.table;
-    input.skip(2);
+    const checksKeys = (input.uint(2) & noKeyChecksFlag) === 0;
     if (type >= 30 && type < 166 || type >= 169) input.skip(input.uint(2) - 2);
     const count = input.packed();
     // An event without columns only ends a statement.
@@ -311,7 +312,8 @@ export class BinlogDecoder implements Disposable {
     }
     const first = readPresent(input, count);
     const second = op === "update" ? readPresent(input, count) : undefined;
-    const layout = { op, first, second, mayEdit: type === event.editedRows };
+    const mayEdit = type === event.editedRows;
+    const layout = { op, first, second, mayEdit, checksKeys };
     return new Rows(table, layout, type > 165 ? inflated(input) : input);
   }
 }

@@ -17,6 +17,8 @@ export interface RowsLayout {
   readonly second: readonly number[] | undefined;
   /** True if the new row can have edits in place of JSON values. */
   readonly mayEdit: boolean;
+  /** False with `foreign_key_checks = 0`, which also turns cascades off. */
+  readonly checksKeys: boolean;
 }
 
 export class Rows {
@@ -42,6 +44,10 @@ export class Rows {
     return !this.#layout.first && !this.#layout.second;
   }
 
+  get checksKeys(): boolean {
+    return this.#layout.checksKeys;
+  }
+
   get view(): DataView {
     return this.#input.view;
   }
@@ -55,6 +61,13 @@ export class Rows {
     const { view, at, end } = this.#input;
     const bytes = new Bytes(view, at, end).take().slice();
     return new Rows(this.table, this.#layout, new Bytes(viewOf(bytes)));
+  }
+
+  /** The cells of the old rows that `next` has not reached yet. */
+  *ahead(): Generator<Cells> {
+    const { view, at, end } = this.#input, size = 2 * this.table.columns.length;
+    const rest = new Rows(this.table, this.#layout, new Bytes(view, at, end));
+    for (let row; rest.next(row = new Int32Array(size), row);) yield row;
   }
 
   /** Fills the cells that the operation has. Returns false after the last row. */

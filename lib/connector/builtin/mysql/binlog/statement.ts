@@ -65,24 +65,30 @@ export function movesRows({ text }: Words): boolean {
 /** A foreign key that changes the rows of its table. */
 export interface Cascade {
   readonly parent: TableName;
-  readonly onDelete: boolean;
-  /** The parent's columns whose update cascades, in lower case. */
-  readonly onUpdate: readonly string[];
+  /** The columns of its table and those of the parent, in lower case. `SHOW CREATE TABLE` always has both. */
+  readonly columns: readonly string[];
+  readonly referenced: readonly string[];
+  readonly onDelete: Action | undefined;
+  readonly onUpdate: Action | undefined;
 }
 
+type Action = "cascade" | "set null";
+
 export function cascadesIn(words: Words): Cascade[] {
-  return words.find(`references ${table}(?:\\( ([^)]*)\\) )?((?:${name})*)`)
-    .flatMap(([, parent, columns, rules]) => {
+  const list = String.raw`(?:\( ([^()]*)\) )?`;
+  const namesIn = (text?: string): string[] =>
+    text?.split(", ").map((it) => words.name(it).toLowerCase()) ?? [];
+  return words.find(`${list}references ${table}${list}((?:${name})*)`)
+    .flatMap(([, columns, parent, referenced, rules]) => {
       const [onDelete, onUpdate] = ["delete", "update"].map((verb) =>
-        new RegExp(`on ${verb} (cascade|set null) `, "i").test(rules!)
+        new RegExp(`on ${verb} (cascade|set null) `)
+          .exec(rules!.toLowerCase())?.[1] as Action | undefined
       );
       if (!onDelete && !onUpdate) return [];
       return {
         parent: words.table(parent!),
-        onDelete: onDelete!,
-        onUpdate: onUpdate && columns
-          ? columns.split(", ").map((it) => words.name(it).toLowerCase())
-          : [],
+        ...{ columns: namesIn(columns), referenced: namesIn(referenced) },
+        ...{ onDelete, onUpdate },
       };
     });
 }

@@ -1,5 +1,6 @@
 /** Finds the foreign keys that change rows without events in the binlog. */
 import type { TableName } from "../../../contract.ts";
+import { nameKey } from "../../../names/table_patterns.ts";
 import { type Cascade, cascadesIn } from "../binlog/statement.ts";
 import { Words } from "../binlog/words.ts";
 import { type Connection, quoted } from "../connection.ts";
@@ -19,23 +20,74 @@ export async function cascadeRule(
   return row?.[1] === "OFF" ? "ignore" : cascades;
 }
 
+export interface Edge extends Cascade {
+  readonly child: TableName;
+  /** True if a generated column depends on one of its columns. */
+  readonly feedsGenerated: boolean;
+}
+
+/** The keys of these tables and of their ancestors. The user may not read the `hidden` tables. */
+export async function readEdges(
+  db: Connection,
+  tables: readonly TableName[],
+): Promise<{ edges: Edge[]; hidden: TableName[] }> {
+  const edges: Edge[] = [], hidden: TableName[] = [];
+  const due = new Map(tables.map((it) => [nameKey(it), it]));
+  const atOnce = await definitionsOf(db, tables);
+  for (const [n, table] of due.values().map((it, n) => [n, it] as const)) {
+    const own = atOnce[n]
+      ? edgesIn(atOnce[n], table)
+      : await cascadesOf(db, table);
+    if (!own) hidden.push(table);
+    for (const edge of own ?? []) {
+      edges.push(edge);
+      due.set(nameKey(edge.parent), edge.parent);
+    }
+  }
+  return { edges, hidden };
+}
+
 /** Undefined if the user may not read the table. */
 export async function cascadesOf(
   db: Connection,
-  { schema, name }: TableName,
-): Promise<Cascade[] | undefined> {
+  table: TableName,
+): Promise<Edge[] | undefined> {
   try {
-    // The catalog of MariaDB hides foreign keys from a user who may only read.
-    const [row] = await db.lists<[string, string]>(
-      `show create table ${quoted(schema, name)}`,
-    );
-    return row![1].includes("FOREIGN KEY")
-      ? cascadesIn(new Words(row![1], schema))
-      : [];
+    const [row] = await db.lists<[string, string]>(showCreate(table));
+    return edgesIn(row![1], table);
   } catch (error) {
     if (!isServerError(error) || isTemporary(error)) throw error;
     return Object.values(missing).includes(error.errno) ? [] : undefined;
   }
+}
+
+/** Takes one round trip. Empty if that is not possible. */
+async function definitionsOf(
+  db: Connection,
+  tables: readonly TableName[],
+): Promise<string[]> {
+  if (!db.takesScripts || tables.length < 2) return [];
+  const answers = await db.lists<[[string, string]]>(
+    tables.map(showCreate).join(";"),
+  )
+    .catch((error) => isServerError(error) ? [] : Promise.reject(error));
+  return answers.map(([[, text]]) => text);
+}
+
+/** The catalog of MariaDB hides foreign keys from a user who may only read. */
+function showCreate({ schema, name }: TableName): string {
+  return `show create table ${quoted(schema, name)}`;
+}
+
+function edgesIn(definition: string, { schema, name }: TableName): Edge[] {
+  if (!definition.includes("FOREIGN KEY")) return [];
+  const generated = `${definition.match(/ GENERATED ALWAYS AS .*/g)}`
+    .toLowerCase();
+  return cascadesIn(new Words(definition, schema)).map((it) => ({
+    ...it,
+    child: { schema, name },
+    feedsGenerated: it.columns.some((it) => generated.includes(quoted(it))),
+  }));
 }
 
 /** Continues "a foreign key". */

@@ -1,11 +1,17 @@
 /** Writes the records of changes, with the payload of the `postgres` source. A row allocates nothing. */
-import { BatchBuilder, metadataName } from "../../../../data/batch_builder.ts";
+import {
+  BatchBuilder,
+  metadataName,
+  sharedFields,
+} from "../../../../data/batch_builder.ts";
 import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
+import { changeEntry, noticePayload } from "../../../../data/table_change.ts";
 import type {
   ReadRecords,
   StageContext,
   TableName,
 } from "../../../contract.ts";
+import { digest } from "../../../digest.ts";
 import {
   type KeyUpdateWarning,
   keyUpdateWarning,
@@ -139,7 +145,28 @@ export class ChangeRecords {
     this.#end(transaction, head);
   }
 
-  #end(transaction: Transaction, head: RecordHead, table?: StreamTable): void {
+  /** The cursor behind a notice lies before its row, so a later read repeats all notices of that row. */
+  notice(transaction: Transaction, table: TableName, text: string): void {
+    const { payload, fields } = this.#batch ??= new BatchBuilder();
+    const name = `${table.schema}.${table.name}`;
+    payload.text(noticePayload(name));
+    fields.raw(sharedFields({ metadata: { [changeEntry.notice]: text } }));
+    this.#end(
+      transaction,
+      headOf(table, "notice"),
+      table,
+      `/${digest([name, text]).slice(0, 16)}`,
+    );
+    this.#numbers[this.#numbers.length - 1]!--;
+  }
+
+  /** `keyEnd` tells the records of one row apart. */
+  #end(
+    transaction: Transaction,
+    head: RecordHead,
+    table?: TableName,
+    keyEnd?: string,
+  ): void {
     const batch = this.#batch!, keyHead = this.#keyHead, gtid = this.#gtid;
     const { micros } = transaction, seconds = Math.floor(micros / 1e6);
     if (this.#sharedOf !== transaction) {
@@ -155,6 +182,7 @@ export class ChangeRecords {
     batch.idempotencyKey.range(keyHead.view, 0, keyHead.length).decimal(
       transaction.rows,
     );
+    if (keyEnd) batch.idempotencyKey.text(keyEnd);
     const { fields } = batch, entry = append(fields, head.type).open(0x2a);
     const value = append(fields, gtidName).open(0x12);
     fields.range(gtid.view, 0, gtid.length).close(value).close(entry);

@@ -280,7 +280,10 @@ export class ChangeStream implements Disposable {
       this.#after = new Int32Array(2 * map.columns.length);
     }
     const readable = typeof table === "object" && rows.isWhole ? table : null;
-    const watcher = this.#observer?.rowWatcher?.(map);
+    const watcher = this.#observer?.rowWatcher?.(
+      map,
+      (of, notice) => records.notice(open, of, notice),
+    );
     const filter = readable && this.#observer?.rowFilter?.(readable);
     while (map.columns.length > 0 && rows.next(this.#before, this.#after)) {
       if (++open.rows <= open.skips) continue;
@@ -289,8 +292,9 @@ export class ChangeStream implements Disposable {
       if (watcher?.(rows, this.#before, this.#after) || isRefused) {
         open.lastRecord = open.rows;
       }
-      if (!readable || isRefused) continue;
-      records.row(open, readable, rows, this.#before, this.#after);
+      if (readable && !isRefused) {
+        records.row(open, readable, rows, this.#before, this.#after);
+      }
       if (records.isFull) return { kind: "full" };
     }
     this.#rows.pop();

@@ -3,6 +3,7 @@ import type { BatchBuilder } from "../../../../data/batch_builder.ts";
 import type { TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Cells, Rows } from "../binlog/rows.ts";
+import type { TableMap } from "../binlog/table_map.ts";
 import type { Words } from "../binlog/words.ts";
 import type { StreamTable } from "./stream_table.ts";
 import type { Transaction } from "./transactions.ts";
@@ -10,11 +11,14 @@ import type { Transaction } from "./transactions.ts";
 /** Returns true if the cursor behind this row needs a new state. */
 export type RowWatcher = (rows: Rows, before: Cells, after: Cells) => boolean;
 
+/** Adds a notice about a table, before the record of the present row. */
+export type NoticeWriter = (table: TableName, notice: string) => void;
+
 export interface ChangeObserver {
   /** The id of the server that its queries go to. */
   readonly server: number;
   /** If it is there, it gets each row of this table, which need not be selected. */
-  rowWatcher?(table: TableName): RowWatcher | undefined;
+  rowWatcher?(table: TableMap, add?: NoticeWriter): RowWatcher | undefined;
   /** Returns the table with the columns that are sent. Undefined if its changes make no records. */
   describe(table: StreamTable): StreamTable | undefined;
   /** If it is there, it gets the JSON of the old and of the new key of this change. */
@@ -24,7 +28,7 @@ export interface ChangeObserver {
   /** Adds to the record of a change. */
   finish(
     batch: BatchBuilder,
-    table: StreamTable,
+    table: TableName,
     transaction: Transaction,
   ): void;
   /** Gets each statement, also a TRUNCATE. After DDL, all tables are described again. */

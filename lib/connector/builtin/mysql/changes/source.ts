@@ -16,15 +16,23 @@ import { binlogDistance } from "./server_log.ts";
 import { withConnection } from "../connection.ts";
 import { checkCopy, mirroredTables, requestCopy } from "../copy/lifecycle.ts";
 import { MirrorReader } from "../copy/reader.ts";
+import { mirrorsRule } from "../copy/rules.ts";
 import { serverFault } from "../faults.ts";
 import { mysqlKeptLookMs, mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
 
 export const driver: SourceDriver<SourceOptions> = {
-  check: async (options, stage) => [
-    ...await withConnection(options, (db) => checkSource(db, options)),
-    ...options.existing_rows ? await checkCopy(options, stage) : [],
-  ],
+  async check(options, stage) {
+    const isFollowed = options.existing_rows && await mirrorsRule(stage);
+    const { cascades = isFollowed ? "copy" : undefined } = options;
+    return [
+      ...await withConnection(
+        options,
+        (db) => checkSource(db, { ...options, cascades }),
+      ),
+      ...options.existing_rows ? await checkCopy(options, stage) : [],
+    ];
+  },
   recopy: requestCopy,
   tables: mirroredTables,
   inspect: async (...request) => {

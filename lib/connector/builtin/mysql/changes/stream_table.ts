@@ -53,7 +53,7 @@ export function constant(text: string): DataView {
 
 export function headOf(
   { schema, name }: TableName,
-  op: RowOperation | "truncate",
+  op: RowOperation | "truncate" | "notice",
 ): RecordHead {
   const table = `${schema}.${name}`;
   return {

@@ -35,6 +35,11 @@ export interface Shape extends TableName {
   readonly key: readonly string[];
   /** Why it cannot be copied. */
   readonly obstacle?: string | undefined;
+  /** Set if `key` is the number of the row. It is the reason to leave the table out if it is too large. */
+  readonly keyless?: string;
+  readonly hasCascade?: true | undefined;
+  /** The columns with texts that a target compares in a cascade, in lower case. */
+  readonly textKeys?: readonly string[];
 }
 
 export type Admitted<T extends Shape> = T & {
@@ -100,10 +105,16 @@ export function follow<T extends Shape>(
   for (const each of found) {
     const { id, seen, table, order } = each,
       sent = admitted(each, seen, table, isExcluded);
+    const isTooLarge = table.keyless ? seen.isTooLarge : undefined;
     const reason = doubts.get(id) ?? withheldReason(before, table, rules) ??
-      obstacleOf(sent) ?? (seen.hasZeroKey && zeroKeyReason);
+      obstacleOf(sent) ?? (seen.hasZeroKey && zeroKeyReason) ??
+      (isTooLarge && table.keyless);
+    // All columns decide the numbers of rows. Only a copy sees all texts of a column.
+    const keyNames = table.keyless
+      ? sent.columns.map(({ name }) => name)
+      : [...table.key, ...table.textKeys ?? []];
     const shape = shapeSum(table),
-      key = sumOf(table.key.map((it) => noteOf(seen, it).id));
+      key = sumOf(keyNames.map((it) => noteOf(seen, it).id));
     const columns = seen.columns?.filter(({ name }) =>
       table.columns.some((it) => it.name.toLowerCase() === name)
     );
@@ -112,6 +123,9 @@ export function follow<T extends Shape>(
       order: guarded.has(id) ? order : undefined,
       isLeftOut: reason ? true : undefined,
       hasZeroKey: seen.hasZeroKey,
+      hasOddText: seen.hasOddText,
+      hasCascade: table.hasCascade,
+      isTooLarge,
     };
     if (reason) leftOut.set(`${table.schema}.${table.name}`, reason);
     else settled.push(sent);

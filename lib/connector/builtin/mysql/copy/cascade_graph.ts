@@ -1,60 +1,45 @@
-/** Says which tables a change of a parent may have changed, for `cascades: copy`. */
-import { sameRange } from "../../../../base/same_bytes.ts";
+/** The foreign keys by which a change of one table can change others. */
 import type { TableName } from "../../../contract.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
-import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
 import {
-  type Cascade,
   cascadesIn,
   changeOf,
   definedBy,
   movesRows,
 } from "../binlog/statement.ts";
 import type { Words } from "../binlog/words.ts";
-import { cascadesOf } from "../changes/cascades.ts";
-import type { Connection } from "../connection.ts";
-
-export type Edge = Cascade & { readonly child: TableName };
+import type { Edge } from "../changes/cascades.ts";
 
 export class CascadeGraph {
-  /** Tables whose foreign keys the user may not read. */
-  readonly hidden: TableName[] = [];
-  readonly #byParent = new Map<string, Edge[]>();
+  readonly #edges: readonly Edge[];
+  readonly #byParent: ReadonlyMap<string, Edge[]>;
+  readonly #byChild: ReadonlyMap<string, Edge[]>;
 
-  /** Has these tables and their ancestors, which need not be mirrored. */
-  static async read(
-    db: Connection,
-    tables: readonly TableName[],
-  ): Promise<CascadeGraph> {
-    const graph = new CascadeGraph(), all = byName(tables);
-    for (const { schema, name } of all.values()) {
-      const child = { schema, name }, cascades = await cascadesOf(db, child);
-      if (!cascades) graph.hidden.push(child);
-      for (const cascade of cascades ?? []) {
-        const { parent } = cascade, key = nameKey(parent);
-        graph.#byParent.set(key, [...graph.edgesOf(parent), {
-          ...cascade,
-          child,
-        }]);
-        all.set(key, parent);
-      }
-    }
-    return graph;
+  constructor(edges: readonly Edge[] = []) {
+    this.#edges = edges;
+    this.#byParent = Map.groupBy(edges, ({ parent }) => nameKey(parent));
+    this.#byChild = Map.groupBy(edges, ({ child }) => nameKey(child));
   }
 
   /**
    * The graph is that of a later or an earlier time than the stream. So a table is stale if a statement changes a
-   * foreign key or a name on the way to it. Only with `hadCascades` a dropped key can have changed rows.
+   * foreign key or a name on the way to it. Only if it `hadCascades`, a dropped key can have changed its rows.
    */
-  staleAfter(words: Words, hadCascades: boolean): TableName[] {
-    const changesKey = cascadesIn(words).length > 0 ||
-      hadCascades && / drop (foreign key|constraint) /i.test(words.text);
-    const own = changesKey ? definedBy(words) : [];
-    const parents = changeOf(words)?.targets ??
-      (movesRows(words) ? words.tables : own);
+  staleAfter(
+    words: Words,
+    hadCascades: (table: TableName) => boolean,
+  ): TableName[] {
+    const from = (parents: readonly TableName[]) =>
+      this.below(parents.flatMap((it) => this.edgesOf(it))).values();
+    const own = definedBy(words), addsKey = cascadesIn(words).length > 0;
+    const dropsKey = / drop (foreign key|constraint) /i.test(words.text);
     return [
-      ...own,
-      ...this.below(parents.flatMap((it) => this.edgesOf(it))).values(),
+      ...[...own, ...from(own)].filter((it) =>
+        addsKey || dropsKey && hadCascades(it)
+      ),
+      ...from(
+        changeOf(words)?.targets ?? (movesRows(words) ? words.tables : []),
+      ),
     ];
   }
 
@@ -62,11 +47,13 @@ export class CascadeGraph {
     return this.#byParent.get(nameKey(parent)) ?? [];
   }
 
+  edgesInto(child: TableName): readonly Edge[] {
+    return this.#byChild.get(nameKey(child)) ?? [];
+  }
+
   /** The tables that these edges lead to, also through other tables. By `nameKey`. */
-  below(
-    edges: readonly Edge[] = [...this.#byParent.values()].flat(),
-  ): Map<string, TableName> {
-    const all = byName(edges.map(({ child }) => child));
+  below(edges: readonly Edge[] = this.#edges): Map<string, TableName> {
+    const all = new Map(edges.map(({ child }) => [nameKey(child), child]));
     for (const table of all.values()) {
       for (const { child } of this.edgesOf(table)) {
         all.set(nameKey(child), child);
@@ -74,27 +61,15 @@ export class CascadeGraph {
     }
     return all;
   }
-}
 
-/** True if the current row of the parent may start this cascade. */
-export function starts(
-  { onDelete, onUpdate }: Cascade,
-  { op, table, view, isWhole }: Rows,
-  before: Cells,
-  after: Cells,
-): boolean {
-  if (op !== "update") return op === "delete" && onDelete;
-  return onUpdate.some((column) => {
-    const at = 2 *
-      table.columns.findIndex(({ name }) => name.toLowerCase() === column);
-    if (at < 0 || !isWhole) return true;
-    const old = before[at]!, now = after[at]!, size = before[at + 1]! - old;
-    return old !== sqlNull &&
-      (now === sqlNull || after[at + 1]! - now !== size ||
-        !sameRange(view, old, view, now, size));
-  });
-}
-
-function byName(tables: readonly TableName[]): Map<string, TableName> {
-  return new Map(tables.map((it) => [nameKey(it), it]));
+  /** The order of copies in which a cascade finds the rows of each table that it passes. */
+  parentsFirst<T extends TableName>(tables: readonly T[]): T[] {
+    const left = new Map(tables.map((it) => [nameKey(it), it]));
+    const take = (name: TableName): T[] => {
+      const table = left.get(nameKey(name));
+      if (!left.delete(nameKey(name))) return [];
+      return [...this.edgesInto(name).flatMap((it) => take(it.parent)), table!];
+    };
+    return tables.flatMap(take);
+  }
 }

@@ -2,13 +2,14 @@
 import { quote } from "../../../../base/errors.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
-import { cascadeWords } from "../changes/cascades.ts";
+import { cascadeWords, readEdges } from "../changes/cascades.ts";
 import { schemasOf } from "../changes/selection.ts";
 import type { Connection } from "../connection.ts";
 import type { Shape } from "./admission.ts";
 import { CascadeGraph } from "./cascade_graph.ts";
 import { type CatalogColumn, columnOf, type ColumnRow } from "./columns.ts";
-import type { Rules } from "./copy_state.ts";
+import { withRowNumbers } from "./keyless.ts";
+import type { CascadeRule, ServerRules } from "./rules.ts";
 
 export interface CatalogTable extends Shape {
   readonly columns: readonly CatalogColumn[];
@@ -17,21 +18,29 @@ export interface CatalogTable extends Shape {
   readonly bytes: number;
 }
 
+export interface Catalog {
+  /** By `nameKey`, in the order of their first copies. */
+  readonly tables: ReadonlyMap<string, CatalogTable>;
+  /** Also has the ancestors that are not mirrored. */
+  readonly graph: CascadeGraph;
+  readonly rule: CascadeRule;
+}
+
 /** The names of a row of `information_schema`. */
 type Of = { readonly schema: string; readonly table: string };
 const of = "table_schema as `schema`, table_name as `table`";
 
 export async function readCatalog(
   db: Connection,
-  { isSelected, cascades }: Rules,
-): Promise<{ tables: CatalogTable[]; graph: CascadeGraph }> {
-  const found: CatalogTable[] = [];
+  { isSelected, takesKeyless, cascadeRule }: ServerRules,
+): Promise<Catalog> {
+  const found: CatalogTable[] = [], rule = await cascadeRule();
   for (const schema of await schemasOf(db, isSelected)) {
     found.push(...(await tablesIn(db, schema)).filter(isSelected));
   }
-  const graph = await CascadeGraph.read(db, cascades === "ignore" ? [] : found);
-  const obstacles = new Map<string, string>();
-  for (const parent of graph.hidden) {
+  const { edges, hidden } = await readEdges(db, rule === "ignore" ? [] : found);
+  const graph = new CascadeGraph(edges), obstacles = new Map<string, string>();
+  for (const parent of hidden) {
     for (const key of graph.below(graph.edgesOf(parent)).keys()) {
       obstacles.set(
         key,
@@ -41,14 +50,31 @@ export async function readCatalog(
       );
     }
   }
-  for (const key of cascades ? [] : graph.below().keys()) {
+  for (const key of rule ? [] : graph.below().keys()) {
     obstacles.set(key, `a foreign key ${cascadeWords("it", true)}`);
   }
-  const tables = found.map((it) => ({
-    ...it,
+  const tables = graph.parentsFirst(found).map((it): CatalogTable => ({
+    ...takesKeyless ? withRowNumbers(it) : it,
     obstacle: it.obstacle ?? obstacles.get(nameKey(it)),
+    hasCascade: graph.edgesInto(it).length > 0 || undefined,
+    textKeys: rule === "run" ? textKeysOf(graph, it) : [],
   }));
-  return { tables, graph };
+  return {
+    tables: new Map(tables.map((it) => [nameKey(it), it])),
+    graph,
+    rule,
+  };
+}
+
+/** The first parent of a cascade is not read at the target. */
+function textKeysOf(graph: CascadeGraph, table: CatalogTable): string[] {
+  const own = graph.edgesInto(table).flatMap((it) => it.columns);
+  const referenced = graph.edgesOf(table).flatMap((it) => it.referenced);
+  const compared = own[0] ? [...own, ...referenced] : [];
+  return table.columns.filter(({ form }) => form === "text")
+    .map(({ name }) => name.toLowerCase()).filter((it) =>
+      compared.includes(it)
+    );
 }
 
 async function tablesIn(

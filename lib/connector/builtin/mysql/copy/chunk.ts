@@ -1,4 +1,5 @@
 /** The rows of one query, as JSON. They wait for their place in the stream, and each change removes its row. */
+import { Buffer } from "node:buffer";
 import { textIn } from "../../../../../proto/text_cache.ts";
 import { ByteWriter } from "../../../../data/byte_writer.ts";
 import { writeJsonString } from "../../../../data/json_string.ts";
@@ -11,10 +12,12 @@ import {
 } from "../binlog/value_text.ts";
 import { replaceZeroBytes } from "../changed_values.ts";
 import type { CatalogColumn } from "./columns.ts";
+import { isPlain } from "./text_keys.ts";
 
 export interface Layout {
   readonly columns: readonly CatalogColumn[];
   readonly key: readonly string[];
+  readonly textKeys?: readonly string[];
 }
 
 const char = {
@@ -48,6 +51,9 @@ export function keyJson(
 export class Chunk implements CopiedRows {
   /** For each column, the number of values with a zero date or a zero byte. */
   readonly changed: number[];
+  /** True if one of the `textKeys` has a text that is not plain. */
+  hasOddText = false;
+  readonly #isTextKey: readonly boolean[];
   readonly #columns: readonly CatalogColumn[];
   readonly #labels: readonly DataView[];
   readonly #keyColumns: readonly number[];
@@ -60,8 +66,14 @@ export class Chunk implements CopiedRows {
   #at = 0;
 
   /** The chunk adds to `out`, and uses it until its rows are records. */
-  constructor({ columns, key }: Layout, out: ByteWriter = new ByteWriter()) {
+  constructor(
+    { columns, key, textKeys = [] }: Layout,
+    out: ByteWriter = new ByteWriter(),
+  ) {
     this.#columns = columns;
+    this.#isTextKey = columns.map((it) =>
+      textKeys.includes(it.name.toLowerCase())
+    );
     this.#labels = columns.map(({ name }, n) => {
       const label = new ByteWriter().text(
         `${n ? "," : "{"}${JSON.stringify(name)}:`,
@@ -134,10 +146,41 @@ export class Chunk implements CopiedRows {
     });
   }
 
+  /** Sorts the rows by their texts, so that the same rows always get the same numbers. Their last column has 0. */
+  number(): void {
+    const out = this.#out,
+      label = `${JSON.stringify(this.#columns.at(-1)!.name)}:`;
+    const rows = Array.from(
+      { length: this.count },
+      (_, i) => this.#rowAt(3 * i).toString(),
+    );
+    this.#borders = rows.sort().flatMap((row, i) => {
+      const start = out.length, at = row.lastIndexOf(label) + label.length;
+      const keyAt =
+        out.text(`${row.slice(0, at)}${i + 1}${row.slice(at + 1)}`).length;
+      return [start, keyAt, out.text(`{${label}${i + 1}}`).length];
+    });
+  }
+
   /** Removes the row with this key: the stream has its whole fate. */
   drop(key: Uint8Array): void {
     const at = (this.#index ??= this.#buildIndex()).get(utf8.decode(key));
     if (at !== undefined) this.#borders[at] = -1;
+  }
+
+  /** Removes the rows that a later read of them does not have alike. Returns the JSON of their keys. */
+  dropUnlike(later: Chunk): string[] {
+    const index = later.#buildIndex(), keys: string[] = [];
+    for (let at = 0; at < this.#borders.length; at += 3) {
+      if (this.#borders[at]! < 0) continue;
+      const key = this.keyAt(at / 3), other = index.get(key);
+      if (other !== undefined && later.#rowAt(other).equals(this.#rowAt(at))) {
+        continue;
+      }
+      this.#borders[at] = -1;
+      keys.push(key);
+    }
+    return keys;
   }
 
   /** The JSON of the key of row `i`. */
@@ -181,6 +224,15 @@ export class Chunk implements CopiedRows {
     return index;
   }
 
+  #rowAt(at: number): Buffer {
+    const start = this.#borders[at]!, { buffer, byteOffset } = this.#out.bytes;
+    return Buffer.from(
+      buffer,
+      byteOffset + start,
+      this.#borders[at + 1]! - start,
+    );
+  }
+
   #writeValue(n: number, view: DataView, start: number, end: number): void {
     const out = this.#out, { form } = this.#columns[n]!;
     switch (form) {
@@ -209,6 +261,7 @@ export class Chunk implements CopiedRows {
         return void out.text("null");
     }
     const at = out.length;
+    if (this.#isTextKey[n]) this.hasOddText ||= !isPlain(view, start, end);
     if (form === "json") out.range(view, start, end);
     else writeJsonString(out, view, start, end);
     const isPlainText = out.length - at === end - start + 2;

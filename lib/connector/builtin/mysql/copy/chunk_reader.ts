@@ -10,11 +10,12 @@ import { chunkBytesMax } from "../../../../mirror/limits.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
 import { Connection, quoted } from "../connection.ts";
 import { isServerError } from "../faults.ts";
-import { mysqlChunkLockSeconds } from "../limits.ts";
+import { mysqlChunkLockSeconds, mysqlKeylessRowsMax } from "../limits.ts";
 import type { ServerOptions } from "../server_options.ts";
 import type { CatalogTable } from "./catalog.ts";
 import { Chunk, keyJson } from "./chunk.ts";
 import { selected } from "./columns.ts";
+import { numberColumn } from "./keyless.ts";
 import { behind, boundOf, equalTo, type KeyPart, recordText } from "./keys.ts";
 
 export interface Range {
@@ -71,19 +72,25 @@ export class ChunkReader {
     ranges: readonly { known: CatalogTable; of: Pick<Running, "after"> }[],
   ): Promise<Range[]> {
     const names = ranges.map(({ known }) => nameKey(known));
-    const limits = this.#sizes.limits(names);
-    const answers = await this.#request(limits.map((limit, n) => {
-      const { known: table, of: { after } } = ranges[n]!, key = keyOf(table);
-      const rest = `${after ? `where ${behind(key, after)}` : ""} order by ${
-        key.map(([, sql]) => sql)
-      } limit ${limit}`;
-      return { table, more: key.map(boundOf), rest };
-    }));
+    const limits = this.#sizes.limits(names).map((limit, n) =>
+      ranges[n]!.known.keyless ? mysqlKeylessRowsMax + 1 : limit
+    );
+    const answers = await this.#request(
+      limits.map((it, n) => rangeOf(ranges[n]!.known, ranges[n]!.of.after, it)),
+    );
     return answers.map(({ chunk, last, isCut }, n) => {
       const size = { count: chunk.count, bytes: chunk.bytes, isCut };
       const isLast = this.#sizes.note(names[n]!, limits[n]!, size);
-      return { chunk, last, isLast };
+      return { chunk, last: last?.length ? last : undefined, isLast };
     });
+  }
+
+  async rows(
+    table: CatalogTable,
+    after: Key | undefined,
+    limit: number,
+  ): Promise<Chunk> {
+    return (await this.#request([rangeOf(table, after, limit)]))[0]!.chunk;
   }
 
   /** Answers the first of the keys, each with one row. `keyTexts` must have given them. */
@@ -92,9 +99,11 @@ export class ChunkReader {
     const rest = `where ${
       keys.map((texts) => equalTo(key, texts)).join(" or ") || "false"
     }`;
-    const [answer] = await this.#request([{ table, more: [], rest }]);
+    const [answer] = await this.#request([
+      table.keyless ? rangeOf(table) : { table, more: [], rest },
+    ]);
     const { chunk, isCut } = answer!;
-    if (isCut && keys.length > 1) {
+    if (isCut && keys.length > 1 && !table.keyless) {
       // The next request takes the memory of this one.
       this.#memory.reverse();
       return await this.keys(table, keys.slice(0, Math.ceil(keys.length / 4)));
@@ -149,6 +158,14 @@ export class ChunkReader {
       if (answers.length === 0 || !isServerError(error)) throw error;
     });
     if (isCut) this.#disconnect();
+    // A table without a key must come whole, so it gets a request that it begins.
+    if (
+      answers[1] && answers.at(-1)!.isCut &&
+      queries[answers.length - 1]!.table.keyless
+    ) answers.pop();
+    answers.forEach(({ chunk }, n) =>
+      queries[n]!.table.keyless && chunk.number()
+    );
     return answers;
   }
 
@@ -182,8 +199,23 @@ export function keyTexts(table: CatalogTable, key: Key): Key | undefined {
   return texts.every((it) => it !== undefined) ? texts : undefined;
 }
 
+function rangeOf(
+  table: CatalogTable,
+  after?: Key,
+  limit = mysqlKeylessRowsMax + 1,
+): Query {
+  if (table.keyless) return { table, more: [], rest: `limit ${limit}` };
+  const key = keyOf(table);
+  const rest = `${after ? `where ${behind(key, after)}` : ""} order by ${
+    key.map(([, sql]) => sql)
+  } limit ${limit}`;
+  return { table, more: key.map(boundOf), rest };
+}
+
 function selectOf({ table, more, rest }: Query): string {
-  const values = table.columns.map((it) => selected(it, quoted(it.name)));
+  const values = table.columns.map((it) =>
+    it === numberColumn ? 0 : selected(it, quoted(it.name))
+  );
   return `select ${[...values, ...more]} from ${
     quoted(table.schema, table.name)
   } ${rest}`;

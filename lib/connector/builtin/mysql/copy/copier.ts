@@ -24,26 +24,28 @@ import {
   mysqlCascadePauseMs,
   mysqlCatalogCheckMs,
   mysqlCatalogCheckShare,
+  mysqlKeylessRowsPerSecond,
   mysqlRequestPollMs,
 } from "../limits.ts";
 import type { ServerOptions } from "../server_options.ts";
 import { type Admitted, follow, isFollowed } from "./admission.ts";
 import { CascadeGraph } from "./cascade_graph.ts";
-import { type CatalogTable, readCatalog } from "./catalog.ts";
+import { type Catalog, type CatalogTable, readCatalog } from "./catalog.ts";
 import type { Chunk } from "./chunk.ts";
 import { ChunkReader, keyTexts } from "./chunk_reader.ts";
 import {
   afterStatement,
   type CopyState,
-  queueStale,
-  type Rules,
+  idOf,
   withoutLeftOut,
   withSeen,
-  withStale,
 } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
 import { logEnd, Visibility } from "./log_marks.ts";
 import { hasRequests, takeRequests } from "./requests.ts";
+import type { ServerRules } from "./rules.ts";
+import { SecondReads } from "./second_reads.ts";
+import { queueStale, withStale } from "./stale_tables.ts";
 
 export type KnownTable = Admitted<CatalogTable>;
 
@@ -60,14 +62,18 @@ export class MySqlCopier extends Copier<MySqlForms> {
   /** The tables of the last step, and why others are not sent. */
   known: ReadonlyMap<number, KnownTable> = new Map();
   leftOut: ReadonlyMap<string, string> = new Map();
-  graph: CascadeGraph = new CascadeGraph();
+  catalog: Catalog = {
+    tables: new Map(),
+    graph: new CascadeGraph(),
+    rule: undefined,
+  };
   stream!: Pick<ChangeStream, "cursor" | "isInTransaction">;
   readonly #db: Connection;
-  readonly #rules: Rules;
+  readonly #rules: ServerRules;
   readonly #stage: StageContext;
   readonly #reader: ChunkReader;
+  readonly #secondReads: SecondReads;
   readonly #visibility: Visibility;
-  #catalog: ReadonlyMap<string, CatalogTable> = new Map();
   #catalogText = "";
   #savedExclusions = "";
   /** The tables of the state when it had followed that catalog. */
@@ -76,6 +82,8 @@ export class MySqlCopier extends Copier<MySqlForms> {
   #end!: GtidSet;
   /** The tables and databases that statements have named since the step began. */
   readonly #altered = new Set<string>();
+  /** The rows without a key that were read since stale tables were queued. */
+  #keylessRows = 0;
   /** True while work waits for the end of a transaction. */
   #isAwaiting = false;
   #hasRequests = false;
@@ -85,7 +93,7 @@ export class MySqlCopier extends Copier<MySqlForms> {
     state: CopyState,
     db: Connection,
     options: ServerOptions,
-    rules: Rules,
+    rules: ServerRules,
     stage: StageContext,
   ) {
     super(state, stage.log);
@@ -93,6 +101,7 @@ export class MySqlCopier extends Copier<MySqlForms> {
     this.#rules = rules;
     this.#stage = stage;
     this.#reader = new ChunkReader(db, options);
+    this.#secondReads = new SecondReads(new ChunkReader(db, options));
     this.#visibility = new Visibility(db);
   }
 
@@ -107,10 +116,13 @@ export class MySqlCopier extends Copier<MySqlForms> {
 
   /** `tag` names the statement's transaction. */
   statement(words: Words, tag: string): void {
-    const stale = this.#rules.cascades === "ignore"
-      ? []
-      : this.graph.staleAfter(words, this.#rules.cascades === "copy");
-    this.state = withStale(this.state, stale);
+    const { state, catalog: { graph, rule } } = this;
+    const stale = rule === "ignore" ? [] : graph.staleAfter(
+      words,
+      (it) =>
+        rule === "copy" || !!state.tables[idOf(state, it) ?? 0]?.hasCascade,
+    );
+    this.state = withStale(state, stale);
     if (changeOf(words)) return;
     if (stale.length > 0) this.#dueMs.catalog = 0;
     const alteration = alterationOf(words), { droppedSchema } = alteration;
@@ -145,8 +157,17 @@ export class MySqlCopier extends Copier<MySqlForms> {
     });
   }
 
-  async loadGraph(): Promise<void> {
-    this.graph = (await readCatalog(this.#db, this.#rules)).graph;
+  noteOddText(table: number | undefined): void {
+    if (!table || this.state.tables[table]!.hasOddText) return;
+    this.state = withSeen(this.state, table, { hasOddText: true });
+  }
+
+  noteCascade(table: number): void {
+    if (this.chunkOf(table)) this.#secondReads.due.add(table);
+  }
+
+  async loadCatalog(): Promise<void> {
+    this.catalog = await readCatalog(this.#db, this.#rules);
   }
 
   /** The waiting chunk of this table. */
@@ -176,9 +197,11 @@ export class MySqlCopier extends Copier<MySqlForms> {
     if (nowMs >= due.requests) {
       this.#hasRequests = await hasRequests(this.#stage.memory, this.state);
       due.requests = nowMs + mysqlRequestPollMs;
+      // A copy can be meant for a new function, which changes the rule for cascades.
+      if (this.#hasRequests && this.catalog.rule === "run") due.catalog = 0;
     }
     if ((this.state.running ?? this.state.again[0]) && due.stale > 0) {
-      due.stale = nowMs + mysqlCascadePauseMs;
+      this.#postponeStale();
     }
     if (!hasWork && !this.#hasRequests && nowMs < due.catalog) return;
     if (!await this.#visibility.sees(cursor.done)) {
@@ -194,7 +217,7 @@ export class MySqlCopier extends Copier<MySqlForms> {
 
   protected readable(table: number): KnownTable | undefined {
     const known = this.known.get(table);
-    const now = known && this.#catalog.get(nameKey(known));
+    const now = known && this.catalog.tables.get(nameKey(known));
     if (known && isFollowed(this.state, known, now)) return known;
     return this.#followed = undefined;
   }
@@ -213,7 +236,17 @@ export class MySqlCopier extends Copier<MySqlForms> {
         chunk.changed[n]! > 0 && isDate(it) && known.key.includes(it.name)
       );
       if (hasZeroKey) this.noteZeroKey(known.id);
-      return hasZeroKey ? [] : { ...this.#readOf(known, chunk), of, ...end };
+      if (known.keyless) this.#keylessRows += chunk.count;
+      const isCut = known.keyless && !end.isLast;
+      if (isCut) {
+        this.state = withSeen(this.state, known.id, {
+          isTooLarge: true,
+          isLeftOut: true,
+        });
+      }
+      return hasZeroKey || isCut
+        ? []
+        : { ...this.#readOf(known, chunk), of, ...end };
     });
   }
 
@@ -245,6 +278,11 @@ export class MySqlCopier extends Copier<MySqlForms> {
     reads: Map<number, Read<MySqlForms>>,
   ): Promise<Followed<MySqlForms>> {
     const altered = this.#altered, { memory } = this.#stage;
+    this.state = await this.#secondReads.confirm(
+      this.state,
+      reads,
+      () => this.#visibility.sees(this.stream.cursor.done),
+    );
     const hasNewCatalog = this.#hasNewCatalog;
     if (hasNewCatalog) {
       this.#followCatalog((it) =>
@@ -264,15 +302,18 @@ export class MySqlCopier extends Copier<MySqlForms> {
     }
     if (this.#isStaleDue) {
       this.state = queueStale(this.state);
-      this.#dueMs.stale = systemClock.monotonicMs() + mysqlCascadePauseMs;
+      this.#keylessRows = 0;
+      this.#postponeStale();
     }
     this.state = withoutLeftOut(this.state);
+    if (this.#keylessRows > 0 && reads.size > 0) this.#postponeStale();
     altered.clear();
     for (const id of reads.keys()) if (!this.known.has(id)) reads.delete(id);
     return { settled: this.known, hasNewCatalog };
   }
 
   protected rest(): Promise<void> {
+    this.#secondReads.reader.close();
     return Promise.resolve(this.#reader.close());
   }
 
@@ -281,8 +322,8 @@ export class MySqlCopier extends Copier<MySqlForms> {
   }
 
   get #isStaleDue(): boolean {
-    const { stale, running, queue } = this.state;
-    return stale !== undefined && !running && queue.length === 0 &&
+    const { stale, unswept, running, queue } = this.state;
+    return (stale ?? unswept) !== undefined && !running && queue.length === 0 &&
       systemClock.monotonicMs() >= this.#dueMs.stale;
   }
 
@@ -290,7 +331,14 @@ export class MySqlCopier extends Copier<MySqlForms> {
     return this.step !== undefined && done.covers(this.#end);
   }
 
+  #postponeStale(): void {
+    const keylessMs = 1_000 * this.#keylessRows / mysqlKeylessRowsPerSecond;
+    this.#dueMs.stale = systemClock.monotonicMs() +
+      Math.max(mysqlCascadePauseMs, keylessMs);
+  }
+
   #readOf(known: KnownTable, rows: Chunk) {
+    if (rows.hasOddText) this.noteOddText(known.id);
     return { known, table: this.describe(known), rows, bytes: rows.bytes };
   }
 
@@ -299,7 +347,7 @@ export class MySqlCopier extends Copier<MySqlForms> {
     const firstId = 10 * Math.floor(systemClock.nowMs());
     const { state, settled, leftOut } = follow(
       this.state,
-      [...this.#catalog.values()],
+      [...this.catalog.tables.values()],
       wasAltered,
       this.#rules,
       firstId,
@@ -317,14 +365,15 @@ export class MySqlCopier extends Copier<MySqlForms> {
 
   async #refresh(): Promise<void> {
     const startMs = systemClock.monotonicMs();
-    const { tables, graph } = await readCatalog(this.#db, this.#rules);
-    this.graph = graph;
+    await this.loadCatalog();
     const text = JSON.stringify(
-      tables.map((it) => ({ ...it, rows: 0, bytes: 0 })),
+      Array.from(
+        this.catalog.tables.values(),
+        (it) => ({ ...it, rows: 0, bytes: 0 }),
+      ),
     );
     if (text !== this.#catalogText) this.#followed = undefined;
     this.#catalogText = text;
-    this.#catalog = new Map(tables.map((it) => [nameKey(it), it]));
     const nowMs = systemClock.monotonicMs();
     this.#dueMs.catalog = nowMs +
       Math.max(

@@ -8,7 +8,6 @@ import {
   copyAgain,
   copyOf,
   type CopyProgress,
-  hasCopy,
   keeping,
 } from "../../../../mirror/copy/progress.ts";
 import type { TableName } from "../../../contract.ts";
@@ -22,8 +21,12 @@ export interface CopyState extends CopyProgress<Seen> {
   readonly exchanges?: Exchanges | undefined;
   /** The entry of `exclude` that a table had before a rename, by its present name, which need not be selected. */
   readonly withheld?: Texts | undefined;
-  /** The ids of tables that a cascade may have changed. They are queued when no copy runs, so that each copy ends. */
+  /** The ids of tables that may have changed without records. They are queued when no copy runs, so that each copy ends. */
   readonly stale?: readonly number[] | undefined;
+  /** Tables that refer to themselves, and whose copy may have left rows that a cascade has deleted. */
+  readonly unswept?: readonly number[] | undefined;
+  /** How often stale tables were queued. */
+  readonly rounds?: number | undefined;
   /** The last requests that were taken. `requests.ts` has their names. */
   readonly taken?: Texts | undefined;
 }
@@ -41,6 +44,11 @@ export interface Seen extends TableName {
   readonly isLeftOut?: true | undefined;
   /** A key had a zero date, which would be NULL. The table is left out until a request of `recopy`. */
   readonly hasZeroKey?: true | undefined;
+  /** The same for a table that is too large to do without a key. */
+  readonly isTooLarge?: true | undefined;
+  /** One of its `textKeys` has had a text that is not plain, since the last request of `recopy`. */
+  readonly hasOddText?: true | undefined;
+  readonly hasCascade?: true | undefined;
 }
 
 export interface ColumnNote {
@@ -56,7 +64,7 @@ export interface Rules {
   readonly isSelected: (table: TableName) => boolean;
   /** True if the server ignores the case of the names of tables. */
   readonly foldsCase?: boolean;
-  readonly cascades?: "copy" | "ignore" | undefined;
+  readonly takesKeyless?: boolean;
   readonly tables?: readonly string[] | undefined;
   readonly exclude?: readonly string[] | undefined;
   readonly exclude_columns?: readonly string[] | undefined;
@@ -97,17 +105,6 @@ export function withSeen(
   };
 }
 
-export function withStale(
-  state: CopyState,
-  tables: Iterable<TableName>,
-): CopyState {
-  const { stale = [] } = state;
-  const added = [...tables].flatMap((it) => idOf(state, it) ?? []).filter((
-    id,
-  ) => !stale.includes(id) && hasCopy(state, id));
-  return added.length > 0 ? { ...state, stale: [...stale, ...added] } : state;
-}
-
 /** A table that is left out would hold up the queue. It is queued when it comes back. */
 export function withoutLeftOut(state: CopyState): CopyState {
   const { tables } = state;
@@ -115,13 +112,6 @@ export function withoutLeftOut(state: CopyState): CopyState {
     state,
     ({ table }) => table in tables && !tables[table]!.isLeftOut,
   );
-}
-
-export function queueStale(state: CopyState): CopyState {
-  return state.stale?.reduce(
-    copyAgain<CopyState>,
-    { ...state, stale: undefined },
-  ) ?? state;
 }
 
 /** The entry of `exclude` that an earlier name of the table has matched. */

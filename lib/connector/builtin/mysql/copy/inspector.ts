@@ -40,12 +40,15 @@ import { type CatalogTable, readCatalog } from "./catalog.ts";
 import type { Chunk } from "./chunk.ts";
 import { ChunkReader, keyTexts } from "./chunk_reader.ts";
 import type { KnownTable } from "./copier.ts";
-import { type CopyState, queueStale, type Rules } from "./copy_state.ts";
+import type { CopyState } from "./copy_state.ts";
 import { describeTable } from "./described_table.ts";
 import { logEnd, Visibility } from "./log_marks.ts";
 import { hasRequests } from "./requests.ts";
-import { rulesOf } from "./rules.ts";
+import { rulesOf, type ServerRules } from "./rules.ts";
+import { queueStale } from "./stale_tables.ts";
 import { WriteCounts } from "./write_counts.ts";
+
+const noTable = { schema: "", name: "" };
 
 export class MySqlSourceInspector implements SourceInspector {
   readonly #options: SourceOptions;
@@ -56,8 +59,10 @@ export class MySqlSourceInspector implements SourceInspector {
   readonly #reader: ChunkReader;
   readonly #writes: WriteCounts;
   readonly #closing = new AbortController();
-  #rules: Promise<Rules> | undefined;
+  #rules: Promise<ServerRules> | undefined;
   /** `backlog` reads it. */
+  /** The count of `rounds` when the pipeline was first seen behind the last mark. */
+  #round: number | undefined;
   #followed!: Followed<CatalogTable>;
 
   constructor(
@@ -68,7 +73,7 @@ export class MySqlSourceInspector implements SourceInspector {
     this.#options = options;
     this.#stage = stage;
     this.#storedCursor = storedCursor;
-    this.#db = new Connection(options);
+    this.#db = new Connection(options, {}, true);
     this.#visibility = new Visibility(this.#db);
     this.#reader = new ChunkReader(this.#db, options, inspectionPageRows);
     this.#writes = new WriteCounts(
@@ -80,6 +85,7 @@ export class MySqlSourceInspector implements SourceInspector {
   }
 
   mark({ writers }: { readonly writers: boolean }): Promise<string> {
+    this.#round = undefined;
     return this.#answer(async () => `${await logEnd(this.#db, writers)}`);
   }
 
@@ -101,9 +107,15 @@ export class MySqlSourceInspector implements SourceInspector {
       }
       // The source may not have noticed a migration yet.
       const { tables } = await readCatalog(this.#db, rules);
+      const { rounds = 0, stale } = state,
+        isLater = rounds > (this.#round ??= rounds);
+      // A busy table without a key is always stale. One copy behind the mark is enough.
+      const due = stale?.filter((id) =>
+        !isLater || !tables.get(nameKey(state.tables[id] ?? noTable))?.keyless
+      );
       const { state: next } = this.#followed = follow(
-        queueStale(state),
-        tables,
+        queueStale({ ...state, stale: due }),
+        [...tables.values()],
         () => false,
         rules,
         1,
@@ -199,7 +211,8 @@ export class MySqlSourceInspector implements SourceInspector {
       return this.#rows(
         known,
         chunk,
-        (i) => 2 + this.#writes.of(known, chunk.keyAt(i)),
+        (i) =>
+          2 + this.#writes.of(known, known.keyless ? "{}" : chunk.keyAt(i)),
       );
     });
   }
@@ -268,9 +281,9 @@ export class MySqlSourceInspector implements SourceInspector {
     };
   }
 
-  #answer<T>(work: (rules: Rules) => Promise<T>): Promise<T> {
+  #answer<T>(work: (rules: ServerRules) => Promise<T>): Promise<T> {
     const options = this.#options, db = this.#db;
-    this.#rules ??= db.ready().then(() => rulesOf(db, options));
+    this.#rules ??= db.ready().then(() => rulesOf(db, options, this.#stage));
     return answerOf(
       serverOf(options),
       copyStepTimeoutMs,

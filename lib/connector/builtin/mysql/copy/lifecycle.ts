@@ -4,6 +4,7 @@ import type { Recopy, SourceTables, StageContext } from "../../../contract.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import { type Connection, quoted, withConnection } from "../connection.ts";
 import { isServerError, misfit, wordsOf } from "../faults.ts";
+import { mysqlKeylessRowsMax } from "../limits.ts";
 import { placeOf } from "../server_options.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { obstacleOf } from "./admission.ts";
@@ -14,14 +15,14 @@ import { pipelineName, rulesOf } from "./rules.ts";
 /** Returns warnings, or throws FailedPrecondition. */
 export function checkCopy(
   options: SourceOptions,
-  { memory }: StageContext,
+  stage: StageContext,
 ): Promise<string[]> {
   return withConnection(options, async (db) => {
-    const tables = await tablesOf(db, options);
+    const tables = await tablesOf(db, options, stage);
     const warnings = await checkExclusions(tables, {
       ...options,
       letters: "any",
-    }, memory);
+    }, stage.memory);
     const isNamed = matcherOf(
       options.tables?.filter((it) => !hasWildcard(it)),
       "exact",
@@ -32,7 +33,8 @@ export function checkCopy(
       const columns = table.columns.filter((it) =>
         !isExcluded(schema, name, it.name)
       );
-      const reason = obstacleOf({ ...table, columns });
+      const reason = obstacleOf({ ...table, columns }) ??
+        await sizeObstacle(db, table);
       if (reason && isNamed(schema, name)) {
         throw misfit(`Cannot copy table ${schema}.${name}: ${reason}`);
       }
@@ -58,9 +60,13 @@ export function checkCopy(
 /** Lists the tables of a source for the checks of its mirrors. */
 export async function mirroredTables(
   options: SourceOptions,
-  { memory }: StageContext,
+  stage: StageContext,
 ): Promise<SourceTables> {
-  const tables = await withConnection(options, (db) => tablesOf(db, options));
+  const tables = await withConnection(
+    options,
+    // The source's own check refuses a cascade that it cannot follow.
+    (db) => tablesOf(db, { ...options, cascades: "ignore" }, stage),
+  );
   return {
     database: placeOf(options.url),
     tables: tables.filter((it) => !obstacleOf(it)).map(({ schema, name }) => ({
@@ -69,7 +75,7 @@ export async function mirroredTables(
     })),
     patterns: options.tables?.filter(hasWildcard) ?? [],
     excluded: options.exclude ?? [],
-    hasRun: Boolean(await memory?.load(pipelineName)),
+    hasRun: Boolean(await stage.memory?.load(pipelineName)),
   };
 }
 
@@ -78,13 +84,29 @@ export async function requestCopy(
   stage: StageContext,
   wanted: Recopy,
 ): Promise<readonly string[]> {
-  const tables = await withConnection(options, (db) => tablesOf(db, options));
+  const tables = await withConnection(
+    options,
+    (db) => tablesOf(db, options, stage),
+  );
   return await request(tables.filter((it) => !obstacleOf(it)), stage, wanted);
 }
 
 async function tablesOf(
   db: Connection,
   options: SourceOptions,
+  stage: StageContext,
 ): Promise<CatalogTable[]> {
-  return (await readCatalog(db, await rulesOf(db, options))).tables;
+  const { tables } = await readCatalog(db, await rulesOf(db, options, stage));
+  return [...tables.values()];
+}
+
+async function sizeObstacle(
+  db: Connection,
+  { schema, name, keyless }: CatalogTable,
+): Promise<string | undefined> {
+  if (!keyless) return undefined;
+  const [row] = await db.lists(
+    `select 1 from ${quoted(schema, name)} limit ${mysqlKeylessRowsMax}, 1`,
+  );
+  return row ? keyless : undefined;
 }

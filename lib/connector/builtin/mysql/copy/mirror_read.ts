@@ -23,9 +23,10 @@ import { serverOf } from "../faults.ts";
 import { mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { MySqlCopier, type MySqlForms } from "./copier.ts";
-import type { CopyState, Rules } from "./copy_state.ts";
+import type { CopyState } from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
 import { commitOf, StepPositions } from "./positions.ts";
+import type { ServerRules } from "./rules.ts";
 import { StreamTables } from "./stream_tables.ts";
 
 export class MySqlRead extends MirrorRead<MySqlForms> {
@@ -46,7 +47,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     state: CopyState,
     db: Connection,
     options: SourceOptions,
-    rules: Rules,
+    rules: ServerRules,
     stage: StageContext,
     start: ReadStart,
   ) {
@@ -58,6 +59,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
       rules,
       db.serverId,
       this.commits,
+      stage.log,
     );
     this.#db = db;
     this.#changed = new ChangedValues(stage);
@@ -83,7 +85,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
       this.#copyAll();
     }
     // The rest of this transaction comes before the first step, and can start a cascade.
-    if (stream.isInTransaction) await this.inTime(copier.loadGraph());
+    if (stream.isInTransaction) await this.inTime(copier.loadCatalog());
     yield* this.run(cursorText(stream.cursor));
     if (!signal.aborted) yield { kind: "end" };
   }
@@ -93,8 +95,8 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
   }
 
   protected takeFacts(): BatchFacts<MySqlForms> {
-    const { position, ...facts } = this.observer.takeFacts();
-    return { ...facts, place: placeAt(position) };
+    const { position, tables, states } = this.observer.takeFacts();
+    return { tables: tables.values(), states, place: placeAt(position) };
   }
 
   /** The state may have followed a statement that the cursor does not cover yet. */

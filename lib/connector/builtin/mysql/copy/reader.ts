@@ -8,6 +8,7 @@ import type {
   StageContext,
 } from "../../../contract.ts";
 import type { LagMeter } from "../../../lag.ts";
+import { isLevelOpen } from "../../../sink/router_level.ts";
 import { whileHeld } from "../../../source/held.ts";
 import { ChangeStream } from "../changes/change_stream.ts";
 import { cursorIn } from "../changes/cursor.ts";
@@ -17,7 +18,7 @@ import { serverFault } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import type { CopyState } from "./copy_state.ts";
 import { MySqlRead } from "./mirror_read.ts";
-import { pipelineName, rulesOf } from "./rules.ts";
+import { keylessName, pipelineName, rulesOf } from "./rules.ts";
 
 export class MirrorReader implements Reader {
   readonly lag: LagMeter = {
@@ -43,7 +44,7 @@ export class MirrorReader implements Reader {
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
     const options = this.#options, stage = this.#stage, { signal } = start;
-    const db = new Connection(options);
+    const db = new Connection(options, {}, true);
     let mirror: MySqlRead | undefined;
     const close = (): void => {
       db.close();
@@ -57,7 +58,7 @@ export class MirrorReader implements Reader {
         state,
         db,
         options,
-        await rulesOf(db, options),
+        await rulesOf(db, options, stage),
         stage,
         start,
       );
@@ -105,6 +106,9 @@ export class MirrorReader implements Reader {
     const { memory } = this.#stage,
       random = (): string => crypto.getRandomValues(new Uint8Array(8)).toHex();
     if (!await memory?.load(pipelineName)) {
+      if (await isLevelOpen(5, this.#stage)) {
+        await memory?.save(keylessName, "yes");
+      }
       await memory?.save(pipelineName, random());
     }
     const pipeline = await memory?.load(pipelineName),
@@ -119,6 +123,7 @@ export class MirrorReader implements Reader {
 function dueCopies(state: CopyState | undefined): number {
   return state
     ? state.queue.length + (state.stale?.length ?? 0) +
+      (state.unswept?.length ?? 0) +
       (state.running || state.again[0] ? 1 : 0)
     : 1;
 }

@@ -97,9 +97,10 @@ export async function takeRequests(
 }
 
 function recopied(state: CopyState, id: number): CopyState {
-  const { hasZeroKey } = state.tables[id]!;
+  const marks = (["hasZeroKey", "isTooLarge", "hasOddText"] as const)
+    .filter((it) => state.tables[id]![it]);
   return copyAgain(
-    hasZeroKey ? withSeen(state, id, { hasZeroKey: undefined }) : state,
+    marks.reduce((it, mark) => withSeen(it, id, { [mark]: undefined }), state),
     id,
   );
 }

@@ -1,4 +1,5 @@
 /** Follows the changes of a source with `existing_rows`. It gives each its position and its table, and shows it to the copier. */
+import type { Log } from "../../../../base/log.ts";
 import {
   type BatchBuilder,
   sharedFields,
@@ -9,23 +10,29 @@ import type { Commits } from "../../../../mirror/copy/commits.ts";
 import type { TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Cells } from "../binlog/rows.ts";
+import type { TableMap } from "../binlog/table_map.ts";
 import type { Words } from "../binlog/words.ts";
 import { isDate } from "../changed_values.ts";
-import type { ChangeObserver, RowWatcher } from "../changes/observer.ts";
+import type {
+  ChangeObserver,
+  NoticeWriter,
+  RowWatcher,
+} from "../changes/observer.ts";
 import type { StreamTable } from "../changes/stream_table.ts";
 import type { Transaction } from "../changes/transactions.ts";
 import { admit } from "./admission.ts";
-import { starts } from "./cascade_graph.ts";
 import type { MySqlCopier } from "./copier.ts";
-import { type CopyState, type Rules, withStale } from "./copy_state.ts";
+import type { CopyState, Rules } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
 import { commitOf } from "./positions.ts";
+import { UnloggedRows } from "./unlogged_rows.ts";
 
 /** What the changes of one batch need. */
 export interface BatchFacts {
   /** Of the first change. */
   position: string;
-  readonly tables: Set<DescribedTable>;
+  /** By their texts. */
+  readonly tables: Map<string, DescribedTable>;
   /** The state of the copy after the record `from`, and after the later ones. */
   readonly states: { from: number; state: CopyState }[];
 }
@@ -45,7 +52,8 @@ export class StreamTables implements ChangeObserver {
   readonly #copier: MySqlCopier;
   readonly #rules: Rules;
   readonly #commits: Commits;
-  readonly #sent = new WeakMap<StreamTable, Sent>();
+  readonly #sent = new WeakMap<TableName, Sent>();
+  readonly #unlogged: UnloggedRows;
   #facts = noFacts();
 
   constructor(
@@ -53,13 +61,16 @@ export class StreamTables implements ChangeObserver {
     rules: Rules,
     readonly server: number,
     commits: Commits,
+    log: Log,
   ) {
     this.#commits = commits;
+    this.#unlogged = new UnloggedRows(copier, rules, log);
     this.#copier = copier;
     this.#rules = rules;
   }
 
   describe(table: StreamTable): StreamTable | undefined {
+    if (table.key.length === 0 && this.#rules.takesKeyless) return undefined;
     const copier = this.#copier,
       { state, sent } = admit(copier.state, table, this.#rules);
     copier.state = state;
@@ -68,9 +79,7 @@ export class StreamTables implements ChangeObserver {
     this.#sent.set(sent, {
       described,
       filter: zeroKeyFilter(sent, () => copier.noteZeroKey(sent.id)),
-      entry: viewOf(
-        sharedFields({ metadata: { [changeEntry.table]: described.text } }),
-      ),
+      entry: entryOf(described),
     });
     return sent;
   }
@@ -80,19 +89,18 @@ export class StreamTables implements ChangeObserver {
     return chunk && ((key) => chunk.drop(key));
   }
 
-  rowWatcher(table: TableName): RowWatcher | undefined {
-    if (this.#rules.cascades !== "copy") return undefined;
-    const copier = this.#copier, { graph } = copier;
-    const edges = new Set(graph.edgesOf(table));
-    return edges.size === 0 ? undefined : (rows, before, after) => {
-      const { state } = copier;
-      for (const edge of edges) {
-        if (!starts(edge, rows, before, after)) continue;
-        edges.delete(edge);
-        copier.state = withStale(copier.state, graph.below([edge]).values());
-      }
-      return copier.state !== state;
-    };
+  rowWatcher(table: TableMap, add?: NoticeWriter): RowWatcher | undefined {
+    return this.#unlogged.watcher(table, (tables, notice) => {
+      const all = tables.map((it) => this.#copier.describe(it));
+      const last = tables.at(-1)!, described = all.at(-1)!;
+      for (const each of all) this.#facts.tables.set(each.text, each);
+      this.#sent.set(last, {
+        described,
+        entry: entryOf(described),
+        filter: undefined,
+      });
+      add!(last, JSON.stringify(notice));
+    });
   }
 
   rowFilter(table: StreamTable): RowWatcher | undefined {
@@ -101,7 +109,7 @@ export class StreamTables implements ChangeObserver {
 
   finish(
     batch: BatchBuilder,
-    table: StreamTable,
+    table: TableName,
     { start, rows: nth }: Transaction,
   ): void {
     const { described, entry } = this.#sent.get(table)!;
@@ -117,7 +125,7 @@ export class StreamTables implements ChangeObserver {
     this.#commits.mark(batch.fields.range(entry, 0, entry.byteLength));
     const facts = this.#facts;
     if (batch.count === 0) facts.position = positionText(BigInt(commit), nth);
-    facts.tables.add(described);
+    facts.tables.set(described.text, described);
     if (facts.states.at(-1)?.state !== state) {
       facts.states.push({ from: batch.count, state });
     }
@@ -156,8 +164,12 @@ function zeroKeyFilter(
   };
 }
 
+function entryOf({ text }: DescribedTable): DataView {
+  return viewOf(sharedFields({ metadata: { [changeEntry.table]: text } }));
+}
+
 function noFacts(): BatchFacts {
-  return { position: "", tables: new Set(), states: [] };
+  return { position: "", tables: new Map(), states: [] };
 }
 
 /** Writes the digits of 32 bits before `end`, over zeros. */

@@ -17,6 +17,7 @@ import type { TableCopy, TableWriter } from "../../../../mirror/target.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresSmallTableBytes } from "../limits.ts";
 import type { Alteration } from "./alteration.ts";
+import { addCascade } from "./cascades.ts";
 import { convertingReader } from "./converted_rows.ts";
 import { type Claim, claimUpdate, oldKeysOf, twinsUpdate } from "./ledger.ts";
 import { saveOldRows } from "./old_rows.ts";
@@ -254,6 +255,8 @@ export class PostgresCopy implements TableCopy {
       muted: table.isOwned ? sourceTriggers(table, state) : [],
       add: (op) => transactions.add(writer, op),
       flush: () => Promise.resolve(transactions.finishRows()),
+      cascade: (passed) =>
+        addCascade(target, [...passed as (TableWriter & TablePair)[], writer]),
       truncate: () =>
         transactions.truncate(writer, [
           `${table.isReferenced ? "delete from" : "truncate"} ${alone(table)}`,
@@ -343,6 +346,7 @@ function skippingWriter({ batch, table }: ChangeCursor): TableWriter {
   const done = () => Promise.resolve();
   const writer: Mutable<TableWriter> = {
     reader: new RowReader(batch, table),
+    isSkipping: true,
     add: () => undefined,
     truncate: done,
     flush: done,

@@ -48,6 +48,7 @@ export class Transactions {
   #first = -1;
   #last = -1;
   #notices = 0;
+  #hasCascade = false;
   /** 0 if the open transaction leaves the position as it is. */
   #lastPositionAt = 0;
   /** Set if the last record is a copied row. */
@@ -98,8 +99,9 @@ export class Transactions {
     if (++this.#notices >= postgresSharedNoticesMax) await this.commit();
   }
 
-  /** Adds statements that carry out the record at the cursor, behind all earlier changes. */
-  addStatements(statements: readonly Statement[]): Promise<void> | undefined {
+  /** Adds the statements of the cascade at the cursor, behind all earlier changes. It can take any time. */
+  addCascade(statements: readonly Statement[]): Promise<void> | undefined {
+    this.#hasCascade = true;
     this.finishRows();
     this.#statements.push(...statements);
     return this.#added();
@@ -162,18 +164,23 @@ export class Transactions {
     const statements = this.#statements, hasNotices = this.#notices > 0;
     const at = this.#lastPositionAt,
       position = at ? changes.positionIn(at) : "";
+    const longStep = this.#hasCascade
+      ? "running a cascade"
+      : hasNotices && "preparing tables";
+    const timeoutMs = this.#hasCascade ? 0 : changes.timeoutMs;
+    this.#hasCascade = false;
     this.#statements = [];
     this.#first = -1;
     this.#notices = this.#lastPositionAt = 0;
     try {
-      const { ledger, session, shelf } = this.#target, { timeoutMs } = changes;
+      const { ledger, session, shelf } = this.#target;
       const isLast = last === changes.batch.count - 1 && !this.#hasFailed;
       if (isLast) statements.push(...shelf.pending);
       const work = this.#upTo(
         last,
         () => ledger.commit({ position, statements, timeoutMs }),
       );
-      await (hasNotices ? session.takeTime("preparing tables", work) : work);
+      await (longStep ? session.takeTime(longStep, work) : work);
       if (isLast) shelf.pending = [];
       this.#size = Math.min(changes.batch.count, 2 * this.#size);
     } catch (error) {

@@ -4,6 +4,7 @@
  */
 import { quote } from "../../../../base/errors.ts";
 import type {
+  CascadeNotice,
   SourceColumn,
   SourceTable,
 } from "../../../../data/table_change.ts";
@@ -18,6 +19,7 @@ import type {
   Refusal,
   StoredRow,
   StoreTable,
+  VersionedTable,
 } from "../../../../mirror/versions/store.ts";
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
@@ -25,6 +27,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import { Database, labelOf, rowFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { type Affinity, creationOf, readLayout } from "../table.ts";
+import { runCascade } from "./cascades.ts";
 import { SqliteEditor } from "./editor.ts";
 import {
   columnsNamed,
@@ -244,6 +247,16 @@ export class SqliteStore implements MirrorStore {
       versionText(version),
     );
     return this.#nextMark(target);
+  }
+
+  cascade(
+    notice: CascadeNotice,
+    tables: readonly VersionedTable[],
+  ): Promise<bigint | string> {
+    return Promise.try(() =>
+      runCascade(this, notice, tables) ??
+        this.#nextMark(tables.at(-1)![0].target)
+    );
   }
 
   hasMark(target: string, mark: bigint): Promise<boolean> {
