@@ -76,7 +76,7 @@ export class Auditor implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #reading: Promise<void>;
 
-  /** While `isExcused`, the tables are copied after a loss. */
+  /** While `isExcused`, the tables may be in the middle of a copy. */
   constructor(
     target: Pick<Target, "firstRow">,
     { schema }: Pick<Bank, "schema">,

@@ -76,6 +76,23 @@ export class RunningMirror {
     );
   }
 
+  /** Waits until the target has the copies of these tables. */
+  following(...names: readonly string[]): Promise<void> {
+    return until(async () => {
+      const status = await this.#status();
+      if (this.mayHaveGap) await this.#passGap(status);
+      const { tables = [] } = status.mirrors.read ?? {};
+      return names.every((wanted) =>
+        tables.some(({ name, phase }) =>
+          name === wanted && phase === "following"
+        )
+      );
+    }, {
+      pollMs: comparisonPollMs,
+      progress: progressOf(this.router, this.id),
+    });
+  }
+
   delete(): Promise<unknown> {
     return this.#ask((admin) => admin.deletePipeline(this.id, true));
   }

@@ -49,8 +49,14 @@ export async function runFromMySql(
     url: routers.urls,
   });
   await mirror.apply(target.firstRow && drawn.batch);
+  // Changes from before the first stored cursor arrive only with the copy.
+  let isBankCopied = false;
+  const awaitBank = async (): Promise<void> => {
+    await mirror.following("shop.accounts", "shop.entries");
+    isBankCopied = true;
+  };
   await using auditor = target.firstRow &&
-    new Auditor(target, bank, () => mirror.mayHaveGap);
+    new Auditor(target, bank, () => !isBankCopied || mirror.mayHaveGap);
   const crashes = [
     ...routers.nodes.map((node) => async () => {
       await routers.restart([node], { deno: onLoopback });
@@ -62,14 +68,10 @@ export async function runFromMySql(
 
   for (let round = 1; round <= plan.rounds; round++) {
     const steps = stepsOf(workload, source, mirror, crashes, round % 2 === 0)
-      .flatMap((step, at): Step[] =>
-        // Changes from before the first notices arrive only with the copy.
-        at === 8
-          ? [step, () => mirror.begun()]
-          : at > 8 && at % 4 === 0
-          ? [step, bank.transaction(drawn.entriesMax)]
-          : [step]
+      .flatMap((step, at) =>
+        at % 4 === 0 ? [step, bank.transaction(drawn.entriesMax)] : [step]
       );
+    if (auditor) steps.splice(steps.length >> 2, 0, awaitBank);
     try {
       await mirror.play(steps, (script) => source.run(script));
       await mirror.equal();
