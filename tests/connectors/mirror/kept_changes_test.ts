@@ -103,10 +103,10 @@ async function runSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
       assertEquals(await rows(), "1, 2,");
       await one.write(second.slice(3));
       assertEquals(await rows(), "1, 2, 4, 5,");
-      const third = c.transaction(...puts(6));
+      const third = c.transaction(...puts(6, 7));
       await other.write(third.slice(0, 1));
       await one.write(third.slice(1));
-      assertEquals(await rows(), "1, 2, 4, 5, 6,");
+      assertEquals(await rows(), "1, 2, 4, 5, 6, 7,");
     },
   );
 

@@ -43,7 +43,7 @@ export async function runFromMySql(
   const chance = new Chance(plan.seed, `${flavor} ${name}`);
   const workload = new Workload(flavor, chance, plan.rows, plan.kinds);
   for (const script of workload.create()) await source.insist(script);
-  const bank = new Bank("mysql", random, false);
+  const bank = new Bank("mysql", random, drawn.cascades && !!target.firstRow);
   await source.insist(bank.tablesSql);
   const mirror = new RunningMirror("shop", source, target, {
     url: routers.urls,
