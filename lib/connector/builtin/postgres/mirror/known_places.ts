@@ -2,10 +2,8 @@
  * What one write of a mirror knows about its target, so that the notices of a batch need no query each. A place
  * is read together with those of the next tables. It shows the statements of the open transaction as done.
  */
-import postgres from "postgres";
 import type { SourceType } from "../../../../data/table_change.ts";
 import { mirrorTablesAtOnce } from "../../../../mirror/limits.ts";
-import { nameKey } from "../../../../mirror/migrations/descriptions.ts";
 import type { TableName } from "../../../contract.ts";
 import { databaseIdOf } from "../database.ts";
 import type { Place } from "./place.ts";
@@ -31,7 +29,7 @@ export class KnownPlaces {
   }
 
   async get(source: TableName): Promise<Place> {
-    const key = sqlNameOf(this.#target.nameOf(source));
+    const key = this.#keyOf(source);
     if (!this.#places.has(key)) await this.#read(source);
     return { ...this.#places.get(key)!, source };
   }
@@ -76,29 +74,18 @@ export class KnownPlaces {
   }
 
   async #read(source: TableName): Promise<void> {
-    const target = this.#target, tables = new Map([[nameKey(source), source]]);
+    const tables = new Map([[this.#keyOf(source), source]]);
     for (const table of this.#tablesAhead()) {
       if (tables.size >= this.#reach) break;
-      if (this.#lacks(table)) tables.set(nameKey(table), table);
+      const key = this.#keyOf(table);
+      if (!this.#places.has(key)) tables.set(key, table);
     }
     this.#reach = Math.min(4 * this.#reach, mirrorTablesAtOnce);
-    const places = await target.placesOf([...tables.values()])
-      .catch((error) => {
-        // A lock or a missing right of a later table must not hold up this one.
-        const isOfServer = error instanceof postgres.PostgresError;
-        if (!isOfServer || tables.size === 1) throw error;
-        this.#reach = 1;
-        return target.placesOf([source]);
-      });
+    const places = await this.#target.placesOf([...tables.values()]);
     for (const place of places) this.set(place);
   }
 
-  #lacks(table: TableName): boolean {
-    try {
-      return !this.#places.has(sqlNameOf(this.#target.nameOf(table)));
-    } catch {
-      // The table has no valid name. That stops the mirror at its first record.
-      return false;
-    }
+  #keyOf(source: TableName): string {
+    return sqlNameOf(this.#target.nameOf(source));
   }
 }
