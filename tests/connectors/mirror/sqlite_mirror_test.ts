@@ -149,7 +149,7 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
 
   await t.step("keeps the types that the user has chosen", async () => {
     file.exec(
-      `create table public_theirs (id integer primary key, flag bool, at datetime, price decimal)`,
+      `create table public_theirs (id integer primary key, flag bool, at datetime, price decimal, ip inet)`,
     );
     const table = new MigratingTable("theirs", trial.openFor);
     const types = () =>
@@ -163,10 +163,22 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
       2: ["flag", "smallint"],
       3: ["at", "timestamp without time zone"],
       4: ["price", "numeric(30,2)"],
+      5: ["ip", "text"],
     } as const;
     table.take({ columns });
-    const row = { id: 1, flag: 1, at: "2026-01-02T03:04:05", price: "1.50" };
+    const row = {
+      id: 1,
+      flag: 1,
+      at: "2026-01-02T03:04:05",
+      price: "1.50",
+      ip: "10.0.0.1",
+    };
     await table.copy([row]);
+    assertEquals(await trial.differences(table.changes.put(row)), []);
+    assertEquals(
+      await trial.differences(table.changes.put({ ...row, price: "1.51" })),
+      ["price"],
+    );
     assertEquals(file.values("select flag, at, price from public_theirs"), [[
       1n,
       row.at,

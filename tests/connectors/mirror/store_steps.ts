@@ -5,10 +5,14 @@ import type {
   StageContext,
 } from "../../../lib/connector/contract.ts";
 import type { Spec } from "../../../lib/connector/definition.ts";
+import type { MirrorInspector } from "../../../lib/connector/inspection.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {
   type DirectSink,
   openSink,
   optionsOf,
+  recordOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -40,6 +44,19 @@ export async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
         excluded: [],
         hasRun: false,
       }),
+    /** The columns in which `verify` finds the target's row different. */
+    differences: async (row: Partial<Record>) => {
+      const inspector = await driver.inspect!(
+        options({}),
+        stageOf(),
+        () => Promise.resolve(undefined),
+      ) as MirrorInspector;
+      const found = await inspector.compare(batchOf([recordOf(row, 0)]))
+        .finally(() => inspector.close());
+      return found.flatMap((it) =>
+        it.kind === "different" ? it.columns : it.kind
+      );
+    },
     rows: async (name: string, columns = ["id", "email", "big"]) =>
       (await target.texts({ name, columns })).map((row) => row.join()).sort(),
   };

@@ -74,7 +74,9 @@ export function valueOf(
   if (affinity === "numeric") {
     if (type.kind === "bytes") return valueOf("blob", text, column);
     // The column keeps a text that reads as no number. It turns a large whole float into an integer with other digits.
-    if (!/^\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$/i.test(text)) return text;
+    if (!/^\s*[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?\s*$/i.test(text)) {
+      return text;
+    }
     return valueOf("integer", text, column) ??
       (isFloat(type) || Math.abs(+text) < 2 ** 53
         ? valueOf("real", text, column)
