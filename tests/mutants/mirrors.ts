@@ -29,8 +29,24 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror lets a type that the user has chosen round a value",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/mirror/changes/checked_reader.ts",
-    from: 'if (op !== "delete") this.#check(i, this.after, this.#checks);',
+    file: "lib/connector/builtin/postgres/mirror/converted_rows.ts",
+    from: 'if (op !== "delete") this.#check(i, this.after, this.#checked);',
+    to: "",
+  }],
+}, {
+  name: "mirror misses a type that the user narrows while it runs",
+  job: "connectors/mirror/chosen_types",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/ledger.ts",
+    from: "...guardOf(statements)",
+    to: "...guardOf([])",
+  }],
+}, {
+  name: "mirror reads the bounds of a kept partition in the target's zone",
+  job: "connectors/mirror/chosen_types",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/ledger.ts",
+    from: "sql`set local time zone 'UTC'`,",
     to: "",
   }],
 }, {

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
 import { mirrorInspector } from "../../../lib/connector/builtin/postgres/mirror/inspector.ts";
+import type { StageContext } from "../../../lib/connector/contract.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {
   openSink,
@@ -13,6 +14,7 @@ import {
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { Changes } from "./changes.ts";
+import { MigratingTable } from "./migrating_table.ts";
 
 const hex = "0123456789abcdef0123456789abcdef";
 const uuid = "01234567-89ab-cdef-0123-456789abcdef";
@@ -54,7 +56,7 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
   const { sql, url } = server;
   await sql.unsafe(
     `create type mood as enum ('glad'); create domain price as numeric(5,2);
-    alter database postgres set timezone = 'Asia/Tokyo'`,
+    alter database postgres set timezone = 'America/New_York'`,
   );
   const options = optionsOf(postgresSink, { url, mirror: true });
   const stage = stageOf(), { logged } = stage;
@@ -182,6 +184,20 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
     assertEquals(await typeOf(name), "boolean");
   });
 
+  await t.step("a type that is narrowed meanwhile rounds nothing", async () => {
+    for (const count of [1, 300]) {
+      const { name, c } = await tableOf("numeric(9,3)", "numeric(9,3)");
+      await sink.write([...c.start(), c.copied({ id: -1, v: "1.250" })]);
+      await sql.unsafe(`alter table ${name} alter v type numeric(9,2)`);
+      const rows = Array.from(
+        { length: count },
+        (_, id) => c.copied({ id, v: "1.255" }),
+      );
+      assertStringIncludes(await refusalOf(sink.write(rows)), '"1.255"');
+      assertEquals(await valuesOf(name), ["1.25"]);
+    }
+  });
+
   await t.step("the table of a release follows the source", async () => {
     const { name, c, migrate } = await tableOf("integer", "integer");
     await sink.write([...c.start(), c.end()]);
@@ -189,5 +205,28 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
     migrate("bigint");
     await sink.write([c.announce({ hasCopy: true }), c.put({ id: 1, v: 1 })]);
     assertEquals(await typeOf(name), "bigint");
+  });
+
+  const open = (stage: StageContext) => openSink(driver, options, stage);
+
+  await t.step("the source may give a column its usable name", async () => {
+    const table = new MigratingTable("shapes", open);
+    table.take({ columns: { 1: ["id", "integer"], 2: ["xmin", "integer"] } });
+    await table.copy([{ id: 1, xmin: 7 }]);
+    await table.migrate({
+      columns: { 1: ["id", "integer"], 2: ["source_xmin", "integer"] },
+    });
+    assertEquals(await texts("select to_json(t)::text from shapes t"), [
+      '{"id":1,"source_xmin":7}',
+    ]);
+  });
+
+  await t.step("the bounds of a kept partition count as UTC", async () => {
+    await sql`create table months (id int, at timestamptz, primary key (id, at))`;
+    const table = new MigratingTable("months", open);
+    await table.startMonths();
+    await table.endMonths(async (ids) =>
+      assertEquals(await texts("select id::text from months order by 1"), ids)
+    );
   });
 });

@@ -30,9 +30,12 @@ for (const flavor of flavors) {
         `create table ${long}1 (xmin int primary key, ${long}1 int, ${long}2 int)`,
         `create table ${long}2 (id int primary key)`,
         `insert into ${long}1 values (1, 2, 3)`,
+        "create table visits (id char(32), at datetime(6), since time(6), primary key (id, at))",
+        `insert into visits values ('${one}', '2026-01-02 03:04:05.5', '12:00:00.25')`,
       );
       await sql.unsafe(`create schema shop; create table shop.users (
-      id uuid primary key, active boolean, seen timestamptz, data jsonb, name varchar(3), n integer)`);
+      id uuid primary key, active boolean, seen timestamptz, data jsonb, name varchar(3), n integer);
+      create table shop.visits (id uuid, at timestamptz, since time, primary key (id, at))`);
       const mysql = {
         url: source.url,
         tables: ["shop.*"],
@@ -90,8 +93,15 @@ for (const flavor of flavors) {
 
       await t.step("migrations are followed", async () => {
         await source.query(
-          "alter table users modify name varchar(9) charset utf8mb4, modify n bigint unsigned, modify active int",
-          "update users set name = 'ninechars', n = 1 << 40",
+          "alter table users modify name varchar(9) charset utf8mb4",
+          "update users set name = 'ninechars'",
+        );
+        await becomes(sql, "select distinct name from shop.users", [
+          "ninechars",
+        ]);
+        await source.query(
+          "alter table users modify n bigint unsigned, modify active int",
+          "update users set n = 1 << 40",
         );
         await becomes(sql, "select distinct name || n from shop.users", [
           `ninechars${2 ** 40}`,

@@ -86,7 +86,7 @@ function changesOf(
     news.size > 0
       ? `update ${table} t set ${settings} where ${isFound}`
       : `delete from ${table} t where ${isFound}`,
-  ].flatMap((it) => it ? { text: `${rows} ${it}`, arrays } : []);
+  ].flatMap((it) => it ? { text: `${rows} ${it}`, arrays, pair: last } : []);
 }
 
 function stepTable(pair: TablePair): StepTable {

@@ -1,6 +1,10 @@
 /** Lets a table wait at the first value that a type of its owner's choice would change. */
 import type { SourceColumn } from "../../../../data/table_change.ts";
-import { CheckedReader } from "../../../../mirror/changes/checked_reader.ts";
+import {
+  type Cells,
+  type Operation,
+  RowReader,
+} from "../../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { mirrorStop } from "../../../../mirror/stops.ts";
 import { isNumeric } from "../../../../table/data_type.ts";
@@ -9,60 +13,90 @@ import { identifier } from "../../../sql/clauses.ts";
 import { conversionOf, needsUnit } from "./conversions.ts";
 import type { Place } from "./place.ts";
 import { literal, shortName } from "./sql_names.ts";
-import { isChosen } from "./table_plan.ts";
 import type { TablePair } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
-import { columnOf, type TargetColumn } from "./target_table.ts";
+import {
+  columnOf,
+  type TargetColumn,
+  type TargetTable,
+} from "./target_table.ts";
 import { usableTable } from "./usable_names.ts";
 
 /** `fields` are the columns that a function fills. */
 export function convertingReader(
   target: PostgresTarget,
-  place: Place,
+  { table, next, claim }: Place,
   changes: ChangeCursor,
   fields: readonly SourceColumn[],
 ): Pick<TablePair, "reader" | "conversions"> {
-  const { batch, table: given } = changes;
-  const { columns, key } = usableTable(given);
-  const conversionAt = ({ table, next, state }: Place, n: number) => {
-    const source = columns[n]!, [name] = source;
-    const own = table && columnOf(table, name),
-      column = next ? columnOf(next, name) : own;
+  const { columns, key } = usableTable(changes.table);
+  const conversionAt = (n: number, table?: TargetTable, next = table) => {
+    const [name] = columns[n]!, column = next && columnOf(next, name);
     // The next table has the types that stay, but not their comments.
-    return column && isChosen(column.type, source, state)
-      ? conversionOf(
-        source,
-        { ...column, comment: own?.comment ?? null },
-        key.includes(name),
-      )
-      : undefined;
+    const comment = table && columnOf(table, name)?.comment || null;
+    return column &&
+      conversionOf(columns[n]!, { ...column, comment }, key.includes(name));
   };
-  const conversions = columns.map((_, n) => conversionAt(place, n));
-  const reader = new CheckedReader(
-    batch,
-    { ...given, columns: [...given.columns, ...fields] },
-    conversions.map((it) => it?.takes),
-    (record, n, text) => {
-      const [name, type] = columns[n]!, column = columnOf(place.table!, name)!;
-      const wait = changes.moveTo(record).misfit(
-        {
-          column: name,
-          type: column.type,
-          text,
-          wayOut: wayOut(place.table!.sqlName, column, type, text),
-        },
-        target.session.stage.pipelineId,
-      );
-      if (target.stopsAtMisfit) return mirrorStop(wait.message);
-      target.refusals.set(place.claim!.id, {
-        wait,
-        holds: (_, now) =>
-          conversionAt({ ...now, next: undefined }, n)?.takes(text) === false,
-      });
-      return wait;
-    },
-  );
+  const refuse: Refuse = (record, n, text) => {
+    const [name, type] = columns[n]!, column = columnOf(table!, name)!;
+    const wait = changes.moveTo(record).misfit(
+      {
+        column: name,
+        type: column.type,
+        text,
+        wayOut: wayOut(table!.sqlName, column, type, text),
+      },
+      target.session.stage.pipelineId,
+    );
+    if (target.stopsAtMisfit) return mirrorStop(wait.message);
+    target.refusals.set(claim!.id, {
+      wait,
+      holds: (_, now) => conversionAt(n, now.table)?.takes(text) === false,
+    });
+    return wait;
+  };
+  const conversions = columns.map((_, n) => conversionAt(n, table, next));
+  const reader = new CheckedReader(changes, fields, conversions, refuse);
   return { reader, conversions };
+}
+
+/** Makes the error for the value of column `n` in this record. */
+type Refuse = (record: number, n: number, text: string) => Error;
+
+class CheckedReader extends RowReader {
+  readonly #checked: readonly number[];
+
+  constructor(
+    { batch, table }: ChangeCursor,
+    fields: readonly SourceColumn[],
+    readonly conversions: TablePair["conversions"],
+    readonly refuse: Refuse,
+  ) {
+    super(batch, { ...table, columns: [...table.columns, ...fields] });
+    this.#checked = conversions.flatMap((it, n) => it ? n : []);
+  }
+
+  override read(i: number): Operation {
+    const op = super.read(i);
+    if (this.#checked.length === 0 || op === "truncate") return op;
+    // A rounded key would delete another row.
+    if (op === "delete" || this.hasNewKey) {
+      this.#check(i, this.before, this.key);
+    }
+    if (op !== "delete") this.#check(i, this.after, this.#checked);
+    return op;
+  }
+
+  #check(i: number, cells: Cells, columns: readonly number[]): void {
+    for (const n of columns) {
+      const text = this.textAt(cells, n);
+      if (
+        typeof text === "string" && this.conversions[n]?.takes(text) === false
+      ) {
+        throw this.refuse(i, n, text);
+      }
+    }
+  }
 }
 
 /** A copy follows, so the statement need not keep the meaning of the old values. */
@@ -78,9 +112,7 @@ function wayOut(
       `comment on column ${table}.${name} is 'conveyor: microseconds'`;
   }
   const { labels, plainType } = column;
-  if (
-    labels.length > 0 && shortName(text) === text
-  ) {
+  if (labels.length > 0 && shortName(text) === text) {
     return `Or ${run} alter type ${plainType} add value ${literal(text)}`;
   }
   const isNumber = (sql: string) => isNumeric(typeNamed(sql.replace("[]", "")));

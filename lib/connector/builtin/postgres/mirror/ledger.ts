@@ -19,6 +19,7 @@ import {
 } from "../limits.ts";
 import { createLedger } from "./ledger_tables.ts";
 import { literal } from "./sql_names.ts";
+import { guardOf } from "./table_guard.ts";
 import { type Copy, free, type Statement } from "./table_statements.ts";
 
 /** A row of `conveyor.mirror_tables`. */
@@ -179,6 +180,8 @@ export class Ledger {
           this.#session.name,
           this.origin,
         ),
+        // The bound of a partition can lack the zone that the target's column has.
+        sql`set local time zone 'UTC'`,
       ]);
       if (Number(row?.writes) !== this.#writes) throw new Overtaken();
       const result = await work(sql);
@@ -254,7 +257,7 @@ export function queriesOf(
   sql: Queries,
   statements: readonly Statement[],
 ): Query[] {
-  return statements.map(({ text, arrays }) =>
+  return [...statements, ...guardOf(statements)].map(({ text, arrays }) =>
     sql.unsafe<postgres.Row[]>(
       text,
       arrays?.map((array) => textsParameter(sql, array)),

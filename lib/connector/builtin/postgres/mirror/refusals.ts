@@ -16,6 +16,7 @@ import { type Alteration, shownWords } from "./alteration.ts";
 import { queriesOf } from "./ledger.ts";
 import type { Place } from "./place.ts";
 import { relax } from "./rules.ts";
+import { isOfGuard } from "./table_guard.ts";
 import type { Statement } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
 import { columnOf, type TargetTable } from "./target_table.ts";
@@ -42,6 +43,7 @@ export async function makeWay(
   refusal: postgres.PostgresError,
   statements: readonly Statement[],
 ): Promise<void> {
+  if (isOfGuard(refusal)) return target.forgetTables();
   const source = usableTable(changes.table);
   const { isCopied } = changes, { session } = target;
   if (target.stopsAtMisfit) throw changes.refusal(reasonOf(refusal));

@@ -111,6 +111,8 @@ async function renameColumn(
   { table }: Scene,
   { from, to }: Step<"rename column">,
 ): Promise<Outcome> {
+  // The source has given the column the name that it has here.
+  if (from === to) return "done";
   const rename = (table: string, old: string, name: string) =>
     `alter table ${table} rename ${identifier(old)} to ${identifier(name)}`;
   if (columnOf(table, from)) {

@@ -203,7 +203,8 @@ export class PostgresCopy implements TableCopy {
       ? []
       : [`drop table ${oldKeys}`, claimUpdate(claim, { old_key: null })];
     const isPlain = !removal ||
-      this.#isSmall && !known && place.state.triggers.length === 0;
+      this.#isSmall && !known && kept.length === 0 &&
+        place.state.triggers.length === 0;
     if (
       isPlain && !place.hasSetAside && this.#target.transactions!.takesNotices
     ) {

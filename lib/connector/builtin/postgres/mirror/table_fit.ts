@@ -20,7 +20,6 @@ import { followRules } from "./rules.ts";
 import { isShortened, literal, sqlNameOf } from "./sql_names.ts";
 import {
   columnSql,
-  isChosen,
   planColumns,
   planRules,
   tableCreation,
@@ -29,7 +28,6 @@ import {
 import type { TableState } from "./table_state.ts";
 import type { PostgresTarget } from "./target.ts";
 import {
-  columnOf,
   keyIndexOf,
   sourceTriggers,
   type TargetTable,
@@ -45,7 +43,7 @@ export async function fitTable(
 ): Promise<void | "copy"> {
   const source = usableTable(changes.table),
     transactions = target.transactions!;
-  logFit(target, place, changes.table);
+  logNames(target, place, changes.table);
   // The target has seen later changes, so it may rightly differ.
   const isOld = transactions.hasPassed();
   const mayShare = transactions.takesNotices && !place.state.rebuild &&
@@ -77,8 +75,8 @@ export async function fitTable(
   if (lacksValues || place.state.rebuild === "due") return "copy";
 }
 
-/** Names what differs from the source's table. Throws if two of its columns would share a name. */
-function logFit(
+/** Logs the names that differ from the source's. Throws if two columns would share a name. */
+function logNames(
   { session: { stage: { log } } }: PostgresTarget,
   { name, table, state }: Place,
   source: SourceTable,
@@ -90,34 +88,23 @@ function logFit(
       target,
     });
   }
-  for (const [column, ...types] of source.columns) {
-    const usable = usableName(column), fields = { table: label, column };
+  const columns = source.columns.map(([column]) => column);
+  for (const column of columns.filter((it) => usableName(it) !== it)) {
+    const usable = usableName(column);
+    if (columns.includes(usable)) {
+      throw new TableWait(
+        source,
+        `the column ${identifier(column)} needs the name ${
+          identifier(usable)
+        } at the target, which another column has. Rename or exclude one of them`,
+      );
+    }
     const isNew = !state.types?.some(([each]) => each === usable);
-    if (usable !== column) {
-      if (source.columns.some(([other]) => other === usable)) {
-        throw new TableWait(
-          source,
-          `the column ${identifier(column)} needs the name ${
-            identifier(usable)
-          } at the target, ` +
-            "which another column has. Rename or exclude one of them",
-        );
-      }
-      log[isNew ? "warn" : "info"]("Column has another name at the target", {
-        ...fields,
-        target: usable,
-      });
-    }
-    const { type } = table && columnOf(table, usable) || {};
-    if (
-      isChosen(type, [usable, ...types], state) && isNew
-    ) {
-      log.info("Column keeps its type, and values are converted", {
-        ...fields,
-        source: types[0],
-        target: type,
-      });
-    }
+    log[isNew ? "warn" : "info"]("Column has another name at the target", {
+      table: label,
+      column,
+      target: usable,
+    });
   }
 }
 

@@ -27,6 +27,8 @@ import { usableName } from "./usable_names.ts";
 export interface Statement {
   readonly text: string;
   readonly arrays?: readonly Uint8Array[];
+  /** Set if the transaction must fail unless this table is as it was read. */
+  readonly pair?: TablePair;
 }
 
 export interface Copy {
@@ -92,24 +94,24 @@ export class TableStatements {
 
   finish(): readonly Statement[] {
     this.#flush();
-    return muting(this.#pair, [...this.#statements, ...this.#guard()]);
+    const pair = this.#pair;
+    return muting(pair, this.#statements.map((it) => ({ ...it, pair })));
   }
 
   /** Inserts the reader's row for as long as `readNext` returns true. Fails if the target has one of the keys. */
   copy(readNext: () => boolean): Copy {
-    const text = `copy ${this.#pair.target.sqlName} (${
-      this.#names(this.#written)
-    }) from stdin`;
+    const pair = this.#pair, { sqlName } = pair.target;
+    const text = `copy ${sqlName} (${this.#names(this.#written)}) from stdin`;
     const { after: cells, isJson } = this.#reader;
     const row = { source: this.#batch, cells, columns: this.#written, isJson };
     return {
       text,
       pieces: copyPieces(row, readNext, postgresCopyPieceBytes),
       statements: [
-        ...this.#pair.conversions.some((it) => it?.isUtc)
+        ...pair.conversions.some((it) => it?.isUtc)
           ? [{ text: "set local time zone 'UTC'" }]
           : [],
-        ...this.#guard(),
+        { text: `lock table only ${sqlName} in row exclusive mode`, pair },
         ...this.#statements,
       ],
     };
@@ -129,16 +131,6 @@ export class TableStatements {
     }
     let rows = 1;
     return this.copy(() => rows-- > 0);
-  }
-
-  /** Fails if the table has got a trigger or a foreign key since it was read. */
-  #guard(): Statement[] {
-    const { isReplica, target: { id } } = this.#pair;
-    return isReplica ? [] : [{
-      text:
-        `select 1 / (count(*) = 0)::int as "fails if the table has a trigger"
-        from pg_trigger where tgrelid = ${id} and tgenabled = 'O'`,
-    }];
   }
 
   /** Deletes come first, because they free unique values. */
@@ -256,7 +248,7 @@ export class TableStatements {
     rows: readonly number[],
     columns: readonly number[],
     used = 0,
-  ): Required<Statement> {
+  ): Required<Omit<Statement, "pair">> {
     const out = new ByteWriter();
     const ends = columns.map((n) => {
       writeArray(out, this.#batch, from, rows, n, this.#reader.isJson[n]!);

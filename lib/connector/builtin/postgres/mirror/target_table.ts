@@ -21,6 +21,8 @@ export interface TargetTable {
   /** True if an index or a generated column computes with the values of a row. */
   readonly hasExpressions: boolean;
   readonly columns: readonly TargetColumn[];
+  /** Changes with the type of any column. */
+  readonly typeSum: number;
   readonly uniqueKeys: readonly UniqueKey[];
 }
 
@@ -100,6 +102,9 @@ export async function readCatalog<T extends readonly object[]>(
   return rows;
 }
 
+export const typeSumSql =
+  "sum(hashtext(concat_ws(' ', attnum, atttypid, atttypmod)))";
+
 /** A lateral subquery with the `TargetTable` of `wanted.name`. No part reads a whole catalog for each table. */
 export const targetTableSql = `
   select c.oid::bigint::float8 as id, wanted.name as "sqlName", relkind = 'p' as "isPartitioned",
@@ -141,6 +146,7 @@ export const targetTableSql = `
       ) base
       where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum
     )) as columns,
+    (select ${typeSumSql} from pg_attribute where attrelid = c.oid and attnum > 0)::float8 as "typeSum",
     to_json(array(
       select json_build_object(
         'name', (select relname from pg_class where oid = indexrelid), 'isPrimary', indisprimary,
