@@ -11,10 +11,19 @@ interface Table {
 
 /** The columns are also at the top, because a function often passes on only the new row. */
 export function changeType(tables: readonly Table[]): DataType {
-  const row = tables.map(rowType)
-    .reduce((all, each) => joined(all, each), unknownType);
+  const row = joinedRows(tables);
   const fields = Object.entries({ before: row, after: row });
   return joined({ kind: "object", fields }, row);
+}
+
+/** Joins halves, because each join copies all fields. */
+function joinedRows(tables: readonly Table[]): DataType {
+  if (tables.length < 2) return tables[0] ? rowType(tables[0]) : unknownType;
+  const half = tables.length >> 1;
+  return joined(
+    joinedRows(tables.slice(0, half)),
+    joinedRows(tables.slice(half)),
+  );
 }
 
 function rowType({ id, columns }: Table): DataType {

@@ -106,8 +106,8 @@ export async function planPublication(
       select c.oid::bigint::float8 as id, nspname as schema, relname as name
       from pg_class c join pg_namespace n on n.oid = relnamespace
       where ${
-      patterns.length > 0
-    } and relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+      textParameter(sql, `${patterns.length}`)
+    } <> '0' and relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
         and nspname not in ('pg_catalog', 'information_schema', 'conveyor')
         and not exists(
           select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e'
