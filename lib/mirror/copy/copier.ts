@@ -98,8 +98,8 @@ export abstract class Copier<F extends Forms> {
   protected abstract get isOutdated(): boolean;
   /** Undefined until the state has followed the table's present form. */
   protected abstract readable(table: number): F["known"] | undefined;
-  /** Returns a pause if a query could miss a change that has passed. */
-  protected abstract unseen(): Promise<Pause | undefined>;
+  /** Returns a pause if a query could miss a change that has passed, unless `look` does that. */
+  protected unseen?(): Promise<Pause | undefined>;
   /** Reads the next rows of the first tables, in one request. It throws only if the first one fails. */
   protected abstract readRanges(ranges: Range<F>[]): Promise<Read<F>[]>;
   /** Reads the first of these keys. */
@@ -179,7 +179,7 @@ export abstract class Copier<F extends Forms> {
     const isRange = running && (again.length === 0 || !this.#wasRange);
     const known = this.readable((isRange ? running : again[0]!).table);
     if (!known) return [];
-    const pause = await this.unseen(), startMs = systemClock.monotonicMs();
+    const pause = await this.unseen?.(), startMs = systemClock.monotonicMs();
     if (pause || this.#isClosed) return pause ?? [];
     this.#wasRange = Boolean(isRange);
     try {

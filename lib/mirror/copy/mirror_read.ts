@@ -16,6 +16,7 @@ import type {
 } from "../../connector/contract.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { chunkBytesMax, copyStepTimeoutMs } from "../limits.ts";
+import { ChangeMarks } from "./change_marks.ts";
 import { Commits, commitTable, type Reached } from "./commits.ts";
 import type { Arrival, Copier, Forms, Pause, Read } from "./copier.ts";
 import {
@@ -27,15 +28,6 @@ import {
 } from "./progress.ts";
 import { CopyRecords, type Place } from "./records.ts";
 import { SentTables } from "./sent_tables.ts";
-
-/** What the changes of one batch need. */
-export interface BatchFacts<F extends Forms> {
-  /** Of the first change. */
-  readonly place: Place;
-  readonly tables: Iterable<F["table"]>;
-  /** The state of the copy after the record `from`, and after the later ones. */
-  readonly states: readonly { from: number; state: F["state"] }[];
-}
 
 export interface ReadParts {
   readonly stage: StageContext;
@@ -50,6 +42,7 @@ export abstract class MirrorRead<F extends Forms> {
   abstract readonly copier: Copier<F>;
   protected readonly records: CopyRecords;
   protected readonly commits: Commits;
+  protected readonly marks: ChangeMarks<F>;
   protected readonly stage: StageContext;
   /** The cursor of the last event. Records that are not in the server's log repeat it. */
   protected cursor = "";
@@ -64,13 +57,13 @@ export abstract class MirrorRead<F extends Forms> {
     this.#parts = parts;
     this.records = new CopyRecords(stage);
     this.commits = new Commits(stage);
+    this.marks = new ChangeMarks(this.commits);
     this.#sent = new SentTables(stage.log, stage.memory);
   }
 
   /** Waits for the stream, and yields its gaps and at most one batch of changes. It stops at a barrier. */
   protected abstract pass(waitMs?: number): AsyncIterable<ReadEvent>;
-  /** Of the batch that `pass` has just yielded. */
-  protected abstract takeFacts(): BatchFacts<F>;
+  protected abstract placeAt(position: string): Place;
   /** The place behind all that has passed. Undefined if the state is ahead of it. */
   protected abstract streamCursor(): string | undefined;
   /** A place behind all changes that have passed. It has the commit of an open transaction. */
@@ -127,9 +120,11 @@ export abstract class MirrorRead<F extends Forms> {
   async *#changes(
     { batch, cursorAfter: inStream }: ReadRecords,
   ): AsyncGenerator<ReadEvent> {
-    const { tables, states, place } = this.takeFacts();
-    const { commits, cursor: before } = this;
-    await this.announce([...tables], states[0]!.state, commits.sending(place));
+    const { commits, marks, cursor: before } = this;
+    const tables = [...marks.tables.values()], states = marks.states.splice(0);
+    const place = commits.sending(this.placeAt(marks.position));
+    marks.tables.clear();
+    await this.announce(tables, states[0]!.state, place);
     yield* this.#taken();
     const cursorAfter = (i: number): string =>
       cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));

@@ -2,10 +2,7 @@
 import type { Random } from "../../../../lib/base/random.ts";
 import type { ReadEvent } from "../../../../lib/connector/contract.ts";
 import { BatchBuilder } from "../../../../lib/data/batch_builder.ts";
-import {
-  changeEntry,
-  positionText,
-} from "../../../../lib/data/table_change.ts";
+import { positionText } from "../../../../lib/data/table_change.ts";
 import {
   Copier,
   type Range,
@@ -30,7 +27,6 @@ import type {
   CopiedTable,
   Place,
 } from "../../../../lib/mirror/copy/records.ts";
-import { bytesOf } from "../../../fixtures/drivers/direct_stage.ts";
 
 /** An entry of the log. A change without a value is a delete. */
 type Entry =
@@ -111,7 +107,7 @@ class ModelCopier extends Copier<ModelForms> {
   protected readable = (id: number) =>
     this.isOutdated ? undefined : this.#known(id);
 
-  protected unseen() {
+  protected override unseen() {
     const sees = this.db.visible >= this.passed;
     return Promise.resolve(sees ? undefined : { ms: 0, holds: true });
   }
@@ -193,21 +189,17 @@ export class ModelRead extends MirrorRead<ModelForms> {
     }
     const entry = this.copier.take(), cursor = this.streamCursor();
     if (entry.kind !== "change") return;
-    const batch = new BatchBuilder();
-    batch.add({
-      key: bytesOf(`${entry.id}`),
-      payload: bytesOf(JSON.stringify({ after: entry.value ?? null })),
-      metadata: {
-        [changeEntry.position]: this.#place().position,
-        [changeEntry.table]: `${entry.table}`,
-      },
-    });
+    const batch = new BatchBuilder(), { copier } = this;
+    batch.key.decimal(entry.id);
+    batch.payload.text(JSON.stringify({ after: entry.value ?? null }));
+    const table = copier.describe({ id: entry.table });
+    this.marks.mark(batch, table, copier.state, copier.passed, 0);
+    batch.end();
     yield { kind: "records", batch, cursorAfter: () => cursor };
   }
 
-  protected takeFacts() {
-    const states = [{ from: 0, state: this.copier.state }];
-    return { place: this.#place(), tables: [], states };
+  protected placeAt(position: string): Place {
+    return { position, metadata: {}, eventTime: { seconds: 1n, nanos: 0 } };
   }
 
   protected enter() {
@@ -221,7 +213,6 @@ export class ModelRead extends MirrorRead<ModelForms> {
   protected forget = () => {};
 
   #place(nth = 0): Place {
-    const position = positionText(BigInt(this.copier.passed), nth);
-    return { position, metadata: {}, eventTime: { seconds: 1n, nanos: 0 } };
+    return this.placeAt(positionText(BigInt(this.copier.passed), nth));
   }
 }

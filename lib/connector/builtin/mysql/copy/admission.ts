@@ -9,7 +9,7 @@ import {
   review,
   type Table,
 } from "../../../../mirror/copy/exclusions.ts";
-import { copyAgain, hasCopy } from "../../../../mirror/copy/progress.ts";
+import { copyEach, hasCopy } from "../../../../mirror/copy/progress.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard, matcherOf } from "../../../names/table_patterns.ts";
 import {
@@ -138,15 +138,13 @@ export function follow<T extends Shape>(
     !rules.exclude_columns?.includes(it)
   );
   const isSame = JSON.stringify(tables) === JSON.stringify(before.tables);
+  const next = {
+    ...before,
+    tables: isSame ? before.tables : tables,
+    exclusions: rules.exclude_columns && exclusions,
+  };
   const state = withoutLeftOut(
-    [...due, ...heldIds(before.exclusions, removed)].reduce(
-      copyAgain<CopyState>,
-      {
-        ...before,
-        tables: isSame ? before.tables : tables,
-        exclusions: rules.exclude_columns && exclusions,
-      },
-    ),
+    copyEach(next, [...due, ...heldIds(before.exclusions, removed)]),
   );
   return { state, settled, leftOut };
 }

@@ -34,10 +34,8 @@ export async function readCatalog(
   db: Connection,
   { isSelected, takesKeyless, cascadeRule }: ServerRules,
 ): Promise<Catalog> {
-  const found: CatalogTable[] = [], rule = await cascadeRule();
-  for (const schema of await schemasOf(db, isSelected)) {
-    found.push(...(await tablesIn(db, schema)).filter(isSelected));
-  }
+  const rule = await cascadeRule(), schemas = await schemasOf(db, isSelected);
+  const found = (await tablesIn(db, [...schemas])).filter(isSelected);
   const { edges, hidden } = await readEdges(db, rule === "ignore" ? [] : found);
   const graph = new CascadeGraph(edges), obstacles = new Map<string, string>();
   for (const parent of hidden) {
@@ -79,8 +77,9 @@ function textKeysOf(graph: CascadeGraph, table: CatalogTable): string[] {
 
 async function tablesIn(
   db: Connection,
-  schema: string,
+  schemas: readonly string[],
 ): Promise<CatalogTable[]> {
+  if (schemas.length === 0) return [];
   const read = async <Row>(
     names: string,
     view: string,
@@ -88,15 +87,15 @@ async function tablesIn(
   ): Promise<Map<string, (Row & Of)[]>> =>
     Map.groupBy(
       await db.query<Row & Of>(
-        `select ${of}, ${names} from information_schema.${view} where table_schema = ? ${rest}`,
-        [schema],
+        `select ${of}, ${names} from information_schema.${view} where table_schema in (?) ${rest}`,
+        [schemas],
       ),
       ({ schema, table: name }) => nameKey({ schema, name }),
     );
   const tables = await read<{ kind: string; count: string; bytes: string }>(
     "table_type as kind, table_rows as count, data_length as bytes",
     "tables",
-    "and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by table_name",
+    "and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by table_schema, table_name",
   );
   const columns = await read<ColumnRow & { isKey: string }>(
     `column_name as name, column_type as definition, character_set_name as charset,
@@ -110,9 +109,10 @@ async function tablesIn(
     "and non_unique = 0 order by index_name <> 'PRIMARY', seq_in_index",
   );
   return [...tables].flatMap(([id, [table]]) => {
-    const { table: name, kind, count, bytes } = table!, rows = columns.get(id);
+    const { schema, table: name, kind, count, bytes } = table!,
+      rows = columns.get(id);
     // The table was dropped meanwhile, or the server has ignored the case of the name.
-    if (!rows || table!.schema !== schema) return [];
+    if (!rows || !schemas.includes(schema)) return [];
     const own = rows.map(columnOf), unknown = rows[own.indexOf(undefined)];
     // Without a primary key, the server marks the columns of the unique key that takes its place.
     const marked = rows.flatMap((it) => Number(it.isKey) ? it.name : []);

@@ -63,10 +63,6 @@ export class ChunkReader {
     this.#sizes = new ChunkSizes(rowsMax);
   }
 
-  async range(known: CatalogTable, after: Key | undefined): Promise<Range> {
-    return (await this.ranges([{ known, of: { after } }]))[0]!;
-  }
-
   /** Answers the first of them in one request. It throws only if the first one fails. */
   async ranges(
     ranges: readonly { known: CatalogTable; of: Pick<Running, "after"> }[],

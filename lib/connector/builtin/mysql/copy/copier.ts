@@ -222,10 +222,6 @@ export class MySqlCopier extends Copier<MySqlForms> {
     return this.#followed = undefined;
   }
 
-  protected unseen(): Promise<undefined> {
-    return Promise.resolve(undefined);
-  }
-
   protected async readRanges(
     ranges: Range<MySqlForms>[],
   ): Promise<Read<MySqlForms>[]> {

@@ -4,10 +4,7 @@ import { positionText } from "../../../../data/table_change.ts";
 import type { Reached } from "../../../../mirror/copy/commits.ts";
 import type { Arrival } from "../../../../mirror/copy/copier.ts";
 import { aheadWarning, Delivered } from "../../../../mirror/copy/delivered.ts";
-import {
-  type BatchFacts,
-  MirrorRead,
-} from "../../../../mirror/copy/mirror_read.ts";
+import { MirrorRead } from "../../../../mirror/copy/mirror_read.ts";
 import { mirrorGap } from "../../../../mirror/copy/operator.ts";
 import { afterGap, hasCopy } from "../../../../mirror/copy/progress.ts";
 import type { Place } from "../../../../mirror/copy/records.ts";
@@ -58,7 +55,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
       this.copier,
       rules,
       db.serverId,
-      this.commits,
+      this.marks,
       stage.log,
     );
     this.#db = db;
@@ -94,9 +91,9 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     return this.#passGaps(this.#stream.step());
   }
 
-  protected takeFacts(): BatchFacts<MySqlForms> {
-    const { position, tables, states } = this.observer.takeFacts();
-    return { tables: tables.values(), states, place: placeAt(position) };
+  protected placeAt(position: string): Place {
+    const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
+    return { position, metadata: {}, eventTime: { seconds, nanos: 0 } };
   }
 
   /** The state may have followed a statement that the cursor does not cover yet. */
@@ -110,7 +107,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     const { isInTransaction, transaction: open, cursor } = this.#stream;
     const commit = commitOf(this.copier.state, (open?.start ?? cursor).number) +
       (isInTransaction ? 0 : 1);
-    const place = placeAt(positionText(BigInt(commit), open?.rows ?? 0));
+    const place = this.placeAt(positionText(BigInt(commit), open?.rows ?? 0));
     return { place, isInTransaction };
   }
 
@@ -120,7 +117,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     const { state, toAnnounce } = this.copier, stream = this.#stream;
     const isPlain = !hasNewCatalog && toAnnounce.size === 0 &&
       reads.length > 0 && reads.every((it) => "of" in it && !it.isLast);
-    const place = placeAt(
+    const place = this.placeAt(
       await this.#positions.next(state, stream.cursor.number, !isPlain),
     );
     if (hasNewCatalog) stream.describeAgain();
@@ -187,9 +184,4 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     );
     stream.describeAgain();
   }
-}
-
-function placeAt(position: string): Place {
-  const seconds = BigInt(Math.floor(systemClock.nowMs() / 1_000));
-  return { position, metadata: {}, eventTime: { seconds, nanos: 0 } };
 }

@@ -5,7 +5,7 @@
  */
 import { namedTables } from "../../../../mirror/copy/operator.ts";
 import {
-  copyAgain,
+  copyEach,
   type Key,
   readAgain,
 } from "../../../../mirror/copy/progress.ts";
@@ -79,8 +79,8 @@ export async function takeRequests(
     );
     if (!token || (taken[name] = token) === before.taken?.[name]) return;
     if (id === undefined) {
-      state = Object.keys(state.tables).map(Number).reduce(recopied, state);
-    } else if (!keys) state = recopied(state, id);
+      state = recopied(state, Object.keys(state.tables).map(Number));
+    } else if (!keys) state = recopied(state, [id]);
     else if (keys.length > 0) state = readAgain(state, id, keys);
     else toAnnounce.add(id);
   };
@@ -96,11 +96,14 @@ export async function takeRequests(
   return { ...state, taken };
 }
 
-function recopied(state: CopyState, id: number): CopyState {
-  const marks = (["hasZeroKey", "isTooLarge", "hasOddText"] as const)
-    .filter((it) => state.tables[id]![it]);
-  return copyAgain(
-    marks.reduce((it, mark) => withSeen(it, id, { [mark]: undefined }), state),
-    id,
-  );
+function recopied(before: CopyState, ids: readonly number[]): CopyState {
+  let state = before;
+  for (const id of ids) {
+    for (const mark of ["hasZeroKey", "isTooLarge", "hasOddText"] as const) {
+      if (state.tables[id]![mark]) {
+        state = withSeen(state, id, { [mark]: undefined });
+      }
+    }
+  }
+  return copyEach(state, ids);
 }

@@ -1,10 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides which tables are copied again, because a target lacks changes that made no records. */
-import {
-  copyAgain,
-  copyOf,
-  hasCopy,
-} from "../../../../mirror/copy/progress.ts";
+import { copyEach, copyOf, hasCopy } from "../../../../mirror/copy/progress.ts";
 import type { TableName } from "../../../contract.ts";
 import { type CopyState, idOf } from "./copy_state.ts";
 
@@ -51,13 +47,13 @@ export function queueStale(state: CopyState): CopyState {
   const [table, ...later] = unswept.filter((it) => !stale.includes(it));
   const isNext = table && state.again.length === 0 && state.queue.length === 0;
   const rest = table && !isNext ? [table, ...later] : later;
-  return stale.reduce(copyAgain<CopyState>, {
+  return copyEach<CopyState>({
     ...state,
     queue: isNext ? [{ table, isSecond: true }] : state.queue,
     stale: undefined,
     unswept: rest[0] ? rest : undefined,
     rounds: rounds + 1,
-  });
+  }, stale);
 }
 
 function hasAllRows(state: CopyState, id: number): boolean {

@@ -1,12 +1,8 @@
 /** Follows the changes of a source with `existing_rows`. It gives each its position and its table, and shows it to the copier. */
 import type { Log } from "../../../../base/log.ts";
-import {
-  type BatchBuilder,
-  sharedFields,
-} from "../../../../data/batch_builder.ts";
-import { ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
-import { changeEntry, positionText } from "../../../../data/table_change.ts";
-import type { Commits } from "../../../../mirror/copy/commits.ts";
+import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import { ByteWriter } from "../../../../data/byte_writer.ts";
+import type { ChangeMarks } from "../../../../mirror/copy/change_marks.ts";
 import type { TableName } from "../../../contract.ts";
 import type { GtidSet } from "../binlog/gtid_set.ts";
 import type { Cells } from "../binlog/rows.ts";
@@ -21,49 +17,32 @@ import type {
 import type { StreamTable } from "../changes/stream_table.ts";
 import type { Transaction } from "../changes/transactions.ts";
 import { admit } from "./admission.ts";
-import type { MySqlCopier } from "./copier.ts";
-import type { CopyState, Rules } from "./copy_state.ts";
+import type { MySqlCopier, MySqlForms } from "./copier.ts";
+import type { Rules } from "./copy_state.ts";
 import { type DescribedTable, describeTable } from "./described_table.ts";
 import { commitOf } from "./positions.ts";
 import { UnloggedRows } from "./unlogged_rows.ts";
 
-/** What the changes of one batch need. */
-export interface BatchFacts {
-  /** Of the first change. */
-  position: string;
-  /** By their texts. */
-  readonly tables: Map<string, DescribedTable>;
-  /** The state of the copy after the record `from`, and after the later ones. */
-  readonly states: { from: number; state: CopyState }[];
-}
-
 interface Sent {
   readonly described: DescribedTable;
-  readonly entry: DataView;
   readonly filter: RowWatcher | undefined;
 }
-
-/** The entry with a position ends with its 24 digits. */
-const positionEntry = viewOf(
-  sharedFields({ metadata: { [changeEntry.position]: positionText(0n, 0) } }),
-);
 
 export class StreamTables implements ChangeObserver {
   readonly #copier: MySqlCopier;
   readonly #rules: Rules;
-  readonly #commits: Commits;
+  readonly #marks: ChangeMarks<MySqlForms>;
   readonly #sent = new WeakMap<TableName, Sent>();
   readonly #unlogged: UnloggedRows;
-  #facts = noFacts();
 
   constructor(
     copier: MySqlCopier,
     rules: Rules,
     readonly server: number,
-    commits: Commits,
+    marks: ChangeMarks<MySqlForms>,
     log: Log,
   ) {
-    this.#commits = commits;
+    this.#marks = marks;
     this.#unlogged = new UnloggedRows(copier, rules, log);
     this.#copier = copier;
     this.#rules = rules;
@@ -79,7 +58,6 @@ export class StreamTables implements ChangeObserver {
     this.#sent.set(sent, {
       described,
       filter: zeroKeyFilter(sent, () => copier.noteZeroKey(sent.id)),
-      entry: entryOf(described),
     });
     return sent;
   }
@@ -93,12 +71,8 @@ export class StreamTables implements ChangeObserver {
     return this.#unlogged.watcher(table, (tables, notice) => {
       const all = tables.map((it) => this.#copier.describe(it));
       const last = tables.at(-1)!, described = all.at(-1)!;
-      for (const each of all) this.#facts.tables.set(each.text, each);
-      this.#sent.set(last, {
-        described,
-        entry: entryOf(described),
-        filter: undefined,
-      });
+      for (const each of all) this.#marks.tables.set(each.text, each);
+      this.#sent.set(last, { described, filter: undefined });
       add!(last, JSON.stringify(notice));
     });
   }
@@ -112,23 +86,9 @@ export class StreamTables implements ChangeObserver {
     table: TableName,
     { start, rows: nth }: Transaction,
   ): void {
-    const { described, entry } = this.#sent.get(table)!;
+    const { described } = this.#sent.get(table)!;
     const { state } = this.#copier, commit = commitOf(state, start.number);
-    const { bytes, length } = batch.fields.range(
-      positionEntry,
-      0,
-      positionEntry.byteLength,
-    );
-    writeHex(bytes, length - 16, commit / 2 ** 32 | 0);
-    writeHex(bytes, length - 8, commit % 2 ** 32 | 0);
-    writeHex(bytes, length, nth);
-    this.#commits.mark(batch.fields.range(entry, 0, entry.byteLength));
-    const facts = this.#facts;
-    if (batch.count === 0) facts.position = positionText(BigInt(commit), nth);
-    facts.tables.set(described.text, described);
-    if (facts.states.at(-1)?.state !== state) {
-      facts.states.push({ from: batch.count, state });
-    }
+    this.#marks.mark(batch, described, state, commit, nth);
   }
 
   statement(words: Words, { start }: Transaction): void {
@@ -137,12 +97,6 @@ export class StreamTables implements ChangeObserver {
 
   pausesAt(done: GtidSet): boolean {
     return this.#copier.pausesAt(done);
-  }
-
-  takeFacts(): BatchFacts {
-    const facts = this.#facts;
-    this.#facts = noFacts();
-    return facts;
   }
 }
 
@@ -162,19 +116,4 @@ function zeroKeyFilter(
     if (isFound) onFound();
     return isFound;
   };
-}
-
-function entryOf({ text }: DescribedTable): DataView {
-  return viewOf(sharedFields({ metadata: { [changeEntry.table]: text } }));
-}
-
-function noFacts(): BatchFacts {
-  return { position: "", tables: new Map(), states: [] };
-}
-
-/** Writes the digits of 32 bits before `end`, over zeros. */
-function writeHex(bytes: Uint8Array, end: number, value: number): void {
-  for (let at = end - 1, rest = value; rest !== 0; at--, rest >>>= 4) {
-    bytes[at] = "0123456789abcdef".charCodeAt(rest & 15);
-  }
 }

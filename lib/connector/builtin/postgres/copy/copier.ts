@@ -161,7 +161,7 @@ export class PostgresCopier extends Copier<PostgresForms> {
     return this.isOutdated ? undefined : this.#fitting!.get(table);
   }
 
-  protected async unseen(): Promise<Pause | undefined> {
+  protected override async unseen(): Promise<Pause | undefined> {
     const ms = postgresWriterPollMs;
     const writer = await this.visibility.earlierWriter();
     if (writer) return { ms, waitsFor: `the end of transaction ${writer}` };

@@ -1,7 +1,6 @@
 /** A table with the bytes that each of its records repeats, for changes and copied rows alike. */
-import { sharedFields } from "../../../../data/batch_builder.ts";
-import { type ByteWriter, viewOf } from "../../../../data/byte_writer.ts";
-import { changeEntry, tableText } from "../../../../data/table_change.ts";
+import type { ByteWriter } from "../../../../data/byte_writer.ts";
+import { tableText } from "../../../../data/table_change.ts";
 import type { CopiedRows } from "../../../../mirror/copy/records.ts";
 import {
   type Column,
@@ -29,9 +28,8 @@ export interface DescribedTable extends Layout, Pick<TableShape, "numbers"> {
   readonly id: number;
   /** As records name it: `schema.table`. */
   readonly name: string;
-  /** The value of the metadata entry for the table, and that entry serialized. */
+  /** The value of the metadata entry for the table. */
   readonly text: string;
-  readonly entry: DataView;
   /** The columns for payloads and keys, in the order of the table. */
   readonly written: readonly Column[];
   readonly writtenKey: readonly Column[];
@@ -68,7 +66,6 @@ export function describeTable(
     id,
     name: `${schema}.${name}`,
     text,
-    entry: viewOf(sharedFields({ metadata: { [changeEntry.table]: text } })),
     columns,
     numbers,
     types,

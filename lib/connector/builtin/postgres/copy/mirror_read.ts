@@ -4,10 +4,7 @@ import { pause } from "../../../../base/pause.ts";
 import { pollMs } from "../../../../base/poll.ts";
 import type { Reached } from "../../../../mirror/copy/commits.ts";
 import type { Arrival } from "../../../../mirror/copy/copier.ts";
-import {
-  type BatchFacts,
-  MirrorRead,
-} from "../../../../mirror/copy/mirror_read.ts";
+import { MirrorRead } from "../../../../mirror/copy/mirror_read.ts";
 import { copyAll } from "../../../../mirror/copy/progress.ts";
 import type { Place } from "../../../../mirror/copy/records.ts";
 import { CopyReporter } from "../../../../mirror/copy/reporter.ts";
@@ -83,7 +80,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     const reader = new ChunkReader(options, settings);
     const parts = { sql, catalog, reader, slot, stage };
     const copier = this.copier = new PostgresCopier(parts, state);
-    this.observer = new StreamTables(copier, catalog, this.commits);
+    this.observer = new StreamTables(copier, catalog, this.marks);
     this.#announcer = new Announcer(catalog, this.records);
     this.reporter = new CopyReporter({
       distance: (cursor) => slotDistance(sql, slot, cursor),
@@ -124,11 +121,6 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     if (this.observer.undescribed) yield* this.#describe();
   }
 
-  protected takeFacts(): BatchFacts<PostgresForms> {
-    const { position, ...facts } = this.observer.takeFacts();
-    return { ...facts, place: this.#placeAt(position) };
-  }
-
   protected streamCursor(): string {
     const { changes, slotStart } = this.#stream;
     changes.progress(slotStart);
@@ -138,7 +130,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   /** The transaction of a marker has no changes. */
   protected reached(): Reached {
     return {
-      place: this.#placeAt(this.observer.position()),
+      place: this.placeAt(this.observer.position()),
       isInTransaction: this.#stream.changes.isInTransaction &&
         !this.copier.hasArrived,
     };
@@ -154,7 +146,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
       this.#warnOfPartitions(tables, before);
     }
     let later = 0;
-    return Promise.resolve(() => this.#placeAt(observer.position(++later)));
+    return Promise.resolve(() => this.placeAt(observer.position(++later)));
   }
 
   protected async announce(
@@ -231,7 +223,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     }
   }
 
-  #placeAt(position: string): Place {
+  protected placeAt(position: string): Place {
     const { lsn, eventTime } = this.#stream.changes.commit();
     return { position, metadata: { "postgres.lsn": lsn }, eventTime };
   }

@@ -2,19 +2,15 @@
  * Follows the changes of a source with `existing_rows`. It gives each its position and its table, and
  * shows it to the copier. A change has the columns of its own time, which the catalog may no longer have.
  */
-import {
-  type BatchBuilder,
-  sharedFields,
-} from "../../../../data/batch_builder.ts";
-import { viewOf } from "../../../../data/byte_writer.ts";
-import { changeEntry, positionText } from "../../../../data/table_change.ts";
-import type { Commits } from "../../../../mirror/copy/commits.ts";
+import type { BatchBuilder } from "../../../../data/batch_builder.ts";
+import { positionText } from "../../../../data/table_change.ts";
+import type { ChangeMarks } from "../../../../mirror/copy/change_marks.ts";
 import { copyAgain } from "../../../../mirror/copy/progress.ts";
 import type { ChangeObserver } from "../changes/change_records.ts";
 import type { Relation, Tuple } from "../wire/pgoutput.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
-import type { PostgresCopier } from "./copier.ts";
-import { type CopyState, rulesOf } from "./copy_state.ts";
+import type { PostgresCopier, PostgresForms } from "./copier.ts";
+import { rulesOf } from "./copy_state.ts";
 import {
   type DescribedTable,
   describeTable,
@@ -25,26 +21,12 @@ import { readMessage } from "./messages.ts";
 import { readingOf } from "./relation_reading.ts";
 import { nameSum } from "./table_marks.ts";
 
-/** What the changes of one batch need. */
-export interface BatchFacts {
-  /** Of the first change. */
-  readonly position: string;
-  readonly tables: ReadonlySet<DescribedTable>;
-  /** The state of the copy after the record `from`, and after the later ones. */
-  readonly states: readonly { from: number; state: CopyState }[];
-}
-
-/** The entry with a position ends with its 24 digits. */
-const positionEntry = viewOf(
-  sharedFields({ metadata: { [changeEntry.position]: positionText(0n, 0) } }),
-);
-
 export class StreamTables implements ChangeObserver {
   /** A table that the server has described, and `describe` has not. */
   undescribed: Relation | undefined;
   readonly #copier: PostgresCopier;
   readonly #catalog: Catalog;
-  readonly #commits: Commits;
+  readonly #marks: ChangeMarks<PostgresForms>;
   /** For each table, the description for which the catalog was last read. */
   readonly #learned = new Map<number, string>();
   readonly #relations = new Map<number, Relation>();
@@ -53,13 +35,16 @@ export class StreamTables implements ChangeObserver {
   /** The tables that have no entry because of a doubt, which can end without a new description. */
   readonly #doubted = new Set<number>();
   #table: DescribedTable | undefined;
-  #facts = noFacts();
   /** The LSN of the open transaction's commit plus the offset, and the count of its messages. */
   #commit = 0;
   #nth = 0;
 
-  constructor(copier: PostgresCopier, catalog: Catalog, commits: Commits) {
-    this.#commits = commits;
+  constructor(
+    copier: PostgresCopier,
+    catalog: Catalog,
+    marks: ChangeMarks<PostgresForms>,
+  ) {
+    this.#marks = marks;
     this.#copier = copier;
     this.#catalog = catalog;
   }
@@ -134,31 +119,10 @@ export class StreamTables implements ChangeObserver {
   }
 
   finish(batch: BatchBuilder, view: DataView, after?: Tuple): void {
-    const table = this.#table!, { fields } = batch;
+    const table = this.#table!, { state } = this.#copier;
     if (after) table.enums.note(view, after);
     if (after) writeJsonNulls(batch.payload, view, table, after);
-    const { bytes, length } = fields.range(
-      positionEntry,
-      0,
-      positionEntry.byteLength,
-    );
-    writeHex(bytes, length - 16, this.#commit / 2 ** 32 | 0);
-    writeHex(bytes, length - 8, this.#commit % 2 ** 32 | 0);
-    writeHex(bytes, length, this.#nth);
-    fields.range(table.entry, 0, table.entry.byteLength);
-    this.#commits.mark(fields);
-    const { tables, states } = this.#facts, { state } = this.#copier;
-    if (batch.count === 0) this.#facts.position = this.position();
-    tables.add(table);
-    if (states.at(-1)?.state !== state) {
-      states.push({ from: batch.count, state });
-    }
-  }
-
-  takeFacts(): BatchFacts {
-    const facts = this.#facts;
-    this.#facts = noFacts();
-    return facts;
+    this.#marks.mark(batch, table, state, this.#commit, this.#nth);
   }
 
   /** True if the catalog must be read again for this table. It is true once for each description. */
@@ -221,19 +185,4 @@ function isCurrent(relation: Relation, known: KnownTable): boolean {
     columnSum(known.streamed) === columnSum(columns) &&
     (hasFullIdentity ||
       columns.every((it) => it.inIdentity === known.key.includes(it.name)));
-}
-
-function noFacts() {
-  return {
-    position: "",
-    tables: new Set<DescribedTable>(),
-    states: [] as { from: number; state: CopyState }[],
-  };
-}
-
-/** Writes the digits of 32 bits before `end`, over zeros. */
-function writeHex(bytes: Uint8Array, end: number, value: number): void {
-  for (let at = end - 1, rest = value; rest !== 0; at--, rest >>>= 4) {
-    bytes[at] = "0123456789abcdef".charCodeAt(rest & 15);
-  }
 }
