@@ -79,11 +79,11 @@ export const leakMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mysql sends an excluded column after an exchange of partitions",
-  job: "lib/connector/builtin/mysql/copy/exchanges",
+  job: "lib/connector/builtin/mysql/copy/admission",
   edits: [{
     file: "lib/connector/builtin/mysql/copy/copy_state.ts",
-    from: "afterExchanges(before, alteration)",
-    to: "before",
+    from: "withoutPeers(state.exclusions, ids)",
+    to: "withoutPeers(state.exclusions, ids.slice(0, 0))",
   }],
 }, {
   // Undoes a fix of 1d9fa99b.

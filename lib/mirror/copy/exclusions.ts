@@ -149,6 +149,16 @@ export function review<T extends Table>(
   return { exclusions, doubts };
 }
 
+/** These tables have got rows of another one. So a column like an excluded one is a doubt, although they have always had it. */
+export function withoutPeers(all: Exclusions, ids: number[]): Exclusions {
+  return Object.fromEntries(
+    Object.entries(all).map(([pattern, it]) => [
+      pattern,
+      { ...it, peers: it.peers.filter((id) => !ids.includes(id)) },
+    ]),
+  );
+}
+
 /** The names can be those of an earlier time. */
 export type Excluder = (
   table: TableName & { readonly id: number },

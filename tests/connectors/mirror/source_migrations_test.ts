@@ -141,7 +141,12 @@ testOrSkip(
           `${attach("sales_0", "old")} insert into old values (2, 'secret')`,
         );
         await trial.shown('shares rows with table "old", whose column "card"');
-        // An archive would keep each row that passes, also if a copy follows.
+        // A later copy would remove a row that has passed.
+        await trial.target.unsafe(`create table seen (card text);
+          create function note() returns trigger language plpgsql
+            as 'begin insert into public.seen values (new.card); return new; end';
+          create trigger note after insert on brief for each row execute function note();
+          alter table brief enable always trigger note`);
         await stopped("kin", async () => {
           await source.unsafe(`${attach("brief", "visitor")}
             insert into visitor values (2, 'secret'); insert into brief values (9, 'open');
@@ -156,6 +161,7 @@ testOrSkip(
         await shows(trial, "table brief", "9 open");
         await source`insert into brief values (10, 'open')`;
         await shows(trial, "table brief order by 1", "9 open", "10 open");
+        await shows(trial, "select distinct card from seen", "open");
         await shows(trial, "table kept", "9 open");
         await shows(trial, "table sales union table logs union table child");
         assertMatch(

@@ -50,7 +50,7 @@ testOrSkip(
       "update sales set id = 2 where id = 1",
     );
     await until(async () =>
-      /sales +left out.*shares rows with table "old"/.test(
+      /sales +left out.*excluded column "old.card"/.test(
         (await router.ctl("status", "shop")).stdout,
       )
     );

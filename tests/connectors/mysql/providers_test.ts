@@ -119,18 +119,12 @@ for (const flavor of flavors) {
         "insert mysql.rds_configuration values ('binlog retention hours', null)",
         `create procedure mysql.rds_set_configuration(setting text, hours int)
           update mysql.rds_configuration set value = hours where name = setting`,
-        "create procedure mysql.rds_show_configuration() select * from mysql.rds_configuration",
         "grant execute on procedure mysql.rds_set_configuration to owner",
         "create user reader identified by 'dolphin'",
         "grant select on shop.* to reader",
         "grant replication slave, replication client on *.* to reader",
-        "create user caller identified by 'dolphin'",
-        "grant select on shop.* to caller",
-        "grant replication slave, replication client on *.* to caller",
-        "grant execute on procedure mysql.rds_show_configuration to caller",
       );
       const reader = url.replace("admin", "reader");
-      assertMatch(await said(url.replace("admin", "caller")), /hours is NULL/);
       for (const words of [/cannot see the retention/, /hours is NULL/]) {
         const advice = await said(reader);
         assertMatch(advice, words);

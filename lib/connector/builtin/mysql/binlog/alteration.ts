@@ -13,8 +13,8 @@ export interface Alteration {
   readonly droppedSchema?: string;
   /** Has the tables that `DROP TABLE` names. */
   readonly dropped?: readonly TableName[];
-  /** A partition has moved between these tables. */
-  readonly exchanged?: readonly TableName[];
+  /** True if a partition has moved between the rewritten tables. */
+  readonly movesPartition?: true;
   readonly table?: TableName;
   /** They happen at once, so each `from` is a name from before the statement. */
   readonly columns: readonly ColumnChange[];
@@ -45,9 +45,6 @@ const renamesTables = start("rename tables? (?:if exists )?(.*)");
 const move = start(`${table}${wait}to ${table}$`);
 const altersTable = start(
   `alter (?:online )?table (?:if exists )?${table}${wait}(.*)`,
-);
-const movesPartition = start(
-  `(?:exchange|convert) (?:partition ${name}(?:with|to) )?table ${table}`,
 );
 const clauses = {
   harmless: start(
@@ -120,9 +117,14 @@ function altered(words: Words, table: TableName, text: string): Alteration {
       );
     }
   }
-  const [, other] = movesPartition.exec(text) ?? [];
-  const exchange = other && { exchanged: [table, words.table(other)] };
-  return { rewritten, table, columns, moves, ...exchange };
+  const movesPartition = /^(exchange|convert) (partition|table) /i.test(text);
+  return {
+    rewritten,
+    table,
+    columns,
+    moves,
+    ...movesPartition && { movesPartition },
+  };
 }
 
 /** The value that old rows get. Undefined if only the server knows it. */

@@ -159,24 +159,13 @@ async function checkServer(db: Connection): Promise<Server> {
   );
 }
 
-/** A user may have the right for the table, for the procedure, or for neither. */
 async function rdsHoursOf(db: Connection): Promise<Server["rdsHours"]> {
-  for (
-    const query of [
-      "select name, value from mysql.rds_configuration",
-      "call mysql.rds_show_configuration()",
-    ]
-  ) {
-    const rows = await db.query<{ name: string; value: string | null }>(query)
-      .catch((error) => {
-        if (!isServerError(error) || isTemporary(error)) throw error;
-        return [];
-      });
-    const row = rows.flat().find(({ name }) =>
-      name === "binlog retention hours"
-    );
-    if (row) return row.value;
-  }
+  const rows = await db.lists<[string | null]>(
+    "select value from mysql.rds_configuration where name = 'binlog retention hours'",
+  ).catch((error) => {
+    if (!isServerError(error) || isTemporary(error)) throw error;
+  });
+  return rows?.[0]?.[0];
 }
 
 async function untransactedOf(db: Connection): Promise<string> {

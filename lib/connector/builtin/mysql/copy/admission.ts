@@ -22,7 +22,6 @@ import {
   withoutLeftOut,
   withSeen,
 } from "./copy_state.ts";
-import { exchangeDoubts } from "./exchanges.ts";
 
 /** A table as the catalog or a change has it. */
 export interface Shape extends TableName {
@@ -88,16 +87,12 @@ export function follow<T extends Shape>(
     const seen = before.tables[id] ?? { schema, name };
     return { ...numbered(id, seen, table), seen, table };
   });
-  const { exclusions, doubts: own } = review(
+  const { exclusions, doubts } = review(
     before.exclusions ?? {},
     found,
     { ...rules, letters: "any" },
     ({ seen }) => seen.key !== undefined && !seen.isLeftOut,
   );
-  const doubts = new Map([
-    ...own,
-    ...exchangeDoubts(before, exclusions, found, rules),
-  ]);
   const guarded = new Set(heldIds(exclusions, Object.keys(exclusions)));
   const isExcluded = columnFilter(exclusions, rules);
   const tables: Record<number, Seen> = Object.fromEntries(kept),

@@ -3,7 +3,10 @@
  * Follows tables and columns through the statements of the binlog. The server shows no identities, so the source
  * gives them. They are in the cursor, and so a change has the identities of its own time.
  */
-import type { Exclusions } from "../../../../mirror/copy/exclusions.ts";
+import {
+  type Exclusions,
+  withoutPeers,
+} from "../../../../mirror/copy/exclusions.ts";
 import {
   copyAgain,
   copyOf,
@@ -13,12 +16,10 @@ import {
 import type { TableName } from "../../../contract.ts";
 import { matcherOf, nameKey } from "../../../names/table_patterns.ts";
 import type { Alteration, ColumnChange } from "../binlog/alteration.ts";
-import { afterExchanges, type Exchanges } from "./exchanges.ts";
 
 /** The stored form. Later versions must read it. */
 export interface CopyState extends CopyProgress<Seen> {
   readonly exclusions?: Exclusions | undefined;
-  readonly exchanges?: Exchanges | undefined;
   /** The entry of `exclude` that a table had before a rename, by its present name, which need not be selected. */
   readonly withheld?: Texts | undefined;
   /** The ids of tables that may have changed without records. They are queued when no copy runs, so that each copy ends. */
@@ -143,23 +144,33 @@ function released(
 /** `tag` makes the ids of new columns unique. */
 export function afterStatement(
   before: CopyState,
-  alteration: Alteration,
+  {
+    rewritten,
+    dropped = [],
+    droppedSchema,
+    table,
+    columns,
+    moves,
+    movesPartition,
+  }: Alteration,
   tag: string,
   rules: Rules,
 ): CopyState {
-  const { rewritten, dropped = [], droppedSchema, table, columns, moves } =
-    alteration;
   const emptied = Object.values(before.tables).filter(({ schema }) =>
     schema === droppedSchema
   );
   let state = [...rewritten, ...emptied].flatMap((it) => idOf(before, it) ?? [])
-    .reduce(copyAgain, afterExchanges(before, alteration));
+    .reduce(copyAgain, before);
   state = released(
     state,
     (key) =>
       key.split("\0")[0] === droppedSchema ||
       dropped.some((it) => foldedKey(it, rules) === key),
   );
+  if (movesPartition && state.exclusions) {
+    const ids = rewritten.flatMap((it) => idOf(before, it) ?? []);
+    state = { ...state, exclusions: withoutPeers(state.exclusions, ids) };
+  }
   const id = table && idOf(state, table);
   if (id && columns.length > 0) {
     state = withSeen(state, id, {

@@ -57,3 +57,27 @@ Deno.test("a table of exclude frees its new name when it is dropped or renamed",
     assertEquals(source.step("open id"), []);
   }
 });
+
+Deno.test("a table waits that may have got excluded values with a partition", () => {
+  const tables = ["old id card", "sales id card", "other id card"];
+  for (
+    const sql of [
+      "alter table sales exchange partition p0 with table _spare",
+      "ALTER TABLE `old` EXCHANGE PARTITION `p0` WITH TABLE `shop`.`sales`",
+      "alter table sales convert table old to partition p1 values less than (9)",
+    ]
+  ) {
+    const source = new Follower(tables, { exclude_columns: ["old.card"] }).run(
+      sql,
+    );
+    assertEquals(source.sent("sales id card"), undefined, sql);
+    for (const _ of [1, 2]) {
+      assertEquals(source.step(...tables), ["shop.sales"]);
+    }
+    source.rules = { ...source.rules, exclude_columns: ["*.card"] };
+    assertEquals([source.step(...tables), source.sent("sales id card")], [
+      [],
+      "id",
+    ]);
+  }
+});
