@@ -103,7 +103,7 @@ testOrSkip(
         });
         await untilEqual(
           router,
-          () => router.process.lines.some((line) => line.includes("Gap found")),
+          async () => /Gap: /.test(await said(router, "status", "secrets")),
           true,
         );
         await said(router, "recopy", "secrets");
