@@ -1,6 +1,7 @@
 /** Lets a timeout measure silence. Work that gets answers may take longer, however far away its server is. */
 import { systemClock } from "../../base/clock.ts";
 import { inTime } from "../../base/pause.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
 import { pulseLookMs, pulseWaitMsMax } from "./limits.ts";
 
 export class Pulse {
@@ -28,25 +29,25 @@ export class Pulse {
    * Resolves with the result of `work`, or with undefined after `ms` without a note. If the work takes long,
    * its progress is passed on to `outer`, a few times a second.
    */
-  async inTime<T>(
+  inTime<T>(
     ms: number,
     work: Promise<T>,
     outer?: Pulse,
   ): Promise<T | undefined> {
+    const { promise, resolve, reject } = Promise.withResolvers<T | undefined>();
     const startMs = systemClock.monotonicMs();
-    for (let passedMs = startMs;;) {
-      const endMs = passedMs + ms;
-      const leftMs = Math.ceil(endMs - systemClock.monotonicMs());
-      const result = await inTime(
-        Math.max(1, Math.min(leftMs, pulseLookMs)),
-        work,
-      );
-      if (result !== undefined) return result;
+    let passedMs = startMs;
+    const look = (): void => {
       const nowMs = systemClock.monotonicMs();
       if (this.hasNotedSince(passedMs) && nowMs < startMs + pulseWaitMsMax) {
         passedMs = this.#lastMs;
         outer?.note();
-      } else if (nowMs >= endMs) return undefined;
-    }
+      } else if (nowMs >= passedMs + ms) return resolve(undefined);
+      const leftMs = Math.max(1, Math.ceil(passedMs + ms - nowMs));
+      cancel = systemScheduler.after(Math.min(leftMs, pulseLookMs), look);
+    };
+    let cancel = systemScheduler.after(Math.min(ms, pulseLookMs), look);
+    work.finally(() => cancel()).then(resolve, reject);
+    return promise;
   }
 }

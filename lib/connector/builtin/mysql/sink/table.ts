@@ -33,7 +33,7 @@ type KeyPart = Record<"Key_name" | "Non_unique", string> & {
   readonly Sub_part: unknown;
 };
 
-export const noSuchTable = 1146;
+const noSuchTable = 1146;
 
 export function nameOf({ table }: SinkOptions): string {
   return quoted(...partsOf(table));
