@@ -84,6 +84,15 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mirror goes on although the commit before a read has failed",
+  job: "connectors/conditions/postgres",
+  filter: "into PgBouncer",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/target.ts",
+    from: "await this.transactions?.commitNotices();",
+    to: "await this.transactions?.commitNotices().catch(() => {});",
+  }],
+}, {
   name: "mirror loses the start of a transaction that another router has kept",
   job: "connectors/mirror/kept_changes",
   filter: "SQLite",

@@ -112,8 +112,22 @@ testOrSkip(
       create table lines (id int primary key, sku text not null);
       insert into lines select n, 'a' || n from generate_series(1, 3000) n;
       create table notes (id int primary key); insert into notes values (1)`);
+    // The transaction that the new tables share fails once.
+    await trial.target.unsafe(
+      `create schema faults; create sequence faults.tries;
+      create function faults.fail() returns event_trigger language plpgsql as $$ begin
+        if current_query() ~* '^create table.*notes' and nextval('faults.tries') = 1 then
+          raise serialization_failure;
+        end if;
+      end $$;
+      create event trigger fail on ddl_command_end execute function faults.fail();
+      alter event trigger fail enable always`,
+    );
     await trial.apply();
     await trial.equal();
+    const [tries] = await trial
+      .target`select last_value::int from faults.tries`;
+    assertEquals(tries, { last_value: 2 });
     await trial.source.unsafe(`update orders set total = 0 where id > 40;
       truncate notes; alter table notes rename to remarks;
       alter table lines drop constraint lines_pkey, add primary key (sku);
