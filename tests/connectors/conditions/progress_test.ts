@@ -1,5 +1,5 @@
 /** A write that takes longer than its timeout is no trouble while it makes progress. One that hangs still is. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -53,28 +53,40 @@ testOrSkip(postgresMissing, "slow writes to PostgreSQL", async (t) => {
 
   await t.step("a mirror waits for a statement that is running", async () => {
     await sql.unsafe(
-      `create function slow() returns event_trigger language plpgsql as $$ begin
-        perform pg_sleep(5) from pg_event_trigger_ddl_commands()
+      `create table slept (result text);
+      create function slow() returns event_trigger language plpgsql as $$ begin
+        insert into public.slept select pg_sleep(5) from pg_event_trigger_ddl_commands()
         where object_identity = 'public.slow_one' and command_tag = 'CREATE TABLE';
       end $$;
-      create event trigger slow on ddl_command_end execute function slow()`,
+      create event trigger slow on ddl_command_end execute function slow();
+      alter event trigger slow enable always`,
     );
     await mirror(directUrl, "slow");
     assertEquals(await server.count("slow_one"), 1);
+    assertEquals(await server.count("slept"), 1);
   });
 
-  await t.step("a mirror whose connection hangs is given up", async () => {
-    await using proxy = new TcpProxy(server.port);
-    proxy.tamper = (bytes) => {
-      const text = new TextDecoder().decode(bytes);
-      if (/create table \S*lost_one/.test(text)) proxy.freeze();
-    };
-    const proxied = directUrl.replace(`:${server.port}/`, `:${proxy.port}/`);
-    assertMatch(
-      await mirror(`${proxied}?sslmode=disable`, "lost", 69),
-      /is still|did not answer/,
-    );
-  });
+  await t.step(
+    "a mirror that hangs beside a busy one is given up",
+    async () => {
+      await using proxy = new TcpProxy(server.port);
+      const neighbour =
+        sql`update conveyor.mirrors set writes = 0 where (select pg_sleep(40) is null)`;
+      proxy.tamper = (bytes) => {
+        const text = new TextDecoder().decode(bytes);
+        if (!/create table \S*lost_one/.test(text)) return;
+        proxy.freeze();
+        neighbour.execute();
+      };
+      const proxied = directUrl.replace(`:${server.port}/`, `:${proxy.port}/`);
+      assertMatch(
+        await mirror(`${proxied}?sslmode=disable`, "lost", 69),
+        /is still|did not answer/,
+      );
+      neighbour.cancel();
+      await assertRejects(() => neighbour, Error, "canceling statement");
+    },
+  );
 });
 
 testOrSkip(mysqlMissing("mariadb"), "slow writes to MariaDB", async () => {

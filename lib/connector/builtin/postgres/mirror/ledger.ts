@@ -12,6 +12,7 @@ import {
   textParameter,
   textsParameter,
 } from "../database.ts";
+import { showingSql } from "./activity.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import {
   postgresLockTimeoutMs,
@@ -54,7 +55,7 @@ const openingSql = `
     set_config('idle_in_transaction_session_timeout', $3, true),
     set_config('lc_monetary', 'C', true), set_config('array_nulls', 'on', true),
     set_config('xmloption', 'content', true), set_config('row_security', 'off', true),
-    set_config('jit', 'off', true),
+    set_config('jit', 'off', true), ${showingSql("$4")},
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
 const roleSql = "set_config('session_replication_role', 'replica', true)";
@@ -215,6 +216,7 @@ export class Ledger {
       // A migration that waits for its lock makes all readers of the table wait.
       timeoutMs === 0 ? postgresLockTimeoutMs : 0,
       timeoutMs || postgresStatementTimeoutMs,
+      this.#session.name,
     );
   }
 

@@ -283,7 +283,7 @@ export class PostgresTarget implements MirrorTarget {
   }
 
   isWorking(): Promise<boolean> {
-    return isWriting(this.#options);
+    return isWriting(this.#options, this.session.name);
   }
 
   close(): Promise<void> {

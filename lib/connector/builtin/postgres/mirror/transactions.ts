@@ -167,7 +167,7 @@ export class Transactions {
     const longStep = this.#hasCascade
       ? "running a cascade"
       : hasNotices && "preparing tables";
-    const timeoutMs = this.#hasCascade ? 0 : changes.timeoutMs;
+    const timeoutMs = longStep ? 0 : changes.timeoutMs;
     this.#hasCascade = false;
     this.#statements = [];
     this.#first = -1;
