@@ -42,7 +42,7 @@ export const unfollowedTablesMax = 20;
 /** Columns that are compared between a new table and the table of an excluded column. Later columns do not count. */
 export const siblingNamesMax = 32;
 /** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
-export const chunkBytes = 2 * 1024 * 1024;
+export const chunkBytes = 3 * 1024 * 1024;
 export const chunkBytesMax = 6 * 1024 * 1024;
 /** Rows of a table's first chunk, and of any chunk. More go into the next. */
 export const chunkFirstRows = 1_000;

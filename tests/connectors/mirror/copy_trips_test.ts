@@ -78,8 +78,8 @@ async function tripSteps(
   });
 
   await t.step("a chunk takes one step", async () => {
-    await run(table("large", 1_000 + 6 * 2_000, 1_000));
-    assertEquals(await read(start + 9 * step), { large: upTo(13_000) });
+    await run(table("large", 1_000 + 6 * 3_000, 1_000));
+    assertEquals(await read(start + 9 * step), { large: upTo(19_000) });
   });
 
   await t.step("a request that is cut loses no row of its tables", async () => {

@@ -105,15 +105,18 @@ function writeTimestamp(
   start: number,
   end: number,
 ): void {
-  out.byte(char.quote);
+  const bytes = out.reserve(end - start + 2);
+  let to = out.length;
+  bytes[to++] = char.quote;
   for (let at = start, spaces = 0; at < end; at++) {
     const byte = view.getUint8(at);
     if (byte === char.plus && view.getUint16(at + 1) === 0x3030) {
-      out.byte(char.Z);
+      bytes[to++] = char.Z;
       at += 2;
-    } else out.byte(byte === char.space && spaces++ === 0 ? char.T : byte);
+    } else bytes[to++] = byte === char.space && spaces++ === 0 ? char.T : byte;
   }
-  out.byte(char.quote);
+  bytes[to] = char.quote;
+  out.length = to + 1;
 }
 
 function writeUtcTimestamp(
