@@ -37,6 +37,8 @@ export class BatchView {
   readonly #cells: Column;
   readonly #type: RepeatedText = new RepeatedText();
   readonly #reader: FieldReader;
+  /** True if a record has metadata before its payload. */
+  #hasEarlyEntry = false;
 
   /** A `part` of another view of these bytes shares its positions. */
   constructor(bytes: Uint8Array, part?: readonly Column[]) {
@@ -69,7 +71,9 @@ export class BatchView {
         starts: starts.subarray(from, to),
         ends: ends.subarray(from, to),
       }));
-    return new BatchView(this.bytes, part);
+    const slice = new BatchView(this.bytes, part);
+    slice.#hasEarlyEntry = this.#hasEarlyEntry;
+    return slice;
   }
 
   /** The payload of record `i`. Like all bytes of a record, it is not copied. */
@@ -167,14 +171,13 @@ export class BatchView {
     }
   }
 
-  /** A quick test: true if the metadata of both records follows their payloads, and all bytes there are equal. */
+  /** A quick test: true if all metadata of the batch follows the payloads, and these records have equal bytes there. */
   hasSameEnd(i: number, k: number): boolean {
     const { records, payloads: { ends } } = this;
     const size = records.ends[i]! - ends[i]!;
-    return ends[i]! > 0 && ends[k]! > 0 &&
+    return !this.#hasEarlyEntry && ends[i]! > 0 && ends[k]! > 0 &&
       size === records.ends[k]! - ends[k]! &&
-      this.#reader.sameBytes(ends[i]!, ends[k]!, size) &&
-      !this.#hasEarlyEntry(i) && !this.#hasEarlyEntry(k);
+      this.#reader.sameBytes(ends[i]!, ends[k]!, size);
   }
 
   /** Decodes all parts of record `i`, which costs about a microsecond. */
@@ -191,20 +194,18 @@ export class BatchView {
     };
   }
 
-  #hasEarlyEntry(i: number): boolean {
-    const reader = this.#open(i);
-    reader.end = this.payloads.ends[i]!;
-    return reader.next(0x2a);
-  }
-
   #index(): void {
     const reader = this.#reader;
     reader.pos = 0;
     for (let i = 0; reader.next(0x12); i++) {
       note(this.records, i, reader);
+      let hasEntry = false;
       for (const end = reader.valueEnd; reader.pos < end;) {
         const tag = reader.field();
-        if (tag === 0x22) note(this.payloads, i, reader);
+        if (tag === 0x22) {
+          note(this.payloads, i, reader);
+          this.#hasEarlyEntry ||= hasEntry;
+        } else if (tag === 0x2a) hasEntry = true;
         else if (tag === 0x1a) note(this.keys, i, reader);
         else if (tag === 0x12) note(this.#types, i, reader);
         else if (tag === 0xa2) note(this.#cells, i, reader);

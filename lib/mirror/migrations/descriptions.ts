@@ -106,14 +106,14 @@ export class Descriptions {
 
   async #load<T>(name: string): Promise<T | undefined> {
     if (!this.#texts.has(name)) {
-      const text = await this.#memory?.load(name);
+      const text = await this.#memory?.load(storedName(name));
       this.#texts.set(name, text ? JSON.parse(text) : undefined);
     }
     return this.#texts.get(name) as T | undefined;
   }
 
   async #save(name: string, value: unknown): Promise<void> {
-    await this.#memory?.save(name, JSON.stringify(value));
+    await this.#memory?.save(storedName(name), JSON.stringify(value));
     this.#texts.set(name, value);
   }
 }
@@ -137,9 +137,15 @@ async function inGroups<T>(
 }
 
 function holderName(table: TableName): string {
-  return entryName(nameKey(table), "name-");
+  return `name-${nameKey(table)}`;
 }
 
-function entryName(id: string, prefix = entryPrefix): string {
-  return `${prefix}${digest([id]).slice(0, 16)}`;
+function entryName(id: string): string {
+  return entryPrefix + id;
+}
+
+/** The memory gets a digest of the part after the prefix. */
+function storedName(name: string): string {
+  const at = name.indexOf("-") + 1;
+  return name.slice(0, at) + digest([name.slice(at)]).slice(0, 16);
 }
