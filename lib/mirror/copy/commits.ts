@@ -41,9 +41,10 @@ export class Commits {
   async check(): Promise<void> {
     const stage = this.#stage, nowMs = systemClock.monotonicMs();
     if (nowMs < this.#dueMs) return;
+    const wereSent = this.areSent;
     this.areSent = Boolean((await stage.sinksBehind?.())?.needCommits) &&
       await isLevelOpen(5, stage);
-    if (this.areSent && this.#dueMs === 0) this.#awaited = "";
+    if (this.areSent && !wereSent) this.#awaited = "";
     this.#dueMs = nowMs + commitsCheckMs;
   }
 
