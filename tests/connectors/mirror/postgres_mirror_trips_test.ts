@@ -11,6 +11,7 @@ import {
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { statementTrips } from "../sql/distance_steps.ts";
 import { Changes } from "./changes.ts";
 
 type Batch = Partial<Record>[];
@@ -52,7 +53,10 @@ testOrSkip(postgresMissing, "a mirror into a distant PostgreSQL", async (t) => {
     const sink = await openSink(driver, options, stageOf(schema));
     await sink.write([new Changes(`${schema}_first`).announce()]);
     const writeIn = async (tripsMax: number, batch: Batch) =>
-      assertTrips(await link.tripsOf(() => sink.write(batch)), tripsMax);
+      assertTrips(
+        await statementTrips(link, () => sink.write(batch)),
+        tripsMax,
+      );
     return Object.assign(sink, { writeIn });
   };
   /** The ids of each table. */
@@ -97,7 +101,7 @@ testOrSkip(postgresMissing, "a mirror into a distant PostgreSQL", async (t) => {
         excluded: [],
         hasRun: false,
       });
-    assertTrips(await link.tripsOf(async () => await checking()), 12);
+    assertTrips(await statementTrips(link, async () => await checking()), 12);
     await using sink = await open(tables);
     const mood = { kind: "enum", schema: "dumped", name: "mood" };
     const types = [{ ...mood, labels: ["glad"] }];
@@ -181,7 +185,7 @@ testOrSkip(postgresMissing, "a mirror into a distant PostgreSQL", async (t) => {
     const chunk = (from: number) =>
       idsFrom(from, 300).map((id) => table.copied({ id }));
     await sink.write([table.copied({ id: -1 })]);
-    const trips = await link.tripsOf(() => sink.write(chunk(300)));
+    const trips = await statementTrips(link, () => sink.write(chunk(300)));
     assertTrips(trips, 2);
     assertStringIncludes(trips[0]!, "begin");
     // The server refuses a COPY of a row that it has.
