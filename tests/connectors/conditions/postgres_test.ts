@@ -128,6 +128,8 @@ testOrSkip(
     const [tries] = await trial
       .target`select last_value::int from faults.tries`;
     assertEquals(tries, { last_value: 2 });
+    const status = await trial.ctl("status", trial.id);
+    assert(!status.includes("Gap"), status);
     await trial.source.unsafe(`update orders set total = 0 where id > 40;
       truncate notes; alter table notes rename to remarks;
       alter table lines drop constraint lines_pkey, add primary key (sku);
