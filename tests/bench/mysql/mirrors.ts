@@ -93,7 +93,14 @@ export async function transaction(orders: Orders, rows: number): Promise<void> {
     router,
     async () => {
       await target.restart(...settings);
-      await watch(router, rows, () => arrived(target));
+      // All rows appear at once, so only the WAL shows progress.
+      await until(async () => await arrived(target) >= rows, {
+        pollMs: 1_000,
+        progress: async () =>
+          `${await target
+            .sql`select round((pg_current_wal_insert_lsn() - '0/0') / 2 ^ 20)`
+            .values()}`,
+      });
     },
   );
   // A copy could bring the rows too.
