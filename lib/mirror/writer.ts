@@ -45,7 +45,7 @@ export function mirrorWriter(
   };
   const writer: Writer = {
     write: async (batch, call) => {
-      const { timeoutMs, signal } = call;
+      const { timeoutMs, signal } = call, isNew = !engine;
       const own = engine ??= open();
       const waiting = new AbortController();
       const writing = running = running.then<boolean>(async () => {
@@ -59,7 +59,11 @@ export function mirrorWriter(
         }
       } catch (error) {
         await close(own);
-        if (error instanceof TableWait || error instanceof Overtaken) {
+        // A new session has a new fence, which a router that was frozen must not get.
+        if (
+          error instanceof TableWait || error instanceof Overtaken && !isNew
+        ) {
+          await call.checkLease?.();
           return await writer.write(batch, call);
         }
         const isOutage = hasCode(error, Code.Unavailable);

@@ -84,6 +84,15 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mirror leaves a transaction open that ends in a table that waits",
+  job: "connectors/mirror/kept_changes",
+  filter: "PostgreSQL",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/transactions.ts",
+    from: "Math.max(last, changes.index - 1)",
+    to: "first < 0 ? changes.index - 1 : last",
+  }],
+}, {
   name: "mirror goes on although the commit before a read has failed",
   job: "connectors/conditions/postgres",
   filter: "into PgBouncer",

@@ -4,7 +4,7 @@
 export interface Shelf {
   /** True if each write of the target fails if another router has written since `lastNote`. */
   readonly isFenced: boolean;
-  /** The note of the part with the highest number. */
+  /** The note of the last part. It is found by the count of the parts, so a missing one shows as a loss. */
   lastNote(origin: string): Promise<string | undefined>;
   read(number: number): Promise<Pick<Part, "size" | "data"> | undefined>;
   /**

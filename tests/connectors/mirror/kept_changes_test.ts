@@ -56,6 +56,50 @@ testOrSkip(postgresMissing, "whole transactions in PostgreSQL", async (t) => {
     );
     assertEquals(await rows(), "1,b 2,a");
   });
+
+  await t.step("a transaction can end in a table that waits", async () => {
+    const { c, open, rows, puts } = await begin(subject, "going");
+    const other = new Changes("waiting");
+    await using sink = await open(true);
+    other.skipTo(c);
+    await sink.write([...other.start(), other.end()]);
+    await server.sql`alter table waiting add check (id > 0)`;
+    c.skipTo(other);
+    await sink.write(c.transaction(...puts(1), other.put({ id: 0 })));
+    assertEquals(await rows(), "1,");
+  });
+
+  await t.step("a deferred refusal lets only its table wait", async () => {
+    const { c, open, rows, puts } = await begin(subject, "prompt");
+    const other = new Changes("deferred");
+    await using sink = await open(true);
+    other.skipTo(c);
+    await sink.write([...other.start(), other.end()]);
+    await server.sql.unsafe(`
+      create function refuse() returns trigger language plpgsql as $$ begin raise 'no'; end $$;
+      create constraint trigger own after insert on deferred initially deferred
+        for each row execute function refuse();
+      alter table deferred enable always trigger own`);
+    c.skipTo(other);
+    const all = c.transaction(...puts(1), other.put({ id: 1 }), ...puts(2));
+    await sink.write(all, 60_000, AbortSignal.timeout(20_000));
+    assertEquals(await rows(), "1, 2,");
+  });
+
+  await t.step("a router that was overtaken needs its lease", async () => {
+    const { open, rows, puts } = await begin(subject, "frozen");
+    await using frozen = await open();
+    await using next = await open();
+    await frozen.write(puts(1));
+    await next.write(puts(2));
+    const hasEnded = () => Promise.reject(new Error("the lease has ended"));
+    await assertRejects(
+      () => frozen.write(puts(3), undefined, undefined, hasEnded),
+      Error,
+      "the lease has ended",
+    );
+    assertEquals(await rows(), "1, 2,");
+  });
 });
 
 Deno.test("whole transactions in SQLite", async (t) => {
@@ -72,10 +116,18 @@ Deno.test("whole transactions in SQLite", async (t) => {
   });
 });
 
+/** Only a mirror that can ask its source for copies lets a table wait. */
+const feed: NonNullable<StageContext["feed"]> = {
+  isDirect: () => Promise.resolve(true),
+  recopy: () => Promise.resolve([]),
+};
+
 /** Copies an empty table. Each sink of `open` stands for a router. */
 async function begin(subject: Subject, name: string) {
   const c = new Changes(name), memory = new Memory();
-  const open = () => subject.open({ ...stageOf(name), memory, gaps: memory });
+  const stage = { ...stageOf(name), memory, gaps: memory };
+  const open = (hasFeed = false) =>
+    subject.open(hasFeed ? { ...stage, feed } : stage);
   await using sink = await open();
   await sink.write([...c.start(), c.end()]);
   const rows = async () =>
@@ -175,32 +227,37 @@ async function runSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
     },
   );
 
-  await t.step(
-    "the loss of kept changes stops the mirror until a new copy",
-    async () => {
-      const { c, memory, open, rows, puts } = await begin(subject, "lost");
-      const all = c.transaction(...puts(1, 2));
-      {
+  for (const [name, parts] of [["all", "0, 1"], ["first", "0"]] as const) {
+    await t.step(
+      `the loss of kept changes stops the mirror until a new copy: ${name}`,
+      async () => {
+        const id = `lost_${name}`;
+        const { c, memory, open, rows, puts } = await begin(subject, id);
+        const all = c.transaction(...puts(1, 2, 3));
+        {
+          await using sink = await open();
+          for (const record of all.slice(0, 2)) await sink.write([record]);
+        }
+        await subject.query(
+          `delete from ${subject.shelf} where number in (${parts})`,
+        );
         await using sink = await open();
-        await sink.write(all.slice(0, 1));
-      }
-      await subject.query(`delete from ${subject.shelf}`);
-      await using sink = await open();
-      await assertRejects(
-        () => sink.write(all.slice(1)),
-        Error,
-        "Run: conveyor recopy lost",
-      );
-      memory.accept();
-      await sink.write([
-        ...all.slice(1),
-        ...c.start(),
-        c.copied({ id: 1, email: "" }),
-        c.end(),
-      ]);
-      assertEquals(await rows(), "1,");
-    },
-  );
+        await assertRejects(
+          () => sink.write(all.slice(2), 60_000, AbortSignal.timeout(20_000)),
+          Error,
+          `Run: conveyor recopy ${id}`,
+        );
+        memory.accept();
+        await sink.write([
+          ...all.slice(2),
+          ...c.start(),
+          c.copied({ id: 1, email: "" }),
+          c.end(),
+        ]);
+        assertEquals(await rows(), "1,");
+      },
+    );
+  }
 
   await t.step("a new origin leaves the kept changes out", async () => {
     const { c, open, rows, puts } = await begin(subject, "anew");

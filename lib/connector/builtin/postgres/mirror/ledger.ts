@@ -116,8 +116,9 @@ export class Ledger {
   /** Until `release`, the transactions of the other methods are savepoints of one transaction. */
   async hold(): Promise<void> {
     if (this.#held) return;
-    this.#held = await this.#sql.reserve();
-    await this.#held`begin`;
+    const sql = this.#held = await this.#sql.reserve();
+    // A refusal at the commit could not be traced to its change.
+    await sql.batch([sql`begin`, sql`set constraints all immediate`]);
   }
 
   async release(): Promise<void> {

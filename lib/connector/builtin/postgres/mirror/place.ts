@@ -33,7 +33,7 @@ export interface Place {
 }
 
 /** At `apply` the ledger can be missing, or lack the states. */
-export type LedgerAccess = "missing" | "closed" | "open";
+type LedgerAccess = "missing" | "closed" | "open";
 
 type Found = Pick<Place, "hasSchema" | "bytes" | "hasSetAside" | "hasTwin"> & {
   readonly table: TargetTable | null;

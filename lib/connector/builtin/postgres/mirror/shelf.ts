@@ -38,7 +38,7 @@ export class PostgresShelf implements Shelf {
       const { sql } = this.#target;
       if (!(this.#exists ||= await hasTable(sql, table))) return undefined;
       const [row] = await sql.unsafe(
-        `select note ${this.#from} order by number desc limit 1`,
+        `select note ${this.#from} and number = (select count(*) - 1 ${this.#from})`,
       );
       return row?.note;
     });

@@ -158,8 +158,9 @@ export class Transactions {
   /** After an error, the cursor is at the first change of the transaction. */
   async commit(): Promise<void> {
     const changes = this.changes, first = this.#first, last = this.#last;
-    // The rest of a held transaction may have been skipped.
-    if (first < 0) return await this.#upTo(changes.index - 1);
+    // The engine may have skipped the rest of a transaction, as for a table that waits.
+    const reached = Math.max(last, changes.index - 1);
+    if (first < 0) return await this.#upTo(reached);
     this.finishRows();
     const statements = this.#statements, hasNotices = this.#notices > 0;
     const at = this.#lastPositionAt,
@@ -170,14 +171,14 @@ export class Transactions {
     const timeoutMs = longStep ? 0 : changes.timeoutMs;
     this.#hasCascade = false;
     this.#statements = [];
-    this.#first = -1;
+    this.#first = this.#last = -1;
     this.#notices = this.#lastPositionAt = 0;
     try {
       const { ledger, session, shelf } = this.#target;
       const isLast = last === changes.batch.count - 1 && !this.#hasFailed;
       if (isLast) statements.push(...shelf.pending);
       const work = this.#upTo(
-        last,
+        reached,
         () => ledger.commit({ position, statements, timeoutMs }),
       );
       await (longStep ? session.takeTime(longStep, work) : work);

@@ -25,7 +25,8 @@ export function shelfIn(
   return {
     lastNote: async () =>
       (await first<{ note: string }>(
-        "select note from _conveyor_kept_changes where mirror = ? order by number desc limit 1",
+        `select note from _conveyor_kept_changes where (mirror, number) =
+        (select mirror, count(*) - 1 from _conveyor_kept_changes where mirror = ?)`,
       ))?.note,
     read: async (number) => {
       const row = await first<{ size: bigint; data: string }>(
