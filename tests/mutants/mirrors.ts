@@ -93,6 +93,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "first < 0 ? changes.index - 1 : last",
   }],
 }, {
+  name: "mirror from mysql gives two transactions one number after a failover",
+  job: "lib/connector/builtin/mysql/changes/transactions",
+  edits: [{
+    file: "lib/connector/builtin/mysql/changes/transactions.ts",
+    from: " && this.cursor.number === this.#start.number",
+    to: "",
+  }],
+}, {
   name: "mirror goes on although the commit before a read has failed",
   job: "connectors/conditions/postgres",
   filter: "into PgBouncer",

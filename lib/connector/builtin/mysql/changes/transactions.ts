@@ -97,12 +97,14 @@ export class Transactions {
       ? last!.rows ?? 0
       : 0;
     if (isLast) this.#isCatchingUp = false;
+    // Another server can have logged a later transaction first. A mirror would skip rows that share its number.
+    const isResumed = isLast && this.cursor.number === this.#start.number;
     const [oldest] = this.#prepared.values();
     this.open = new Transaction(text, micros, skips, {
       done: this.cursor.done,
       from: oldest?.from ?? this.passed,
       server,
-      number: this.cursor.number + (isLast || isDone ? 0 : 1),
+      number: this.cursor.number + (isResumed || isDone ? 0 : 1),
       last: { gtid: text, stamp },
     });
     return true;
