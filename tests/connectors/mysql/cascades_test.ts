@@ -137,6 +137,37 @@ testTwoMirrors("a cascade costs only its rows", async (mirrors, t) => {
     assertEquals(copies, []);
   });
 
+  await t.step(
+    "in tables that the user has made, with other types",
+    async () => {
+      const [a, b, c] = [1, 2, 3].map((n) => `'${`${n}f`.repeat(16)}'`);
+      await sql.unsafe(`create table shop.teams (id uuid primary key);
+      create table shop.seats (id bigint primary key, team uuid) partition by range (id);
+      create table shop.low partition of shop.seats for values from (0) to (2);
+      create table shop.high partition of shop.seats default;
+      create index own on shop.seats (team, id)`).simple();
+      await create(
+        [],
+        "create table teams (id char(32) primary key)",
+        `create table seats (id bigint unsigned primary key, team char(32), foreign key (team) references teams (id) ${both})`,
+        `create table passes (id int primary key, xmin bigint unsigned, foreign key (xmin) references seats (id) ${both})`,
+        `insert teams values (${a}), (${b})`,
+        `insert seats values (1, ${a}), (2, ${b})`,
+        "insert passes values (1, 1), (2, 2)",
+      );
+      const copies = await after(
+        ["seats(id)", "passes(id)"],
+        `update teams set id = ${c} where id = ${b}`,
+        "update seats set id = 3 where id = 2",
+        `delete from teams where id = ${a}`,
+      );
+      await mirrors.verify();
+      const indexes =
+        await sql`select from pg_indexes where tablename = 'seats'`;
+      assertEquals([copies, indexes.length], [[], 2]);
+    },
+  );
+
   await t.step("copies a table whose rows a target cannot find", async () => {
     const child = (name: string, type: string, parent: string, rest = "") =>
       `create table ${name} (id int primary key, owner ${type} ${rest}, foreign key (owner) references ${parent} ${both})`;

@@ -1,9 +1,11 @@
 /** Tables without a key, which a mirror copies whole after changes. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { mysqlKeylessRowsMax } from "../../../lib/connector/builtin/mysql/limits.ts";
+import { openLevelName } from "../../../lib/connector/sink/router_level.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { numbersBelow } from "../servers/mysql.ts";
+import { Source } from "./change_source.ts";
 import { testTwoMirrors } from "./two_mirrors.ts";
 
 shortenPolls();
@@ -48,9 +50,9 @@ testTwoMirrors("tables without a key", async (mirrors, t) => {
   });
 
   await t.step("a large table gets the statement that adds a key", async () => {
-    const advice = /shop\.big is left out.*?(ALTER TABLE .*?;)/;
-    await until(() => mirrors.logged(advice).length > 0);
-    const [, statement] = advice.exec(mirrors.logged(advice)[0]!)!;
+    const advice = /shop\.big .*?left out.*?(ALTER TABLE .*?;)/;
+    await until(async () => advice.test(await mirrors.status()));
+    const [, statement] = advice.exec(await mirrors.status())!;
     assertEquals(advice.exec(warnings)?.[1], statement);
     await source.query(
       statement!,
@@ -76,6 +78,24 @@ testTwoMirrors("tables without a key", async (mirrors, t) => {
     assertMatch(await mirrors.verify("--repair"), /shop\.pairs.*missing/);
     await mirrors.agree(...tables);
   });
+
+  await t.step(
+    "a mirror that an earlier version began leaves them out",
+    async () => {
+      const options = {
+        tables: ["pairs"],
+        existing_rows: true,
+        cascades: "ignore",
+      };
+      const [earlier, later] = [4, 5].map(() => new Source(source, options));
+      await earlier!.stage.memory.save(openLevelName, "4");
+      assertEquals(await earlier!.after(), []);
+      await earlier!.stage.memory.save(openLevelName, "5");
+      assertEquals((await later!.after()).length, await source.count("pairs"));
+      assertEquals(await earlier!.after("insert pairs (post) values (1)"), []);
+      assertEquals((await later!.after()).length, await source.count("pairs"));
+    },
+  );
 
   await t.step("a table can get a key, and lose it", async () => {
     await source.query(

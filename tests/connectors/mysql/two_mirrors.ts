@@ -79,9 +79,11 @@ export class TwoMirrors {
       const wanted = linesOf(rows);
       const names = rows[0] ? Object.keys(rows[0]) : 1;
       const readers = {
+        // These reads stay out of the server's statistics.
         postgres: () =>
-          this.postgres.sql.unsafe(`select ${names} from shop.${table}`, [], {
-            prepare: false,
+          this.postgres.sql.begin(async (sql) => {
+            await sql`set local track_counts = off`;
+            return await sql.unsafe(`select ${names} from shop.${table}`);
           }),
         sqlite: () => this.sqlite.values(`select ${names} from shop_${table}`),
       };

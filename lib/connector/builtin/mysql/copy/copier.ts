@@ -302,7 +302,7 @@ export class MySqlCopier extends Copier<MySqlForms> {
       this.#postponeStale();
     }
     this.state = withoutLeftOut(this.state);
-    if (this.#keylessRows > 0 && reads.size > 0) this.#postponeStale();
+    if (reads.size > 0 && this.#dueMs.stale > 0) this.#postponeStale();
     altered.clear();
     for (const id of reads.keys()) if (!this.known.has(id)) reads.delete(id);
     return { settled: this.known, hasNewCatalog };

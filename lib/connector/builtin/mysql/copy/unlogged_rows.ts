@@ -9,6 +9,7 @@ import type {
   CascadeNotice,
   ForeignKey,
 } from "../../../../data/table_change.ts";
+import { tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
 import { type Cells, type Rows, sqlNull } from "../binlog/rows.ts";
@@ -129,8 +130,7 @@ export class UnloggedRows {
   /** The table of the catalog, if it had that form at this place of the stream. */
   #known(name: TableName): KnownTable {
     const { state, catalog: { tables, rule } } = this.copier;
-    const table = tables.get(nameKey(name)),
-      label = `${name.schema}.${name.name}`;
+    const table = tables.get(nameKey(name)), label = tableLabel(name);
     need(rule !== "copy", "");
     need(rule === "run", "a function or a service can change its rows");
     need(table, `${label} is not mirrored`);

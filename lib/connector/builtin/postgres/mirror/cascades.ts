@@ -9,18 +9,15 @@ import { cascadeWait } from "../../../../mirror/stops.ts";
 import { digest } from "../../../digest.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { valueSql } from "./conversions.ts";
-import {
-  muting,
-  sameKey,
-  type Statement,
-  type TablePair,
-} from "./table_statements.ts";
+import { muting, type Statement, type TablePair } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
 import { alone, columnOf } from "./target_table.ts";
 import { usableName } from "./usable_names.ts";
 
 const textTypes = /^(text|character|character varying|bpchar|.*citext)$/;
 const numberTypes = /^(smallint|integer|bigint|numeric)$/;
+const misfitReason =
+  "a foreign key on its way lacks the type of the key that it refers to. Give both the same type at the target";
 const encoder = new TextEncoder();
 /** The indexes that a table has, and those that the transaction of a pair creates. */
 const indexed = new WeakMap<object, Set<string>>();
@@ -33,22 +30,21 @@ export async function addCascade(
   const transactions = target.transactions!,
     { table, cascade } = transactions.changes;
   const notice = cascade!;
-  const misfit = misfitOf(notice, pairs);
-  if (misfit) throw cascadeWait(table, misfit);
+  if (hasMisfit(notice, pairs)) throw cascadeWait(table, misfitReason);
   const statements: Statement[] = [];
   for (const [n, pair] of pairs.entries()) {
     for (const parts of indexesOf(notice.steps[n]!, stepTable(pair))) {
       statements.push(...await missingIndex(target, pair, parts));
     }
   }
-  statements.push(...muting(pairs.at(-1)!, changesOf(notice, pairs)));
+  statements.push(...muting(pairs.at(-1)!, [changeOf(notice, pairs)]));
   await transactions.addCascade(statements);
 }
 
-function changesOf(
+function changeOf(
   { values, steps, set = [] }: CascadeNotice,
   pairs: readonly TablePair[],
-): Statement[] {
+): Statement {
   const last = pairs.at(-1)!, table = alone(last.target), { key } = steps[0]!;
   const arrays = [
     ...key.map((_, n) => values.map((texts) => texts[n]!)),
@@ -59,11 +55,13 @@ function changesOf(
       nameOf(referenced)
     }`
   );
-  const news = new Map(set.map(([name], n) => [
-    nameOf(name),
-    valueOf(last, name, `($${arrays.length})[${n + 1}]`),
-  ]));
-  const rowId = ["tableoid", "ctid"];
+  const settings = set.map(([name], n) =>
+    `${nameOf(name)} = ${valueOf(last, name, `($${arrays.length})[${n + 1}]`)}`
+  );
+  const { isPartitioned } = last.target;
+  const rowId = isPartitioned
+    ? last.keyIndex.parts.map(({ sql }) => sql)
+    : ["ctid"];
   const rows = cascadeRows(
     steps,
     pairs.map(stepTable),
@@ -71,22 +69,14 @@ function changesOf(
     rowId,
   );
   // The array makes the server fetch single rows, whatever it guesses about their number.
-  const isFound = `t.ctid = any(array(select ctid from _conveyor_found)) and
-    (t.tableoid, t.ctid) in (select ${rowId} from _conveyor_found)`;
-  const keyNames = last.keyIndex.parts.map((it) => identifier(it.column!));
-  const moved = keyNames.map((it) => `${news.get(it) ?? `t.${it}`} as ${it}`);
-  const settings = Array.from(news, ([name, value]) => `${name} = ${value}`);
-  return [
-    // A row that has the new key already is one that the source lacks.
-    keyNames.some((it) => news.has(it)) &&
-    `delete from ${table} o using (select t.ctid, ${moved} from ${table} t where ${isFound}) m
-      where ${
-      sameKey(last.target, last.keyIndex, "o", "m")
-    } and o.ctid <> m.ctid`,
-    news.size > 0
-      ? `update ${table} t set ${settings} where ${isFound}`
-      : `delete from ${table} t where ${isFound}`,
-  ].flatMap((it) => it ? { text: `${rows} ${it}`, arrays, pair: last } : []);
+  const found = `select ${rowId} from _conveyor_found`;
+  const isFound = isPartitioned
+    ? `(${rowId}) in (${found})`
+    : `ctid = any(array(${found}))`;
+  const change = set.length > 0
+    ? `update ${table} t set ${settings}`
+    : `delete from ${table} t`;
+  return { text: `${rows} ${change} where ${isFound}`, arrays, pair: last };
 }
 
 function stepTable(pair: TablePair): StepTable {
@@ -105,10 +95,10 @@ function stepTable(pair: TablePair): StepTable {
 }
 
 /** The user can have chosen other types for the columns of a key. */
-function misfitOf(
+function hasMisfit(
   { values, steps, set = [] }: CascadeNotice,
   pairs: readonly TablePair[],
-): string | undefined {
+): boolean {
   const kindOf = (pair: TablePair, name: string): string =>
     typeOf(pair, name).replace(textTypes, "text").replace(
       numberTypes,
@@ -116,21 +106,17 @@ function misfitOf(
     );
   const refuses = (pair: TablePair, name: string, text: string | null) =>
     text !== null && conversionOf(pair, name)?.takes(text) === false;
-  const name =
-    steps.flatMap(({ key, loops }, n) =>
-      [key, ...loops].flatMap((parts, k) =>
-        parts.filter(({ column, referenced }, at) => {
-          const pair = pairs[n]!, parent = k > 0 ? pair : pairs[n - 1];
-          return parent
-            ? kindOf(pair, column) !== kindOf(parent, referenced)
-            : values.some((texts) => refuses(pair, column, texts[at]!));
-        })
-      )
-    )[0]?.column ?? set.find((it) => refuses(pairs.at(-1)!, ...it))?.[0];
-  return name &&
-    `the column ${
-      identifier(name)
-    } has another type than the key that it refers to. Give both the same type`;
+  return steps.some(({ key, loops }, n) => {
+    const pair = pairs[n]!, parent = pairs[n - 1];
+    return loops.flat().some((it) =>
+      kindOf(pair, it.column) !== kindOf(pair, it.referenced)
+    ) ||
+      key.some(({ column, referenced }, at) =>
+        parent
+          ? kindOf(pair, column) !== kindOf(parent, referenced)
+          : values.some((texts) => refuses(pair, column, texts[at]!))
+      );
+  }) || set.some((it) => refuses(pairs.at(-1)!, ...it));
 }
 
 async function missingIndex(
@@ -162,9 +148,7 @@ async function missingIndex(
   const statement =
     `create index if not exists ${name} on ${sqlName} (${parts})`;
   if (isOwned) log.info("Altering the target", { statement });
-  else {log.warn("Cascades read a whole table: let its owner run", {
-      statement,
-    });}
+  else log.warn("Cascades need an index: run as the owner", { statement });
   return isOwned ? [{ text: statement }] : [];
 }
 
