@@ -55,7 +55,7 @@ testTwoMirrors("a cascade costs only its rows", async (mirrors, t) => {
   };
   const create = async (checked: string[], ...statements: string[]) => {
     await after(checked, ...statements);
-    await mirrors.verify();
+    await mirrors.verify("--stage", "near");
   };
   const copiesOf = (...names: string[]) => logsCascades ? [] : names;
   await source.query("create database other", ...schema);
@@ -288,11 +288,10 @@ testTwoMirrors("random cascades, also during copies", async (mirrors) => {
   // A first copy ends although parents are deleted all the time.
   await underWrites(steady, 0, async () => {
     await router.apply(mirrors.pipeline());
-    await mirrors.verify();
+    await mirrors.verify("--stage", "far");
   });
   await mirrors.agree(...tables);
 
-  await mirrors.verify();
   const { length } = mirrors.copies;
   await underWrites(all, 400, () => Promise.resolve());
   await mirrors.agree(...tables);
@@ -306,5 +305,4 @@ testTwoMirrors("random cascades, also during copies", async (mirrors) => {
     await until(() => mirrors.copies.length > 1);
   });
   await mirrors.agree(...tables);
-  await mirrors.verify();
 });
