@@ -22,7 +22,13 @@ import { pathsOf } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
-import { gapKey, gapKeysOf, type GapState, noteIn } from "./gap_checkpoints.ts";
+import {
+  gapKey,
+  gapKeysOf,
+  type GapState,
+  jsonIn,
+  noteIn,
+} from "./gap_checkpoints.ts";
 
 export interface StoredReport extends CopyReport {
   readonly stageId: string;
@@ -189,7 +195,7 @@ export function unfollowedIn(
 function entriesOf(state: GapState, pipelineId: string): Entry[] {
   return state.checkpoints.under(gapKeysOf(pipelineId))
     .filter((each) => each.checkpointId === checkpointId)
-    .map(({ data }): Entry => JSON.parse(new TextDecoder().decode(data)))
+    .map(jsonIn<Entry>)
     .filter(({ owner }) => owner === ownerOf(state, pipelineId));
 }
 

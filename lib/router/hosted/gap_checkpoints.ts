@@ -77,9 +77,7 @@ export function gapEntryIn(
 ): GapEntry | undefined {
   if (checkpoint?.checkpointId !== checkpointId) return undefined;
   if (checkpoint.data.length === 0) return undefined;
-  const entry: GapEntry = parsed.get(checkpoint) ??
-    JSON.parse(new TextDecoder().decode(checkpoint.data));
-  parsed.set(checkpoint, entry);
+  const entry = jsonIn<GapEntry>(checkpoint);
   const { createdAtMs } = pipelines.get(entry.pipelineId) ?? {};
   return createdAtMs === entry.createdAtMs ? entry : undefined;
 }
@@ -99,4 +97,11 @@ export function noteKey(stage: StageName, name: string): string {
 }
 
 /** A checkpoint in the state is replaced, and never changed. */
-const parsed: WeakMap<object, GapEntry> = new WeakMap();
+const parsed: WeakMap<object, unknown> = new WeakMap();
+
+export function jsonIn<Entry>(checkpoint: Readonly<Checkpoint>): Entry {
+  const entry = parsed.get(checkpoint) ??
+    JSON.parse(new TextDecoder().decode(checkpoint.data));
+  parsed.set(checkpoint, entry);
+  return entry;
+}
