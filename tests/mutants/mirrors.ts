@@ -162,6 +162,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "found.paths.unshift(",
   }],
 }, {
+  name: "mirror from mysql misses the cascades of a table before its rename",
+  job: "lib/connector/builtin/mysql/copy/cascade_graph",
+  edits: [{
+    file: "lib/connector/builtin/mysql/copy/cascade_graph.ts",
+    from: "? moved : [],",
+    to: "? [] : [],",
+  }],
+}, {
   name: "cutover switches although the source was written meanwhile",
   job: "lib/mirror/cutover/cutover",
   edits: [{

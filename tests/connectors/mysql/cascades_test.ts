@@ -203,6 +203,49 @@ testTwoMirrors("a cascade costs only its rows", async (mirrors, t) => {
     );
   });
 
+  await t.step("gives no row the key of a stale one", async () => {
+    await create(
+      ["desks"],
+      "create table clubs (id int primary key, code int)",
+      `create table other.halls (id int primary key, foreign key (id) references shop.clubs (id) ${both})`,
+      `create table desks (club int primary key, hall int, foreign key (club) references clubs (id) on update cascade,
+        foreign key (hall) references other.halls (id) on delete cascade)`,
+      `create table fans (id int primary key, club int, foreign key (club) references clubs (id) ${both})`,
+      "insert clubs values (1, 1), (2, 3), (3, 2), (4, 4), (5, 5), (6, 6)",
+      "insert fans values (1, 1), (2, 2), (3, 3)",
+      "insert other.halls values (4)",
+      "insert desks values (5, 4), (6, null)",
+    );
+    await after(
+      ["desks"],
+      "begin",
+      "delete from clubs where id = 4",
+      "delete from clubs where id = 5",
+      "update clubs set id = 5 where id = 6",
+      "commit",
+    );
+    assertEquals(mirrors.logged(/"shop.desks" waits/), []);
+  });
+
+  await t.step("in a backlog that ends with new names", async () => {
+    const backlog = async (...statements: string[]) => {
+      const pipeline = mirrors.pipeline(excluded);
+      await router.apply(pipeline.replace('"enabled":true', '"enabled":false'));
+      await source.query(...statements);
+      await router.apply(pipeline);
+      await mirrors.agree("members");
+    };
+    await backlog(
+      "delete from clubs where id = 1",
+      "rename table fans to members",
+    );
+    await mirrors.verify();
+    await backlog(
+      "delete from clubs where id = 3",
+      "alter table clubs rename column id to code, rename column code to id",
+    );
+  });
+
   await t.step("lets a table wait as long as one on its way does", async () => {
     await sql`alter table shop.items add constraint small check (n < 50)`;
     await source.query("insert items values (600, 50)");

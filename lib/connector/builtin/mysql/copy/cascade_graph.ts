@@ -33,13 +33,14 @@ export class CascadeGraph {
       this.below(parents.flatMap((it) => this.edgesOf(it))).values();
     const own = definedBy(words), addsKey = cascadesIn(words).length > 0;
     const dropsKey = / drop (foreign key|constraint) /i.test(words.text);
+    const moved = movesRows(words) ? words.tables : [];
     return [
       ...[...own, ...from(own)].filter((it) =>
         addsKey || dropsKey && hadCascades(it)
       ),
-      ...from(
-        changeOf(words)?.targets ?? (movesRows(words) ? words.tables : []),
-      ),
+      // The graph has only one of the names of a renamed child.
+      ...moved.some((it) => this.edgesInto(it).length > 0) ? moved : [],
+      ...from(changeOf(words)?.targets ?? moved),
     ];
   }
 

@@ -60,9 +60,9 @@ export class MySqlSourceInspector implements SourceInspector {
   readonly #writes: WriteCounts;
   readonly #closing = new AbortController();
   #rules: Promise<ServerRules> | undefined;
-  /** `backlog` reads it. */
   /** The count of `rounds` when the pipeline was first seen behind the last mark. */
   #round: number | undefined;
+  /** `backlog` reads it. */
   #followed!: Followed<CatalogTable>;
 
   constructor(

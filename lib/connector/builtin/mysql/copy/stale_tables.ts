@@ -19,29 +19,31 @@ export function withStale(
     : state;
 }
 
-/**
- * After a cascade that a target has run. It has found the rows of `table` only if it has all rows of the tables
- * that it `passed`. With `movesRows`, a row can get a key that the running copy has passed.
- */
+/** True if a target has all rows of the table, and no others. */
+export function isExact(state: CopyState, id: number): boolean {
+  return hasAllRows(state, id) && !isRead(state, id) &&
+    !state.unswept?.includes(id);
+}
+
+/** After a cascade that a target has run. It has found the rows of `table` only if it has all rows of the tables that it `passed`. */
 export function afterCascade(
   state: CopyState,
   table: TableName,
   passed: readonly TableName[],
-  movesRows: boolean,
 ): CopyState {
   const id = idOf(state, table)!;
   const lacking = passed.map((it) => idOf(state, it)!).filter((it) =>
     !hasAllRows(state, it)
   );
-  const isMissed = movesRows
-    ? lacking.length > 0 || isRead(state, id)
-    : lacking.some((it) => it !== id);
-  return isMissed
+  return lacking.some((it) => it !== id)
     ? withStale(state, [table])
     : withStale(state, lacking.length > 0 ? [table] : [], "unswept");
 }
 
-/** The second copy of a table comes first, so that it begins before anything else can happen to its table. */
+/**
+ * The second copy of a table comes first, so that it begins before anything else can happen to its table. The ids
+ * put parents before their children, which the next cascade would otherwise make stale again.
+ */
 export function queueStale(state: CopyState): CopyState {
   const { stale = [], unswept = [], rounds = 0 } = state;
   const [table, ...later] = unswept.filter((it) => !stale.includes(it));
@@ -53,7 +55,7 @@ export function queueStale(state: CopyState): CopyState {
     stale: undefined,
     unswept: rest[0] ? rest : undefined,
     rounds: rounds + 1,
-  }, stale);
+  }, stale.toSorted((a, b) => a - b));
 }
 
 function hasAllRows(state: CopyState, id: number): boolean {

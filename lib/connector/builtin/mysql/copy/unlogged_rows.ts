@@ -23,7 +23,7 @@ import type { CatalogColumn } from "./columns.ts";
 import type { KnownTable, MySqlCopier } from "./copier.ts";
 import { idOf, type Rules } from "./copy_state.ts";
 import { describeTable } from "./described_table.ts";
-import { afterCascade, withStale } from "./stale_tables.ts";
+import { afterCascade, isExact, withStale } from "./stale_tables.ts";
 import { ignoresCase, isComparable, isPlain } from "./text_keys.ts";
 
 /** `tables` has the table of each step. */
@@ -100,13 +100,15 @@ export class UnloggedRows {
         const notice = this.#noticeOf(path, tables, rows, old, update?.after);
         if (notice.values.length === 0) continue;
         const table = tables.at(-1)!, { loops } = notice.steps.at(-1)!;
+        // A new key could be that of a stale row, or one that a running copy has passed.
+        const hasNewKey = notice.set?.some(([it]) => table.key.includes(it));
+        need(!hasNewKey || isExact(copier.state, table.id), "");
         send(tables, notice);
         copier.noteCascade(table.id);
         copier.state = afterCascade(
           copier.state,
           table,
           loops[0] ? tables : tables.slice(0, -1),
-          notice.set?.some(([name]) => table.key.includes(name)) ?? false,
         );
       } catch (error) {
         if (!(error instanceof NeedsCopy)) throw error;
@@ -114,7 +116,7 @@ export class UnloggedRows {
       }
     }
     for (const [table, reason] of missed) this.#warn(table, reason);
-    copier.state = withStale(copier.state, [...missed.keys()].reverse());
+    copier.state = withStale(copier.state, missed.keys());
   }
 
   #warn(table: TableName, reason: string): void {
@@ -156,6 +158,10 @@ export class UnloggedRows {
     need(rows.isWhole && !rows.table.fault && (sent || !parent), "");
     // The values of an excluded column must not get into a notice.
     if (sent) first.referenced.forEach((it) => columnOf(sent, it));
+    // At the time of the row, another column can have had that name.
+    const isInPlace = (it: string) =>
+      !parent || indexOf(parent, it) === indexOf(rows.table, it);
+    need(first.referenced.every(isInPlace), "");
     const steps = edges.map((edge, n) => {
       const table = tables[n]!, isLast = n === edges.length - 1;
       const isDeleted = !after && !(isLast && set);
