@@ -139,15 +139,10 @@ export class MySqlCopier extends Copier<MySqlForms> {
     );
     if (names.length === 0 && droppedSchema === undefined) return;
     this.#dueMs.catalog = 0;
-    for (
-      const name of [
-        ...names.map(nameKey),
-        ...droppedSchema ? [droppedSchema] : [],
-      ]
-    ) {
-      if (this.step) this.#altered.add(name);
-    }
-    if (this.#altered.size > 0) this.#followed = undefined;
+    if (!this.step) return;
+    for (const name of names) this.#altered.add(nameKey(name));
+    if (droppedSchema) this.#altered.add(droppedSchema);
+    this.#followed = undefined;
   }
 
   noteZeroKey(table: number): void {
@@ -199,9 +194,6 @@ export class MySqlCopier extends Copier<MySqlForms> {
       due.requests = nowMs + mysqlRequestPollMs;
       // A copy can be meant for a new function, which changes the rule for cascades.
       if (this.#hasRequests && this.catalog.rule === "run") due.catalog = 0;
-    }
-    if ((this.state.running ?? this.state.again[0]) && due.stale > 0) {
-      this.#postponeStale();
     }
     if (!hasWork && !this.#hasRequests && nowMs < due.catalog) return;
     if (!await this.#visibility.sees(cursor.done)) {
@@ -302,6 +294,7 @@ export class MySqlCopier extends Copier<MySqlForms> {
       this.#postponeStale();
     }
     this.state = withoutLeftOut(this.state);
+    // The pause begins when the copies end. The first round has none.
     if (reads.size > 0 && this.#dueMs.stale > 0) this.#postponeStale();
     altered.clear();
     for (const id of reads.keys()) if (!this.known.has(id)) reads.delete(id);
