@@ -172,3 +172,17 @@ export function isNameOf(
     );
   return parts?.[0] === schema && parts[1] === name;
 }
+
+/** The name of a text with its length, or of a time with its digits. */
+export function withSize(sql: string, size: number): string {
+  return sql === "text"
+    ? `character varying(${size})`
+    : sql.replace(" ", `(${size}) `);
+}
+
+/** Types of one family can be compared without a cast. Any other type is a family of its own. */
+export function familyOf(plainType: string): string {
+  return plainType
+    .replace(/^(character|character varying|bpchar|.*citext)$/, "text")
+    .replace(/^(smallint|integer|bigint)$/, "numeric");
+}

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** The names of the types that MySQL's columns have in a mirror. The copy and the changes must agree on them. */
 import { decimalType } from "../../../table/data_type.ts";
-import { nameOfType } from "../../../table/postgres_types.ts";
+import { nameOfType, withSize } from "../../../table/postgres_types.ts";
 
 export const typeNames = {
   short: nameOfType({ kind: "short" }),
@@ -27,10 +27,6 @@ export function decimalName(precision: number, scale: number): string {
 
 /** Undefined for the types whose names have their size already. */
 export function declaredType(type: string, size?: number): string | undefined {
-  if (type === typeNames.text) {
-    return size ? `character varying(${size})` : type;
-  }
-  return type === typeNames.local
-    ? type.replace(" ", `(${size ?? 6}) `)
-    : undefined;
+  if (type === typeNames.text) return size ? withSize(type, size) : type;
+  return type === typeNames.local ? withSize(type, size ?? 6) : undefined;
 }

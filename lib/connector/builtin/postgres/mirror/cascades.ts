@@ -6,6 +6,7 @@ import {
   type StepTable,
 } from "../../../../mirror/cascade_query.ts";
 import { cascadeWait } from "../../../../mirror/stops.ts";
+import { familyOf } from "../../../../table/postgres_types.ts";
 import { digest } from "../../../digest.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { valueSql } from "./conversions.ts";
@@ -14,8 +15,6 @@ import type { PostgresTarget } from "./target.ts";
 import { alone, columnOf } from "./target_table.ts";
 import { usableName } from "./usable_names.ts";
 
-const textTypes = /^(text|character|character varying|bpchar|.*citext)$/;
-const numberTypes = /^(smallint|integer|bigint|numeric)$/;
 const misfitReason =
   "a foreign key on its way lacks the type of the key that it refers to. Give both the same type at the target";
 const encoder = new TextEncoder();
@@ -83,7 +82,7 @@ function stepTable(pair: TablePair): StepTable {
   return {
     column: nameOf,
     compared: ({ column, ignoresCase }, value) =>
-      ignoresCase && textTypes.test(typeOf(pair, column))
+      ignoresCase && kindOf(pair, column) === "text"
         ? `lower(${value}::text collate "C")`
         : value,
     // The offset keeps the server from joining whole tables.
@@ -99,11 +98,6 @@ function hasMisfit(
   { values, steps, set = [] }: CascadeNotice,
   pairs: readonly TablePair[],
 ): boolean {
-  const kindOf = (pair: TablePair, name: string): string =>
-    typeOf(pair, name).replace(textTypes, "text").replace(
-      numberTypes,
-      "number",
-    );
   const refuses = (pair: TablePair, name: string, text: string | null) =>
     text !== null && conversionOf(pair, name)?.takes(text) === false;
   return steps.some(({ key, loops }, n) => {
@@ -156,8 +150,8 @@ function nameOf(column: string): string {
   return identifier(usableName(column));
 }
 
-function typeOf({ target }: TablePair, column: string): string {
-  return columnOf(target, usableName(column))!.plainType;
+function kindOf({ target }: TablePair, column: string): string {
+  return familyOf(columnOf(target, usableName(column))!.plainType);
 }
 
 function conversionOf({ reader, conversions }: TablePair, column: string) {
