@@ -1,7 +1,7 @@
 /** A mirror that lacks changes must stop, and `recopy` alone must mend it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { untilStored } from "../../fixtures/releases/watching.ts";
+import { storedText } from "../../fixtures/releases/watching.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
@@ -129,8 +129,14 @@ testOrSkip(
     await target`alter table items add constraint small check (id < 6)`;
     await source`insert into items values (6)`;
     await trial.stopped("copy", "small");
-    // Only a stored cursor shows the gap after the kill.
-    await untilStored(router, "purged/read.from-buffer", '"cursor":"');
+    // After the kill, only a stored cursor inside the refused message shows the gap.
+    const { state } = await nats.use(({ manager }) =>
+      manager.streams.info("purged")
+    );
+    const inside = new RegExp(`"buffer \\d+ ${state.last_seq} \\d+ [1-9]`);
+    await until(async () =>
+      inside.test(await storedText(router, "purged/read.from-buffer"))
+    );
     await router.ctl("disable", "purged");
     await router.restart();
     await nats.use(({ manager }) => manager.streams.purge("purged"));
