@@ -2,8 +2,10 @@
  * Goal: dead letters and dedupe keys outlive the update of a cluster of the third release. Method: the
  * release comes from the Git history. Its routers are updated one by one, with the steps that the manual advises.
  */
+import { globSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import { entryBytes } from "../../../lib/records/dedupe/key_table.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
@@ -55,6 +57,11 @@ async function reachable({ url }: RouterNode, nodeId: bigint): Promise<void> {
   await until(() => letters.stats({ nodeId }).then(() => true, () => false));
 }
 
+function storedKeys({ dataDir }: RouterNode): number {
+  const [path] = globSync(`${dataDir}/dedupe/*.keys`);
+  return Deno.statSync(path!).size / entryBytes;
+}
+
 testOrSkip(
   await releaseMissing(thirdRelease),
   "dead letters and dedupe keys outlive the update of a cluster of the third release",
@@ -104,6 +111,8 @@ testOrSkip(
       await update(two);
       await update(three);
       await reachable(three, 2n);
+      // A router offers its keys shortly after it is ready.
+      await until(() => cluster.nodes.every((node) => storedKeys(node) === 3));
       assertEquals((await cluster.ctl("enable", "p")).code, 0);
       for (const node of cluster.nodes) {
         await push(node, "good", ["1", "2", "3"]);
