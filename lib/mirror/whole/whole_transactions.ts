@@ -17,7 +17,7 @@ export class WholeTransactions {
   readonly #engine: MirrorEngine;
   readonly #shelf: Shelf;
   readonly #kept: KeptChanges;
-  /** For the records that the engine writes, and for those that are kept. */
+  /** Reused memory: `#joined` for the engine's records, and `#unfinished` for the kept records. */
   readonly #joined = new ByteWriter();
   readonly #unfinished = new ByteWriter();
 

@@ -1,4 +1,4 @@
-/** A write that takes longer than its timeout is no trouble while it makes progress. One that hangs still is. */
+/** A write may exceed its timeout while it makes progress. A write that hangs still fails. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";

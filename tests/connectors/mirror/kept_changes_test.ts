@@ -260,8 +260,8 @@ async function runSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
   }
 
   await t.step("a new origin leaves the kept changes out", async () => {
-    const { c, open, rows, puts } = await begin(subject, "anew");
-    const next = new Changes("anew", "second");
+    const { c, open, rows, puts } = await begin(subject, "origins");
+    const next = new Changes("origins", "second");
     await using sink = await open();
     await sink.write([c.transaction(...puts(1))[0]!, ...next.start()]);
     assertEquals(await rows(), "");

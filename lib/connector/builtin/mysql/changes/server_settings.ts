@@ -89,7 +89,7 @@ export function binlogAdvice(server: Server, untransacted: string): Advice {
   return { ...change, faults, notes: [...notes, ...change.notes] };
 }
 
-/** Names the settings by which a crash or a stop of the pipeline loses changes. */
+/** Warns of settings that can lose changes if the server crashes or the pipeline stops. */
 export function binlogWarnings(server: Server): string[] {
   const warnings = [retentionWarning(server) ?? []].flat();
   if (Number(server.variables.get("sync_binlog")) === 1) return warnings;

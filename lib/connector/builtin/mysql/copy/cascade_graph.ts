@@ -1,4 +1,4 @@
-/** The foreign keys by which a change of one table can change others. */
+/** The graph of foreign keys that cascade from a parent table to its children. */
 import type { TableName } from "../../../contract.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
 import {

@@ -113,7 +113,7 @@ export class ChunkReader {
     for (const out of this.#memory) out.free();
   }
 
-  /** The server runs no statement behind one that fails. */
+  /** If a statement fails, the server skips the later statements. */
   async #request(queries: readonly Query[]): Promise<Answer[]> {
     const db = this.#connection ?? await this.#connect();
     const out = this.#memory.reverse()[0]!, answers: Answer[] = [];

@@ -165,7 +165,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     if (hasGap) this.#copyAll();
   }
 
-  /** The transactions that were read, and one that was sent in part. */
+  /** The finished transactions, and the last transaction if only its start was sent. */
   #sent(): GtidSet {
     const { last } = cursorIn(this.cursor) ?? {};
     return this.#stream.cursor.done.union(GtidSet.parse(last?.gtid ?? ""));

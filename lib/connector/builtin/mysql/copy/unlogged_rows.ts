@@ -100,7 +100,7 @@ export class UnloggedRows {
         const notice = this.#noticeOf(path, tables, rows, old, update?.after);
         if (notice.values.length === 0) continue;
         const table = tables.at(-1)!, { loops } = notice.steps.at(-1)!;
-        // A new key could be that of a stale row, or one that a running copy has passed.
+        // A new key could collide with a stale row, or lie in a range that the running copy has passed.
         const hasNewKey = notice.set?.some(([it]) => table.key.includes(it));
         need(!hasNewKey || isExact(copier.state, table.id), "");
         send(tables, notice);

@@ -18,7 +18,7 @@ import { usableName } from "./usable_names.ts";
 const misfitReason =
   "a foreign key on its way lacks the type of the key that it refers to. Give both the same type at the target";
 const encoder = new TextEncoder();
-/** The indexes that a table has, and those that the transaction of a pair creates. */
+/** Names of indexes. An existing index is listed under its table, and an uncommitted index under its `TablePair`. */
 const indexed = new WeakMap<object, Set<string>>();
 
 /** `pairs` has the table of each step. */

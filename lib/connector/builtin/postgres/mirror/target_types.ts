@@ -39,7 +39,7 @@ export async function provideTypes(
   return true;
 }
 
-/** The types that the target lacks. Undefined if one that it has must change. */
+/** The types that the target lacks. Undefined if an existing type must change. */
 export async function missingTypes(
   sql: Queries,
   types: readonly SourceType[],

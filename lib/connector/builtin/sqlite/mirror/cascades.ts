@@ -46,7 +46,7 @@ export function runCascade(
   const news = set?.map(([name, text]) => binder(store, last, name)(text)) ??
     [];
   if (news.includes(undefined)) return "a column cannot hold its new value";
-  // A row that has the new key already is one that the source lacks.
+  // If another row already has the new key, that row is stale and is replaced.
   const change = settings
     ? `update or replace ${identifier(last.target)} set ${settings}`
     : `delete from ${identifier(last.target)}`;
