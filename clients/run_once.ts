@@ -103,6 +103,10 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
   readonly replace?: readonly {
     stage: string;
     table: string;
+    /** Set for a `file`, a `folder`, an `object` or a `prefix`. */
+    kind?: string;
+    /** True with `require_empty`. */
+    is_new?: boolean;
     outcome: "replaced" | "no input" | "failed" | "unknown";
     rows: number;
     source?: string;

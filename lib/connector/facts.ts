@@ -103,11 +103,15 @@ export type OwnRowReader = (
 
 interface SinkFacts {
   readonly writes?: Place | undefined;
-  /** The SQL table that it writes. If that `isReplaced`, only `once` may run the stage. */
+  /** The table or the files that it writes. If that `isReplaced`, only `once` may run the stage. */
   readonly table?: {
     readonly database: string;
     readonly name: string;
     readonly isReplaced: boolean;
+    /** Set unless it is an SQL table: `folder`. */
+    readonly kind?: string;
+    /** True if `require_empty`, and not `replace`, has it written at the end of the run. */
+    readonly isNew?: boolean;
   };
   readonly needsJson?: boolean;
   /** True if its mirror writes several tables in one transaction of SQL. */

@@ -29,7 +29,7 @@ export function replaceFaults(plan: Plan): readonly FieldViolation[] {
 }
 
 function twinReason({ stages }: Plan, sink: PlannedStage): string | undefined {
-  const { database, name } = sink.facts.table!;
+  const { database, name, kind = "table" } = sink.facts.table!;
   const twin = stages.find(({ id, facts: { table } }) =>
     id !== sink.id && table?.database === database &&
     table.name.toLowerCase() === name.toLowerCase()
@@ -37,7 +37,7 @@ function twinReason({ stages }: Plan, sink: PlannedStage): string | undefined {
   return twin &&
     `stage ${
       quote(twin.id)
-    } writes the same table. Lead the edges of both to one sink`;
+    } writes the same ${kind}. Lead the edges of both to one sink`;
 }
 
 function partReason(plan: Plan, sink: PlannedStage): string | undefined {
@@ -76,7 +76,9 @@ export function cursorFaults(plan: Plan): readonly FieldViolation[] {
   );
 }
 
-function faultAt({ id, index }: PlannedStage, words: string): FieldViolation {
-  const description = `(${quote(id)}) has "replace", ${words}`;
+function faultAt(sink: PlannedStage, words: string): FieldViolation {
+  const { id, index, facts } = sink;
+  const option = facts.table!.isNew ? "require_empty" : "replace";
+  const description = `(${quote(id)}) has "${option}", ${words}`;
   return { field: `stages[${index}]`, description };
 }

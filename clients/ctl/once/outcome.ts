@@ -86,16 +86,19 @@ async function surveyOf({ plan, letters }: EndedRun) {
 }
 
 export function tableText(
-  { stage, table, outcome, rows, source }: ReplacedTable,
+  { stage, table, kind, is_new, outcome, rows, source }: ReplacedTable,
 ): string {
-  return `Stage ${quote(stage)}: table ${quote(table)} ${
+  const stays = is_new ? "was not written" : "keeps its old rows";
+  return `Stage ${quote(stage)}: ${kind ?? "table"} ${quote(table)} ${
     {
-      "replaced": `was replaced. Rows: ${rows}`,
-      "no input": `keeps its old rows, because no record ${
+      "replaced": `was ${is_new ? "written" : "replaced"}. Rows: ${rows}`,
+      "no input": `${stays}, because no record ${
         source ? `of the source ${quote(source)} ` : ""
       }has reached it`,
-      "failed": "keeps its old rows, because the run has failed",
-      "unknown": "has either all old or all new rows. Run the pipeline again",
+      "failed": `${stays}, because the run has failed`,
+      "unknown": `${
+        kind ? "can have old and" : "has either all old or all"
+      } new rows. Run the pipeline again`,
     }[outcome]
   }`;
 }

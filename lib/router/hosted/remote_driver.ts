@@ -322,7 +322,11 @@ export function requireAllowed(
   if (table?.isReplaced && local?.reads !== stage.pipelineId) {
     throw new ConveyorError(
       Code.FailedPrecondition,
-      '"replace" needs the end of the input, which only "conveyor once" has. Run the pipeline with that command, or use on_conflict: update',
+      `"${
+        table.isNew ? "require_empty" : "replace"
+      }" needs the end of the input, which only "conveyor once" has. Run the pipeline with that command, or ${
+        table.kind ? "remove the option" : "use on_conflict: update"
+      }`,
     );
   }
   const { hosts = [], paths = [] } = uses ?? {};

@@ -13,6 +13,9 @@ import { interrupted, type OnceOptions } from "./once_run.ts";
 export interface ReplacedTable {
   readonly stage: string;
   readonly table: string;
+  /** As in the facts of the sink. */
+  readonly kind?: string;
+  readonly is_new?: boolean;
   /** With `unknown`, the server did not confirm the commit. The table has all old or all new rows. */
   outcome: "failed" | "no input" | "replaced" | "unknown";
   /** The new rows. */
@@ -35,9 +38,10 @@ export class ReplacedTables {
 
   constructor(plan: Plan) {
     this.#plan = plan;
-    this.results = replacingSinks(plan).map(({ id, facts }) => ({
+    this.results = replacingSinks(plan).map(({ id, facts: { table } }) => ({
       stage: id,
-      table: facts.table!.name,
+      table: table!.name,
+      ...table!.kind && { kind: table!.kind, is_new: !!table!.isNew },
       outcome: "failed",
       rows: 0,
     }));
