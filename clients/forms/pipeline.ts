@@ -442,7 +442,7 @@ export type PipelineConnector = {
     encoding?: "utf-8" | "utf-8-bom" | undefined;
     /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
     delimiter?: string | undefined;
-    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    /** For `csv` and `tsv`: the fields to write, such as `[id, customer.name]`. Default: all; `http` needs them. */
     columns?: ReadonlyArray<string> | undefined;
     /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
     escape_formulas?: boolean | undefined;
@@ -697,7 +697,7 @@ export type PipelineConnector = {
     encoding?: "utf-8" | "utf-8-bom" | undefined;
     /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
     delimiter?: string | undefined;
-    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    /** For `csv` and `tsv`: the fields to write, such as `[id, customer.name]`. Default: all; `http` needs them. */
     columns?: ReadonlyArray<string> | undefined;
     /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
     escape_formulas?: boolean | undefined;
@@ -1764,7 +1764,7 @@ export type PipelineConnector = {
     encoding?: "utf-8" | "utf-8-bom" | undefined;
     /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
     delimiter?: string | undefined;
-    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    /** For `csv` and `tsv`: the fields to write, such as `[id, customer.name]`. Default: all; `http` needs them. */
     columns?: ReadonlyArray<string> | undefined;
     /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
     escape_formulas?: boolean | undefined;
@@ -1882,7 +1882,7 @@ export type PipelineConnector = {
     encoding?: "utf-8" | "utf-8-bom" | undefined;
     /** The character between CSV fields. Default: `,`, or a tab for `tsv`. */
     delimiter?: string | undefined;
-    /** Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`. */
+    /** For `csv` and `tsv`: the fields to write, such as `[id, customer.name]`. Default: all; `http` needs them. */
     columns?: ReadonlyArray<string> | undefined;
     /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
     escape_formulas?: boolean | undefined;

@@ -81,7 +81,7 @@ export interface SinkGaps {
   pass(signal: AbortSignal): Promise<unknown>;
 }
 
-/** The source of a mirror. Each call can throw Unavailable. */
+/** The source of a sink. Only a mirror can ask for a copy. Each call can throw Unavailable. */
 export interface MirrorFeed {
   /** Resolves with the names of the tables when the request is durable. */
   recopy(wanted: Recopy): Promise<readonly string[]>;

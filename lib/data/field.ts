@@ -61,7 +61,7 @@ export function fieldNamed(name: string): RecordField | undefined {
   }
   const jsonPath = rest.split(".");
   const read: ReadField = (batch, i) =>
-    jsonPath.reduce(member, payloadJson(batch, i));
+    memberAt(payloadJson(batch, i), jsonPath);
   return Object.assign(read, { part: name, jsonPath });
 }
 
@@ -145,6 +145,10 @@ const longNumber = /[\d.]{16}|[eE][+-]?\d{3}/;
 
 function exactNumber(text: string): unknown {
   return longNumber.test(text) ? rawJSON(text) : Number(text);
+}
+
+export function memberAt(value: unknown, path: readonly string[]): unknown {
+  return path.reduce(member, value);
 }
 
 function member(value: unknown, name: string): unknown {

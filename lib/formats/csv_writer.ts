@@ -1,16 +1,12 @@
-/** Writes JSON objects as rows of CSV or TSV. A value that needs no change is copied as bytes. */
+/** Writes JSON objects as rows of CSV or TSV. A value that needs no change is copied as bytes, and numbers keep their digits. */
 import { cachedText } from "../../proto/text_cache.ts";
-import { Code, ConveyorError } from "../base/errors.ts";
+import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
-import {
-  fieldJson,
-  fieldNamed,
-  fieldText,
-  type RecordField,
-} from "../data/field.ts";
-import { JsonFlag, type JsonParts, scanJson } from "../data/json_scan.ts";
+import { fieldText, memberAt, rawJSON } from "../data/field.ts";
+import { readJson } from "../data/json_reader.ts";
+import { JsonFlag, type JsonParts } from "../data/json_scan.ts";
 import type { WriteOptions } from "./format.ts";
 import { trimmedStart } from "./white_space.ts";
 
@@ -18,18 +14,27 @@ interface Column {
   /** The index of the member with this name in the present record, or -1. */
   member: number;
   /** A name with dots is a path, unless a member has that name. */
-  readonly nested: RecordField | undefined;
+  readonly path: readonly string[] | undefined;
 }
 
 /** A text that a spreadsheet would run. A signed number is harmless. */
-const formula = /^(?![+-]\d[\d.,]*(e[+-]?\d+)?$)(\s*[=+\-@]|[\t\r])/i;
+const formula =
+  /^(?! *[+-][.,]?\d[\d.,]*(e[+-]?\d+)?%? *$|-\d{1,3}([ '\u00a0\u202f]\d{3})+([.,]\d+)?$|-inf(inity)?$)(\s*[=+\-@]|[\t\r])/i;
+
+/** The name that a cell of our own header stands for. */
+export function unguarded(cell: string): string {
+  return cell[0] === "'" && formula.test(cell.slice(1)) ? cell.slice(1) : cell;
+}
 
 /** What a byte of a JSON value asks for. */
 const needsQuotes = 1;
 const needsParsing = 2;
 
+const nullStart = 0x6e;
+
 export class CsvWriter {
-  readonly #options: WriteOptions & { readonly delimiter: string };
+  readonly delimiter: string;
+  readonly #options: WriteOptions;
   readonly #special: RegExp;
   readonly #byName: ReadonlyMap<string, Column>;
   readonly #columns: readonly Column[];
@@ -37,35 +42,38 @@ export class CsvWriter {
   readonly #log: Pick<Log, "warn"> | undefined;
   /** The columns that no record has had. Undefined after the first batch. */
   #unseen: Set<string> | undefined;
+  /** The cells that got a `'`, and their number at the last warning. */
+  #guarded = 0;
+  #reported = 0;
+  /** The payload of the present record, once a path has needed it. */
+  #payload: unknown;
 
   constructor(
     format: "csv" | "tsv",
-    given: WriteOptions,
+    options: WriteOptions,
     log?: Pick<Log, "warn">,
   ) {
     this.#log = log;
-    this.#unseen = new Set(given.columns);
-    const options = this.#options = {
-      ...given,
-      delimiter: given.delimiter ?? (format === "csv" ? "," : "\t"),
-    };
+    if (!options.refusesOthers) this.#unseen = new Set(options.columns);
+    this.#options = options;
+    this.delimiter = options.delimiter ?? (format === "csv" ? "," : "\t");
     // A spreadsheet may split CSV at another delimiter than ours, so all usual ones are quoted.
     this.#special = format === "csv" ? /[",;\t\r\n]/ : /["\t\r\n]/;
     this.#byName = new Map(options.columns!.map((name) => [name, {
       member: -1,
-      nested: name.includes(".") ? fieldNamed(`json.${name}`) : undefined,
+      path: name.includes(".") ? name.split(".") : undefined,
     }]));
     this.#columns = options.columns!.map((name) => this.#byName.get(name)!);
     const needs = this.#needs;
-    const delimiter = new TextEncoder().encode(options.delimiter);
+    const delimiter = new TextEncoder().encode(this.delimiter);
     needs[delimiter[0]!] = delimiter.length > 1 ? needsParsing : needsQuotes;
     if (format === "csv") needs[0x2c] = needs[0x3b] = needsQuotes;
     needs[0x5c] = needsParsing;
   }
 
   get header(): string {
-    const { columns, delimiter } = this.#options;
-    return `${columns!.map((name) => this.#cell(name)).join(delimiter)}\n`;
+    const cells = this.#options.columns!.map((name) => this.#cell(name));
+    return cells.length > 0 ? `${cells.join(this.delimiter)}\n` : "";
   }
 
   /** `flags` and `members` are from the scan of the payload of record `i`. */
@@ -77,17 +85,18 @@ export class CsvWriter {
     out: ByteWriter,
   ): void {
     const rowStart = out.length;
+    this.#payload = undefined;
     let hasValue = this.#findMembers(batch, flags, members);
     for (let at = 0; at < this.#columns.length; at++) {
-      const { member, nested } = this.#columns[at]!;
-      if (at > 0) out.text(this.#options.delimiter);
+      const { member, path } = this.#columns[at]!;
+      if (at > 0) out.text(this.delimiter);
       if (member >= 0) {
         const start = members.valueStarts[member]!;
         const end = members.valueEnds[member]!;
         if (this.#copy(batch.view, start, end, out)) continue;
-        out.text(this.#cell(fieldJson(batch, start, end)));
-      } else if (nested) {
-        const value = nested(batch, i);
+        out.text(this.#cell(readJson(batch, start, end, rawJSON)));
+      } else if (path) {
+        const value = this.#valueAt(path, batch, i);
         hasValue ||= value !== undefined;
         out.text(this.#cell(value));
       }
@@ -96,19 +105,40 @@ export class CsvWriter {
       const names = this.#options.columns!.join(", ");
       throw new ConveyorError(
         Code.InvalidArgument,
-        `The payload has none of the columns ${names}`,
+        members.count === 0 && this.#options.refusesOthers
+          ? "The payload has no field"
+          : `The payload has none of the columns ${names}`,
       );
     }
     // Readers skip an empty line.
     out.text(out.length === rowStart ? '""\n' : "\n");
     if (this.#unseen) this.#noteColumns(this.#unseen, batch, i);
+    if (i === batch.count - 1 && this.#guarded >= 10 * this.#reported) {
+      this.reportGuarded();
+    }
+  }
+
+  reportGuarded(): void {
+    if (this.#guarded === this.#reported) return;
+    this.#log?.warn(
+      `Cells that a spreadsheet would run as formulas got a ' in front. If no spreadsheet opens them, set "escape_formulas: false"`,
+      { cells: this.#reported = this.#guarded },
+    );
+  }
+
+  #valueAt(path: readonly string[], batch: BatchView, i: number): unknown {
+    const { starts, ends } = batch.payloads;
+    this.#payload ??= readJson(batch, starts[i]!, ends[i]!, rawJSON);
+    return memberAt(this.#payload, path);
   }
 
   /** Warns once of the columns that the whole first batch lacks, as they may be misspelt. */
   #noteColumns(unseen: Set<string>, batch: BatchView, i: number): void {
     for (const name of unseen) {
-      const { member, nested } = this.#byName.get(name)!;
-      if (member >= 0 || nested?.(batch, i) !== undefined) unseen.delete(name);
+      const { member, path } = this.#byName.get(name)!;
+      if (member >= 0 || path && this.#valueAt(path, batch, i) !== undefined) {
+        unseen.delete(name);
+      }
     }
     if (i < batch.count - 1) return;
     this.#unseen = undefined;
@@ -124,32 +154,42 @@ export class CsvWriter {
   #findMembers(
     { bytes }: BatchView,
     flags: number,
-    { count, nameStarts, nameEnds }: JsonParts,
+    { count, nameStarts, nameEnds, valueStarts }: JsonParts,
   ): boolean {
     for (const column of this.#columns) column.member = -1;
     let isFound = false;
     for (let member = 0; member < count; member++) {
-      const name = cachedText(bytes, nameStarts[member]!, nameEnds[member]!);
-      const isEscaped = flags & JsonFlag.Escapes && name.includes("\\");
-      const column = this.#byName.get(
-        isEscaped ? JSON.parse(`"${name}"`) : name,
-      );
-      if (column === undefined) continue;
-      column.member = member;
-      isFound = true;
+      const text = cachedText(bytes, nameStarts[member]!, nameEnds[member]!);
+      const isEscaped = flags & JsonFlag.Escapes && text.includes("\\");
+      const name = isEscaped ? JSON.parse(`"${text}"`) : text;
+      const column = this.#byName.get(name);
+      if (column) {
+        column.member = member;
+        isFound = true;
+      } else if (
+        this.#options.refusesOthers && bytes[valueStarts[member]!] !== nullStart
+      ) throw this.#noColumn(name);
     }
     return isFound;
+  }
+
+  #noColumn(name: string): ConveyorError {
+    return new ConveyorError(
+      Code.InvalidArgument,
+      `The field ${quote(name)} is not in the header ${
+        quote(this.#options.columns!.join(this.delimiter))
+      }, which cannot change any more. List the fields to write in "columns", or write JSON lines`,
+    );
   }
 
   /** Writes a JSON value as `#cell` would. Returns false if the value must be parsed for that. */
   #copy(view: DataView, start: number, end: number, out: ByteWriter): boolean {
     const first = view.getUint8(start);
-    const isNull = first === 0x6e;
-    if (isNull) return true;
+    if (first === nullStart) return true;
     if (first === 0x22) {
       const sign = view.getUint8(trimmedStart(view, ++start, --end));
       if (this.#options.escape_formulas && startsFormula(sign)) return false;
-    } else if (scanJson(view, start, end) !== JsonFlag.Valid) return false;
+    } else if (first === 0x5b || first === 0x7b) return false;
     const table = this.#needs;
     let needs = 0;
     for (let at = start; at < end; at++) needs |= table[view.getUint8(at)]!;
@@ -160,10 +200,12 @@ export class CsvWriter {
   }
 
   #cell(value: unknown): string {
-    const options = this.#options;
     let text = fieldText(value) ?? "";
-    if (options.escape_formulas && formula.test(text)) text = `'${text}`;
-    return this.#special.test(text) || text.includes(options.delimiter)
+    if (this.#options.escape_formulas && formula.test(text)) {
+      text = `'${text}`;
+      this.#guarded++;
+    }
+    return this.#special.test(text) || text.includes(this.delimiter)
       ? `"${text.replaceAll('"', '""')}"`
       : text;
   }

@@ -34,13 +34,22 @@ export interface ReadOptions {
   readonly members?: readonly string[] | undefined;
 }
 
-/** All options but `encoding` are for CSV and TSV, which need `columns`. */
+/** All options but `encoding` are for CSV and TSV. */
 export interface WriteOptions {
   readonly encoding: "utf-8" | "utf-8-bom";
   /** @default a comma, or a tab for TSV */
   readonly delimiter?: string | undefined;
   readonly columns?: readonly string[] | undefined;
   readonly escape_formulas: boolean;
+  /** True if no user has chosen the columns, so that a value without a column must not be dropped. */
+  readonly refusesOthers?: boolean;
+}
+
+export function findsColumns(
+  format: string,
+  { columns }: Pick<WriteOptions, "columns">,
+): boolean {
+  return isTable(format) && columns === undefined;
 }
 
 export const compressions = ["gzip", "zstd"] as const;

@@ -10,7 +10,18 @@ import { requireValue } from "../data/tombstone.ts";
 import { CsvWriter } from "./csv_writer.ts";
 import type { Format, WriteOptions } from "./format.ts";
 
+export interface Header {
+  /** The header as the sink writes it. */
+  readonly head: Uint8Array;
+  readonly columns: readonly string[];
+  readonly delimiter: string;
+}
+
 export interface RowWriter {
+  /** For CSV and TSV. */
+  readonly header?: Header;
+  /** Reports the cells that were changed since the last warning. */
+  readonly close?: () => void;
   /** The start of each file: the byte order mark and the header. */
   readonly head: Uint8Array;
   /** Appends the row of record `i`, with its line end. */
@@ -39,8 +50,11 @@ export function rowWriter(
     case "tsv": {
       const csv = new CsvWriter(format, options, log);
       const members = new JsonParts();
+      const { written } = head.text(csv.header), { delimiter } = csv;
       return {
-        head: head.text(csv.header).written,
+        head: written,
+        header: { head: written, columns: options.columns!, delimiter },
+        close: () => csv.reportGuarded(),
         row: (batch, i, out) =>
           csv.row(batch, i, scanObject(batch, i, members), members, out),
       };

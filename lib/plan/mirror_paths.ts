@@ -152,11 +152,12 @@ function checkSource(
 }
 
 /** Empty if the graph has a fault. */
-export function pathsOf(plan: Plan): readonly MirrorPath[] {
+export function pathsOf(
+  plan: Plan,
+  isEnd = ({ options }: PlannedStage) => isMirror(options),
+): readonly MirrorPath[] {
   const { stages = [] } = plan.pipeline ?? {};
-  const mirrors = stages.filter(({ index }) =>
-    isMirror(plan.stages[index]!.options)
-  );
+  const mirrors = stages.filter(({ index }) => isEnd(plan.stages[index]!));
   if (mirrors.length === 0) return [];
   const earlier = reversed(stages.map(({ id, routes }) => {
     if (!id.endsWith(writerSuffix)) return targetsOf(routes);

@@ -28,7 +28,7 @@ export function pipelineLevel({ running }: Plan): number {
   return Math.max(own, highest(running.parts.map(stageLevel)));
 }
 
-function stageLevel({ config: stage, spec }: PlannedStage): number {
+function stageLevel({ config: stage, spec, facts }: PlannedStage): number {
   const { hosts = [], every, secrets = {} } = stage.function ?? {};
   const isLater = stage.dedupe || stage.ownKeys || every || hosts.length > 0 ||
     Object.keys(secrets).length > 0;
@@ -36,6 +36,7 @@ function stageLevel({ config: stage, spec }: PlannedStage): number {
     isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
     stage.routers?.length ? placementLevel : 0,
     stage.replacesBy?.length ? replacesByLevel : 0,
+    facts.level ?? 0,
     valueLevel(optionsIn(stage), spec?.options.type),
   );
 }

@@ -39,6 +39,22 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "await file.syncData().catch(() => {});",
   }],
 }, {
+  name: "a CSV file drops a field that comes after its header",
+  job: "lib/connector/files/sink_rows",
+  edits: [{
+    file: "lib/connector/files/sink_rows.ts",
+    from: "refusesOthers: true",
+    to: "refusesOthers: false",
+  }],
+}, {
+  name: "CSV passes a number through a double",
+  job: "lib/formats/csv_writer",
+  edits: [{
+    file: "lib/formats/csv_writer.ts",
+    from: "starts[i]!, ends[i]!, rawJSON)",
+    to: "starts[i]!, ends[i]!, Number)",
+  }],
+}, {
   name: "s3 takes an error with status 200 for a finished upload",
   job: "connectors/s3/mock_uploads",
   edits: [{

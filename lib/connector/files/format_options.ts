@@ -4,6 +4,7 @@ import { quoteEscapes } from "../../formats/csv_fields.ts";
 import {
   type Compression,
   compressions,
+  findsColumns,
   isEncoding,
   isMemberPath,
   isTable,
@@ -11,6 +12,7 @@ import {
   type WriteOptions,
 } from "../../formats/format.ts";
 import type { Breach } from "../../records/pipeline/faults.ts";
+import type { Facts } from "../facts.ts";
 import {
   choice,
   flag,
@@ -22,6 +24,8 @@ import {
   text,
   type ValuesOf,
 } from "../option.ts";
+import { bulkBatch } from "../sink/bulk_batch.ts";
+import { firstColumnsLingerMs } from "../sink/limits.ts";
 import { typesOption } from "./types_option.ts";
 
 const delimiter = text(
@@ -141,7 +145,8 @@ export const writeFields = {
   }),
   columns: optional(
     list(text()),
-    "Required for `csv` and `tsv`: the fields of the payload, such as `[id, customer.name]`.",
+    "For `csv` and `tsv`: the fields to write, such as `[id, customer.name]`.",
+    { unset: "all; `http` needs them" },
   ),
   escape_formulas: optional(
     flag,
@@ -202,10 +207,16 @@ export function binaryConflict(
 export function columnsConflict(
   { format, columns }: WriteOptions & { readonly format: string },
 ): Breach | undefined {
-  if (isTable(format) === (columns !== undefined)) return undefined;
-  if (isTable(format)) return `needs "columns" for the format ${format}`;
+  if (isTable(format) || columns === undefined) return undefined;
   const rule = 'has "columns", which need the format csv or tsv';
   return { rule, found: `"${format}"` };
+}
+
+/** Earlier routers need `columns`. A large first batch shows more fields. */
+export function columnFacts(format: string, options: WriteOptions): Facts {
+  return findsColumns(format, options)
+    ? { level: 5, batch: bulkBatch(firstColumnsLingerMs) }
+    : {};
 }
 
 /** True if a sink can write only JSON payloads in this format. */

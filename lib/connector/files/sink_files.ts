@@ -13,6 +13,7 @@ import type { FileSchemaChoice } from "../schemas/options.ts";
 import type { FolderStore } from "./folder_store.ts";
 import type { ParquetSettings } from "./parquet_folder.ts";
 import { foldersOf, type Partition } from "./partitions.ts";
+import type { SinkRows } from "./sink_rows.ts";
 
 export interface SinkFiles extends Pick<Writer, "finish" | "close"> {
   forBatch(batch: BatchView): BatchFiles | Promise<BatchFiles>;
@@ -41,7 +42,7 @@ export interface FilePlace
 }
 
 /** For a format whose files do not depend on each other. */
-export function plainFiles(
+function plainFiles(
   writer: FileWriter,
   partitions: readonly Partition[] = [],
 ): SinkFiles {
@@ -50,6 +51,22 @@ export function plainFiles(
     foldersOf: (batch, i) => foldersOf(partitions, batch, i),
   };
   return { forBatch: () => files };
+}
+
+/** `file` joins the head of a file and its rows. */
+export function textFiles(
+  text: SinkRows,
+  file: (head: Uint8Array, rows: readonly Uint8Array[]) => Promise<Uint8Array>,
+  partitions: readonly Partition[] | undefined,
+): SinkFiles {
+  return {
+    async forBatch(batch) {
+      const { head, row } = await text.forBatch(batch);
+      return plainFiles({ row, file: (rows) => file(head, rows) }, partitions)
+        .forBatch(batch);
+    },
+    close: () => text.close(),
+  };
 }
 
 /** Throws FailedPrecondition if the given schema cannot be used. */

@@ -11,3 +11,5 @@ export const parquetLingerMs = 10_000;
 export const mergedBatchShare = 0.5;
 /** Retries of a whole batch after a timeout or an unknown fault. Then the stage halves the batch. */
 export const unchangedRetriesMax = 2;
+/** The wait for more records at a sink that finds its CSV columns in its first batch. */
+export const firstColumnsLingerMs = 200;

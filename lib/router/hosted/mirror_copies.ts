@@ -47,15 +47,14 @@ export async function recopy(
   return tables;
 }
 
-/** The source of a mirror, in the present version of its pipeline. */
+/** The source of a sink, in the present version of its pipeline. */
 export function feedOf(
   host: ConnectorHost,
   { pipelines }: GapState,
   { pipelineId, stageId }: StageName,
 ): MirrorFeed {
   const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
-  const { path = [] } =
-    pathsOf(plan).find(({ mirror }) => mirror.id === stageId) ?? {};
+  const { path = [] } = pathsOf(plan, ({ id }) => id === stageId)[0] ?? {};
   const source = mirrorFeeds(plan).find((it) =>
     it.stageId === mirrorSource(plan, stageId)
   );

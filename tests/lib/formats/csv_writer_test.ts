@@ -9,6 +9,14 @@ Deno.test("CsvWriter quotes and escapes each kind of value", () => {
     ["null", '""'],
     ["-5", "-5"],
     ['"-5"', "-5"],
+    ['"-.5%"', "-.5%"],
+    ['"-1 234,50"', '"-1 234,50"'],
+    ['"-Infinity"', "-Infinity"],
+    ['"-1+2"', "'-1+2"],
+    ["19.90", "19.90"],
+    ["0.00000010", "0.00000010"],
+    ["1000000000000000000000", "1000000000000000000000"],
+    ["[1.50, 1E3]", '"[1.50,1E3]"'],
     ['"\u3000@a"', "'\u3000@a"],
     ['"\\u003d1"', "'=1"],
     ['"a;b"', '"a;b"'],
@@ -49,4 +57,21 @@ Deno.test("CsvWriter warns once of a column that no record of the first batch ha
   );
   for (const i of [0, 1, 0, 1]) row(batch, i, new ByteWriter());
   assertEquals(warned, ["b.d", "nmae"]);
+});
+
+Deno.test("CsvWriter keeps the digits at a path, and counts the cells that it guards", () => {
+  const counts: unknown[] = [], out = new ByteWriter();
+  const { row, close } = rowWriter(
+    "csv",
+    { encoding: "utf-8", columns: ["a.b", "c"], escape_formulas: true },
+    { warn: (_message, fields) => counts.push(fields!["cells"]) },
+  );
+  const batch = batchOf([{
+    payload: Buffer.from('{"a":{"b":-1.50},"c":"@"}'),
+  }]);
+  for (let n = 0; n < 12; n++) row(batch, 0, out);
+  close!();
+  close!();
+  assertEquals(Buffer.from(out.written).toString(), "-1.50,'@\n".repeat(12));
+  assertEquals(counts, [1, 10, 12]);
 });

@@ -75,3 +75,14 @@ Deno.test("pipelineLevel() accepts the options of a backup that are no JSON", ()
   const buffer = { name: "jetstream", options: "{" };
   assertEquals(levelOf({ stages, buffer }), 2);
 });
+
+Deno.test("pipelineLevel() is 5 for a CSV target without columns", () => {
+  const login = { access_key_id: "a", secret_access_key: "b", region: "r" };
+  assertEquals(sink("file", { path: "a.csv" }), 5);
+  assertEquals(sink("stdout", { format: "csv" }), 5);
+  assertEquals(
+    sink("s3", { bucket: "abc", prefix: "a/", format: "csv", ...login }),
+    5,
+  );
+  assertEquals(sink("file", { path: "a.csv", columns: ["a"] }), 2);
+});

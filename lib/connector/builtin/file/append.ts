@@ -10,7 +10,7 @@ import {
   type Compression,
   compressionOfName,
 } from "../../../formats/format.ts";
-import { withHead } from "../../../formats/row_writer.ts";
+import { type Header, withHead } from "../../../formats/row_writer.ts";
 import type { WriteCall } from "../../contract.ts";
 import type { Members } from "./compressed_members.ts";
 import {
@@ -20,7 +20,7 @@ import {
   writeAll,
   writeAllSync,
 } from "./disk.ts";
-import { type Header, headerFault } from "./file_header.ts";
+import { headerFault } from "./file_header.ts";
 import { directWriteBytesMax, fileLockPollMsMax } from "./limits.ts";
 
 /** Resolves when the rows are durable. Each call opens the file, so that it can be rotated. */
@@ -89,14 +89,18 @@ export function faultOfHeader(
   header: Header,
   members: Members | undefined,
 ): string | undefined {
-  return headerFault(
-    (length) =>
-      members &&
-        compressionOf(readAt(file, 0, magicBytes)) === members.compression
-        ? members.unpackedStart(file, length)
-        : readAt(file, 0, length),
-    header,
-  );
+  return headerFault((length) => startOf(file, members, length), header);
+}
+
+export function startOf(
+  file: Deno.FsFile,
+  members: Members | undefined,
+  length: number,
+): Uint8Array {
+  return members &&
+      compressionOf(readAt(file, 0, magicBytes)) === members.compression
+    ? members.unpackedStart(file, length)
+    : readAt(file, 0, length);
 }
 
 /** Polls, because a blocking wait cannot be canceled, and takes a thread that flushes need. */

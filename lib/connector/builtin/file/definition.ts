@@ -22,6 +22,7 @@ import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Facts } from "../../facts.ts";
 import {
   binaryConflict,
+  columnFacts,
   columnsConflict,
   compressionFields,
   fileCompression,
@@ -325,9 +326,10 @@ function sinkFacts(options: FileSinkOptions): Facts {
     writes: { servers, name },
     // A file named `.parquet` can have the text of an earlier version, and then gets more.
     needsJson: needsJson(format) && (!isParquet || options.format === format),
-    batch: folder === undefined && !isParquet
-      ? {}
-      : bulkBatch(1_000, { ...options, format }),
+    batch: {},
+    ...columnFacts(format, options),
+    ...(folder !== undefined || isParquet) &&
+      { batch: bulkBatch(1_000, { ...options, format }) },
     worksBetweenWrites: isParquet,
     replacesBy: [],
   };

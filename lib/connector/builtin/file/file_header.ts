@@ -1,15 +1,27 @@
-/** Compares the header of a CSV or TSV file with the columns of the sink that appends to it. */
+/** Reads the header of a CSV or TSV file, and compares it with the columns of the sink that appends to it. */
 import { quote } from "../../../base/errors.ts";
 import { sameBytes } from "../../../base/same_bytes.ts";
+import { CsvFields } from "../../../formats/csv_fields.ts";
+import { unguarded } from "../../../formats/csv_writer.ts";
 import { readChunkBytes } from "../../../formats/limits.ts";
 import { RowList } from "../../../formats/row_list.ts";
 import { RowReader } from "../../../formats/row_reader.ts";
+import type { Header } from "../../../formats/row_writer.ts";
 
-export interface Header {
-  /** The header as the sink writes it. */
-  readonly head: Uint8Array;
-  readonly columns: readonly string[];
-  readonly delimiter: string;
+/** The columns and the delimiter of a file with this start. Undefined if it has no whole row. */
+export function layoutOf(
+  start: Uint8Array,
+  delimiter: string | undefined,
+): Omit<Header, "head"> | undefined {
+  const dialect = { delimiter, isSpaced: false };
+  const row = new CsvFields(dialect, "quote");
+  const text = new TextDecoder().decode(start);
+  const isWhole = text !== "" && text.split(/\r?\n/).some((line) => {
+    row.add(line);
+    return row.endLine("\n");
+  });
+  const columns = row.values.map(unguarded);
+  return isWhole ? { columns, delimiter: dialect.delimiter! } : undefined;
 }
 
 /** Says why rows with these columns do not fit the file. Another program may have written its header. */
@@ -31,7 +43,7 @@ export function headerFault(
   if (first && first.fault === undefined) {
     const names: string[] = JSON.parse(decoder.decode(first.payload));
     const isSame = (name: string, at: number): boolean =>
-      names[at]!.trim().toLowerCase() === name.toLowerCase();
+      names[at]!.trim().toLowerCase() === name.trim().toLowerCase();
     if (columns.every(isSame)) return;
   }
   const [found, wanted] = [bytes, head].map((each) =>

@@ -2,19 +2,20 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import {
-  type BinaryName,
-  type FileWriter,
-  isBinary,
-} from "../../../formats/binary_format.ts";
+import { type BinaryName, isBinary } from "../../../formats/binary_format.ts";
 import { compressed, compressionOf } from "../../../formats/compression.ts";
 import {
   compressionOfName,
   extensionOf,
   type Format,
 } from "../../../formats/format.ts";
-import { binarySampleBytes } from "../../../formats/limits.ts";
-import { rowWriter, withHead } from "../../../formats/row_writer.ts";
+import { binarySampleBytes, readChunkBytes } from "../../../formats/limits.ts";
+import {
+  type Header,
+  type RowWriter,
+  rowWriter,
+  withHead,
+} from "../../../formats/row_writer.ts";
 import type {
   SinkDriver,
   StageContext,
@@ -25,9 +26,10 @@ import { fileCompression } from "../../files/format_options.ts";
 import { grantedPath, realPath } from "../../files/granted_path.ts";
 import {
   binaryFiles,
-  plainFiles,
   type SinkFiles,
+  textFiles,
 } from "../../files/sink_files.ts";
+import { SinkRows } from "../../files/sink_rows.ts";
 import { WriteQueue } from "../../files/write_queue.ts";
 import { fileSchemas } from "../../schemas/file_schemas.ts";
 import { isOutage } from "../../sink/unknown_fault.ts";
@@ -36,14 +38,24 @@ import {
   failureAt,
   writeEncoded,
 } from "../../sink/write_encoded.ts";
-import { append, faultOfHeader, isPlain, membersFor } from "./append.ts";
+import {
+  append,
+  faultOfHeader,
+  isPlain,
+  membersFor,
+  startOf,
+} from "./append.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
 import { diskError, ifFound, readAt } from "./disk.ts";
-import type { Header } from "./file_header.ts";
+import { layoutOf } from "./file_header.ts";
 import type { ParquetFile } from "./parquet_file.ts";
 import { SinkFolder } from "./sink_folder.ts";
 
-type WriteRows = (rows: Uint8Array, call: WriteCall) => Promise<unknown>;
+type WriteRows = (
+  writer: RowWriter,
+  rows: Uint8Array,
+  call: WriteCall,
+) => Promise<unknown>;
 
 export const driver: SinkDriver<FileSinkOptions> = {
   check: (options, stage) =>
@@ -75,32 +87,45 @@ export const driver: SinkDriver<FileSinkOptions> = {
       return writtenFormat(options);
     });
     if (isBinary(format)) return await binaryWriter(format, options, stage);
-    const { head, row } = rowWriter(format, options, stage.log);
+    const text = new SinkRows(format, options, stage, {
+      hasHeaderEach: path === undefined,
+      layout: () => writing(options, () => fileLayout(options, format)),
+    });
     if (options.partition_by) {
-      const file: FileWriter["file"] = (rows) =>
-        Promise.resolve(Buffer.concat([head, ...rows]));
       return wholeFiles(
-        plainFiles({ row, file }, options.partition_by),
+        textFiles(
+          text,
+          (head, rows) => Promise.resolve(Buffer.concat([head, ...rows])),
+          options.partition_by,
+        ),
         await writing(options, () => cleanFolder(options, stage)),
         options,
       );
     }
-    const header = headerOf(options, format);
     const write: WriteRows = path === undefined
-      ? await writing(options, () => newFiles(options, head, stage))
-      : (rows, call) =>
-        append(grantedPath(path, stage), head, rows, call, header);
+      ? await writing(options, () => newFiles(options, stage))
+      : ({ head, header }, rows, call) =>
+        append(grantedPath(path, stage), head, rows, call, header).catch(
+          (error) => {
+            // Another writer may have begun the file with its own header.
+            if (header && !options.columns) text.close();
+            throw error;
+          },
+        );
     const queue = new WriteQueue();
     return {
-      write: (batch, call) =>
-        writeEncoded(
+      async write(batch, call) {
+        const writer = await text.forBatch(batch);
+        return await writeEncoded(
           batch,
-          row,
+          writer.row,
           ({ bytes }) =>
             queue.run(call, async () => {
-              await writing(options, () => write(bytes, call));
+              await writing(options, () => write(writer, bytes, call));
             }),
-        ),
+        );
+      },
+      close: () => text.close(),
     };
   },
 };
@@ -211,13 +236,14 @@ function wholeFiles(
   };
 }
 
-function headerOf(
-  options: FileSinkOptions,
+async function fileLayout(
+  { path, delimiter }: FileSinkOptions,
   format: Format,
-): Header | undefined {
-  const { columns, delimiter = format === "tsv" ? "\t" : "," } = options;
-  return columns &&
-    { head: rowWriter(format, options).head, columns, delimiter };
+): Promise<Omit<Header, "head"> | undefined> {
+  if (!path || !ifFound(() => Deno.statSync(path))?.isFile) return;
+  using file = Deno.openSync(path);
+  const start = startOf(file, await membersFor(path), readChunkBytes);
+  return layoutOf(start, delimiter ?? (format === "tsv" ? "\t" : undefined));
 }
 
 async function faultOfFile(
@@ -225,7 +251,7 @@ async function faultOfFile(
   format: Format,
 ): Promise<string | undefined> {
   const { path } = options;
-  const header = headerOf(options, format);
+  const header = options.columns && rowWriter(format, options).header;
   if (!path || !header || !ifFound(() => Deno.statSync(path))?.isFile) return;
   using file = Deno.openSync(path);
   return faultOfHeader(file, header, await membersFor(path));
@@ -309,12 +335,11 @@ async function writing<T>(
 
 function newFiles(
   options: FileSinkOptions,
-  head: Uint8Array,
   stage: StageContext,
 ): WriteRows {
   const folder = cleanFolder(options, stage);
   const compression = fileCompression(options);
-  return async (rows) => {
+  return async ({ head }, rows) => {
     const bytes = withHead(head, rows);
     await folder.add(
       compression ? await compressed(bytes, compression) : bytes,

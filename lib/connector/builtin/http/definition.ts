@@ -1,5 +1,5 @@
 /** Defines `http`. */
-import { formats } from "../../../formats/format.ts";
+import { findsColumns, formats } from "../../../formats/format.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
   columnsConflict,
@@ -149,7 +149,10 @@ const sinkOptions = group(
   },
   (options) =>
     clientConflict(options) ?? oauthConflict(options) ??
-      columnsConflict(options) ?? rawConflict(options),
+      (findsColumns(options.format, options)
+        ? `needs "columns" for the format ${options.format}`
+        : columnsConflict(options)) ??
+      rawConflict(options),
 );
 
 function oauthConflict(

@@ -7,6 +7,7 @@ import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Uses } from "../../facts.ts";
 import {
   binaryConflict,
+  columnFacts,
   columnsConflict,
   compressionFields,
   fileCompression,
@@ -173,6 +174,7 @@ export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   facts: (options, { pipelineId, stageId }) => ({
+    ...columnFacts(options.format, options),
     uses: withSchemaUses(options, uses(options)),
     writes: {
       servers: [serverOf(bucketUrl(options))],

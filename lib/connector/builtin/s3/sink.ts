@@ -10,8 +10,11 @@ import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { isBinary } from "../../../formats/binary_format.ts";
 import { compressed } from "../../../formats/compression.ts";
-import { extensionOf, mediaTypes } from "../../../formats/format.ts";
-import { rowWriter } from "../../../formats/row_writer.ts";
+import {
+  extensionOf,
+  findsColumns,
+  mediaTypes,
+} from "../../../formats/format.ts";
 import type {
   Failure,
   SinkDriver,
@@ -27,9 +30,10 @@ import { pathNaming } from "../../files/path_names.ts";
 import {
   type BatchFiles,
   binaryFiles,
-  plainFiles,
   type SinkFiles,
+  textFiles,
 } from "../../files/sink_files.ts";
+import { SinkRows } from "../../files/sink_rows.ts";
 import { isTemporary } from "../../http/http_answer.ts";
 import { AwsCredentials } from "../../login/aws_credentials.ts";
 import { sharingTargetsMax } from "../../names/limits.ts";
@@ -196,29 +200,32 @@ async function objectFiles(
     });
   }
   const compression = fileCompression(options);
-  const { head, row } = rowWriter(options.format, options, stage.log);
-  const file = async (rows: readonly Uint8Array[]): Promise<Uint8Array> => {
+  const text = new SinkRows(options.format, options, stage, {
+    hasHeaderEach: true,
+  });
+  return textFiles(text, async (head, rows) => {
     const size = rows.reduce((sum, { length }) => sum + length + 1, 0);
     const out = new ByteWriter(new Uint8Array(head.length + size)).raw(head);
     for (const row of rows) out.raw(row).byte(10);
     return compression
       ? await compressed(out.written, compression)
       : out.written;
-  };
-  return plainFiles({ row, file }, options.partition_by);
+  }, options.partition_by);
 }
 
 function entriesOf(
   batch: BatchView,
   { bytes, indexes, ends }: Encoded,
   prefixes: readonly string[],
-  { format }: S3SinkOptions,
+  options: S3SinkOptions,
 ): readonly Entry[] {
+  const { format } = options;
+  // Such a row depends on the columns, which can grow before the batch comes again.
+  const canGrow = format === "parquet" || findsColumns(format, options);
   const lineEnd = isBinary(format) ? 0 : 1;
   return indexes.map((i, at) => {
     const row = bytes.subarray(at && ends[at - 1], ends[at]! - lineEnd);
-    // A row of Parquet depends on the schema, which can grow before the batch comes again.
-    const content = format === "parquet" ? batch.payload(i) : row;
+    const content = canGrow ? batch.payload(i) : row;
     return {
       i,
       prefix: prefixes[i]!,

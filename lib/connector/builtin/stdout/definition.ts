@@ -2,6 +2,7 @@
 import { formats } from "../../../formats/format.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import {
+  columnFacts,
   columnsConflict,
   formatChoice,
   needsJson,
@@ -21,7 +22,11 @@ export type StdoutOptions = ValueOf<typeof options>;
 export const stdoutSink: Spec<StdoutOptions> = {
   options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
-  facts: ({ format }) => ({ needsJson: needsJson(format), replacesBy: [] }),
+  facts: (options) => ({
+    ...columnFacts(options.format, options),
+    needsJson: needsJson(options.format),
+    replacesBy: [],
+  }),
   oneWorker: true,
 };
 

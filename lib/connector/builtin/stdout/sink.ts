@@ -1,8 +1,9 @@
 /** Writes records to the standard output of the router, whose log goes to standard error. */
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
-import { rowWriter, withHead } from "../../../formats/row_writer.ts";
+import { withHead } from "../../../formats/row_writer.ts";
 import type { SinkDriver } from "../../contract.ts";
+import { SinkRows } from "../../files/sink_rows.ts";
 import { WriteQueue } from "../../files/write_queue.ts";
 import { writeEncoded } from "../../sink/write_encoded.ts";
 import { diskError, writeAll } from "../file/disk.ts";
@@ -17,25 +18,29 @@ const isTerminal = Deno.stdout.isTerminal();
 let isNonBlocking = false;
 
 export const driver: SinkDriver<StdoutOptions> = {
-  open(options, { log }) {
-    const { head, row } = rowWriter(options.format, options, log);
+  open(options, stage) {
+    const text = new SinkRows(options.format, options, stage), { log } = stage;
     let isFirst = true;
-    const write = async (rows: Uint8Array): Promise<void> => {
+    const write = async (head: Uint8Array, rows: Uint8Array): Promise<void> => {
       const bytes = isFirst ? withHead(head, rows) : rows;
       try {
         await writeOut(isTerminal ? withoutControls(bytes) : bytes, log);
       } catch (error) {
         throw diskError("write to standard output", error);
       }
-      isFirst = false;
+      isFirst &&= bytes.length === 0;
     };
     return {
-      write: (batch, call) =>
-        writeEncoded(
+      async write(batch, call) {
+        const { head, row } = await text.forBatch(batch);
+        if (batch.count === 0) await write(head, new Uint8Array(0));
+        return await writeEncoded(
           batch,
           row,
-          ({ bytes }) => queue.run(call, () => write(bytes)),
-        ),
+          ({ bytes }) => queue.run(call, () => write(head, bytes)),
+        );
+      },
+      close: () => text.close(),
     };
   },
 };
