@@ -389,7 +389,7 @@ export type PipelineConnector = {
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
     /** `container` reads the logs of container runtimes. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
-    format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "container" | undefined;
+    format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
     encoding?: string | undefined;
     /** Lines to skip at the start, such as a title above the header. @default 0 */
@@ -1671,8 +1671,8 @@ export type PipelineConnector = {
     folder_columns?: boolean | undefined;
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
-    /** The format of the files. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
-    format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | undefined;
+    /** The format of the files. With `auto`, [their content decides](formats.md#reading). Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
+    format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
     encoding?: string | undefined;
     /** Lines to skip at the start, such as a title above the header. @default 0 */

@@ -25,7 +25,7 @@ export interface BinaryInput {
 export interface BinaryReading {
   /** The line of the last row that is skipped. */
   readonly line: number;
-  readonly options: ReadOptions & { readonly format?: string | undefined };
+  readonly options: ReadOptions;
 }
 
 export interface BinaryReader {
@@ -115,7 +115,7 @@ export function binaryNameOf(
   if (format === "xlsx") {
     return binaryFault(start, undefined) ? undefined : "zip";
   }
-  if (format !== undefined) return isBinary(format) ? format : undefined;
+  if (format && format !== "auto") return isBinary(format) ? format : undefined;
   if (zip.magics[0]!.startsWith(text) && /\.(zip|xls[xm])$/i.test(fileName)) {
     return "zip";
   }
@@ -131,8 +131,12 @@ export function textFormat(
   fileName: string,
 ): InputFormat {
   if (format === "csv") return inputFormat(format, fileName);
+  const named = formatOfName(fileName);
+  if (format === "auto" && named === "text") {
+    return /\.log\b[^/]*$/i.test(fileName) ? named : "unknown";
+  }
   return readFormats.find((each) => each === format) ??
-    inputFormat(formatOfName(fileName), fileName);
+    inputFormat(named, fileName);
 }
 
 /** Ends the row whose payload was appended. `rows` counts it and all rows before it. */

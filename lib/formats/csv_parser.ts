@@ -9,6 +9,7 @@
 import { quote } from "../base/errors.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
+import { CsvDoubts } from "./csv_doubts.ts";
 import type { CsvFields, Dialect, QuoteEscape } from "./csv_fields.ts";
 import { CsvLines } from "./csv_lines.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
@@ -48,8 +49,9 @@ export class CsvParser implements LineParser {
   #form: RowForm | undefined;
   /** If the header is unreadable, so are all rows. No row may take its place. */
   #headerFault: string | undefined;
-  /** The places of the first name, and after the last name. */
-  #named = { from: 0, to: 0 };
+  /** The place after the last name. */
+  #required = 0;
+  #doubts: CsvDoubts | undefined;
   #row: CsvLines | undefined;
   /** The tries of the present row that have failed. The third try repeats the first, to report its fault. */
   #tries = 0;
@@ -148,7 +150,11 @@ export class CsvParser implements LineParser {
     if (this.#mayHaveTitle && this.#skipsAfterTitle(line)) return true;
     if (line.fault !== undefined) return false;
     const { view, start, end } = line.text;
-    if (!this.#lacksHeader) return trimmedStart(view, start, end) === end;
+    if (!this.#lacksHeader) {
+      const isBlank = trimmedStart(view, start, end) === end;
+      if (isBlank && this.#doubts) this.#doubts.isAfterGap = true;
+      return isBlank;
+    }
     const text = line.toString();
     const named = /^sep=(.)$/i.exec(text)?.[1];
     this.#dialect.delimiter ??= named;
@@ -178,11 +184,11 @@ export class CsvParser implements LineParser {
   #isPlainRow(text: string): boolean {
     if (this.#names === undefined) return false;
     const { length } = text.split(this.#dialect.delimiter!);
-    return length >= this.#named.to && length <= this.#names.length;
+    return length >= this.#required && length <= this.#names.length;
   }
 
   #isUnquotedTsv({ first }: CsvLines): boolean {
-    return this.#isTsv && this.#named.to > 1 &&
+    return this.#isTsv && this.#required > 1 &&
       this.#isPlainRow(first.toString());
   }
 
@@ -195,9 +201,13 @@ export class CsvParser implements LineParser {
     const { payload } = this.#out;
     const before = payload.length;
     const cells = writeUsualRow(line.text, this.#form, payload);
-    if (cells) this.#out.endRow(line, undefined, cells);
-    else payload.length = before;
-    return cells !== false;
+    if (!cells) {
+      payload.length = before;
+      return false;
+    }
+    this.#doubts!.addUsual(line, this.#dialect, this.#form);
+    this.#out.endRow(line, undefined, cells);
+    return true;
   }
 
   #endRow(row: CsvLines, last: Line): Position | void {
@@ -287,7 +297,7 @@ export class CsvParser implements LineParser {
     this.#out.header?.(
       isOneLine ? `${end}` : quoted.join(this.#dialect.delimiter),
     );
-    this.#setNames(fields.map((name) => name.trim()));
+    this.#setNames(fields.map((name) => name.trim()), end);
     return undefined;
   }
 
@@ -296,17 +306,22 @@ export class CsvParser implements LineParser {
     { values: fields, emptyTexts }: Fields,
     end: Line,
   ): string | undefined {
-    if (fields.length > 1 && fields.every((field) => field === "")) return;
-    if (fields.length < this.#named.to) {
-      return `has only ${fields.length} of the ${this.#named.to} fields ${
+    if (fields.length > 1 && fields.every((field) => field === "")) {
+      return void (this.#doubts!.isAfterGap = true);
+    }
+    if (fields.length < this.#required) {
+      return `has only ${fields.length} of the ${this.#required} fields ${
         headerHint(names)
       }`;
     }
+    // A single name is rather a title, and a row with surplus fields may be shifted.
+    const mayHaveUnnamed = fields.length <= names.length &&
+      names.findIndex(Boolean) < this.#required - 1;
     let json = "";
     const empty: EmptyCell[] = [];
     for (let at = 0; at < fields.length; at++) {
-      // Data frames leave their index without names, and spreadsheets save empty columns.
-      if (names[at] || at < this.#named.from && fields[at]) {
+      // Spreadsheets save empty columns, so a column without a name needs a value.
+      if (names[at] || fields[at] && (at < this.#required || mayHaveUnnamed)) {
         json += (json && ",") + this.#members[at] + JSON.stringify(fields[at]);
         if (fields[at]) continue;
         const name = JSON.parse(this.#members[at]!.slice(0, -1));
@@ -315,20 +330,20 @@ export class CsvParser implements LineParser {
         return `has a field ${at + 1} without a name ${headerHint(names)}`;
       }
     }
+    this.#doubts!.add(fields.map((field) => field.trim()), end.line);
     this.#out.payload.text(`{${json}}`);
     this.#out.endRow(end, undefined, cellMark(empty));
     return undefined;
   }
 
-  #setNames(names: readonly string[]): void {
+  #setNames(names: readonly string[], header?: Line): void {
     this.#names = names;
     this.#members = uniqueNames(names).map((name) =>
       `${JSON.stringify(name)}:`
     );
-    this.#named = {
-      from: Math.max(1, names.findIndex((name) => name !== "")),
-      to: names.findLastIndex((name) => name !== "") + 1,
-    };
+    this.#required = names.findLastIndex((name) => name !== "") + 1;
+    this.#doubts = new CsvDoubts(this.#out, names, header, this.#fromByte);
+    this.#out.columns?.(names);
     const delimiter = this.#dialect.delimiter!.charCodeAt(0);
     if (delimiter > 127 || delimiter === 0x22) return;
     const json = new ByteWriter();
@@ -336,12 +351,11 @@ export class CsvParser implements LineParser {
       from: json.length,
       to: json.text(`${member}"`).length,
       isNamed: names[at] !== "",
-      isIndex: at < this.#named.from,
     }));
     this.#form = {
       delimiter,
       isSpaced: this.#dialect.isSpaced,
-      required: this.#named.to,
+      required: this.#required,
       members: json.view,
       columns,
     };

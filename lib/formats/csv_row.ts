@@ -19,8 +19,6 @@ export interface RowForm {
     readonly from: number;
     readonly to: number;
     readonly isNamed: boolean;
-    /** True for a column before the first name, such as the index of a data frame. */
-    readonly isIndex?: boolean;
   }[];
 }
 
@@ -54,9 +52,8 @@ export function writeUsualRow(
       ? writeQuoted(view, first + 1, end, out)
       : writeUntil(delimiter, view, isSpaced ? first : at, end, out);
     const isEmpty = out.length === valueStart;
-    if (at > end || !isNamed && !isEmpty && !columns[column]!.isIndex) {
-      return false;
-    }
+    // A value to the right of the last name needs a closer look.
+    if (at > end || !isEmpty && column >= required) return false;
     if (isEmpty && !isNamed) out.length -= to - from;
     else out.byte(quote).byte(0x2c);
     if (!isEmpty) hasValue = true;

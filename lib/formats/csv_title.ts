@@ -77,6 +77,7 @@ export function isTitle(
     /^"?[\p{L}_][\p{L}\d_ ()%-]*"?$/u.test(next.trim());
 }
 
-function fieldsOf(line: string, delimiter: string): readonly string[] {
+/** The fields without their quoted parts. */
+export function fieldsOf(line: string, delimiter: string): readonly string[] {
   return line.replace(/"[^"]*("|$)/g, "").split(delimiter);
 }

@@ -62,3 +62,18 @@ function isNoise(sample: Uint8Array, label: string | undefined): boolean {
   const controls = text.match(/[^\P{Cc}\t-\r]/gu)?.length ?? 0;
   return text.includes("\ufffd") && controls >= Math.max(8, text.length / 20);
 }
+
+/**
+ * A word beyond ASCII, if the bytes look like Windows-1252, in which Excel saves CSV in the West. Other
+ * scripts have longer runs of such bytes, and damaged UTF-8 has valid ones too.
+ */
+export function westernWord(start: Uint8Array): string | undefined {
+  if (encodingOf(start, undefined) !== "utf-8") return undefined;
+  const text = new TextDecoder("utf-8", { ignoreBOM: true })
+    .decode(start, { stream: true });
+  const at = text.indexOf("\ufffd");
+  if (at < 0 || /[\x80-\ufffc]|\ufffd{3}/.test(text)) return undefined;
+  const around = start.subarray(Math.max(0, at - 20), at + 20);
+  return /\w*[^\p{ASCII}][\p{L}\d]*/u
+    .exec(new TextDecoder("windows-1252").decode(around))?.[0];
+}

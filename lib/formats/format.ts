@@ -11,6 +11,8 @@ export const readFormats = ["json", ...formats] as const;
 export type ReadFormat = typeof readFormats[number];
 
 export interface ReadOptions {
+  /** With `auto`, the first bytes override the format of the name, and show the encoding. */
+  readonly format?: string | undefined;
   /** A byte order mark overrides it. @default UTF-8 or UTF-16, by the first bytes */
   readonly encoding?: string | undefined;
   readonly skip_lines: number;
@@ -101,7 +103,8 @@ export type InputFormat =
   | "json or jsonl"
   | "tsv or csv"
   | "csv of spark"
-  | "text or tsv";
+  | "text or tsv"
+  | "unknown";
 
 /** The format for an input whose options set none. */
 export function inputFormat(named: ReadFormat, name: string): InputFormat {

@@ -1,6 +1,7 @@
 /** Tells from the first bytes of a file whether it has another format than its name says. */
 import { scanJson } from "../data/json_scan.ts";
-import type { ReadOptions } from "./format.ts";
+import { delimiterOf, fieldsOf } from "./csv_title.ts";
+import type { InputFormat, ReadOptions } from "./format.ts";
 import { withQuotedNonFinite } from "./json_non_finite.ts";
 import { csvTitleLines } from "./limits.ts";
 import { LineSplitter } from "./line_splitter.ts";
@@ -70,6 +71,35 @@ export function hasUnicodeTable(
   return names.length > 1 && /\p{L}/u.test(names[0]!) && others.length > 0 &&
     !names.some((name) => ofLog.test(name)) && !header.some(isRepeated) &&
     others.every(({ length }) => length === header.length);
+}
+
+/** For `format: auto`. If the first lines are neither JSON nor a table, the name decides. */
+export function formatOfContent(
+  start: Uint8Array,
+  named: InputFormat,
+  options: ReadOptions,
+): InputFormat {
+  const lines: string[] = [];
+  new LineSplitter(options.encoding, (line) => {
+    const text = line.toString();
+    if (line.line > options.skip_lines && text.trim()) lines.push(text);
+    return lines.length < csvTitleLines;
+  }).push(start, true);
+  const first = lines.join("");
+  if (named === "text" || named === "jsonl") return named;
+  if (/^\s*(\[\s*)?\{\s*["}]|^\s*\[\s*\]/.test(first)) return "json or jsonl";
+  if (named.includes("csv") || /^\s*[{[]/.test(first)) return named;
+  if (options.delimiter || options.columns) return "csv";
+  // The header is the first line with as many fields as half of the lines from there on.
+  const header = lines.find((line, at) => {
+    const delimiter = delimiterOf(line), rest = lines.slice(at);
+    const widthOf = (row: string) => fieldsOf(row, delimiter).length;
+    const rows = rest.filter((row) => widthOf(row) === widthOf(line));
+    return widthOf(line) > 1 && rows.length > Math.min(1, at) &&
+      2 * rows.length >= rest.length && 2 * at <= lines.length;
+  });
+  if (header === undefined || /\d:\d\d/.test(header)) return named;
+  return delimiterOf(header) === "\t" ? "tsv" : "csv";
 }
 
 function withoutTabs(text: string): string {

@@ -1,3 +1,4 @@
+// Pure
 /** Names the fields of the rows below a header, in CSV and in sheets. */
 
 /** An empty or repeated name gets the number of its column, so that no value is lost. */
@@ -9,4 +10,13 @@ export function uniqueNames(names: readonly string[]): string[] {
     taken.add(unique);
   });
   return [...taken];
+}
+
+/** True for years or dates in rising or falling order. */
+export function arePeriods(texts: readonly string[]): boolean {
+  const isRising = texts[0]! < texts.at(-1)!;
+  return texts.every((text, at) =>
+    /^(19|20)\d\d(-|$)/.test(text) &&
+    (at === 0 || (isRising ? text > texts[at - 1]! : text < texts[at - 1]!))
+  );
 }

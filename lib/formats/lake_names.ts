@@ -14,6 +14,9 @@ const changes = new RegExp(`^(${
   ].join("|")
 })$`);
 
+/** What Excel and LibreOffice put beside a file while it is open. */
+export const lockFile = /^(~\$.+|\.~lock\..+#)$/;
+
 const leftover = new RegExp(`^(${
   [
     // The markers and checksums of a job.
@@ -31,6 +34,7 @@ const leftover = new RegExp(`^(${
     `_delta_log|_change_data|_symlink_format_manifest|deletion_vector_${uuid}\\.bin`,
     "\\.hoodie(_partition_metadata.*)?",
     changes.source,
+    lockFile.source,
   ].join("|")
 })$`);
 

@@ -13,6 +13,8 @@ export const csvRowLikeLinesMax = 1_000;
 export const keptContentBytesMax = lineBytesMax;
 /** Lines at the start of a CSV file that tell a title from the name of one column. Later ones do not count. */
 export const csvTitleLines = 20;
+/** Rows at the start of a table that are compared with the sum of the rows above. A later total needs a label. */
+export const summedRowsMax = 250;
 /** Characters of a name in a CSV header, which each record repeats. A longer one is unreadable. */
 export const csvNameCharsMax = 1_024;
 /** Bytes of a file or an object that are split into records at a time. */

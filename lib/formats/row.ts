@@ -44,6 +44,8 @@ export interface RowOutput {
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
   /** Gets the header of a table, so that an unreadable row can be read again after a correction. */
   header?(text: string): void;
+  /** Gets the names of the columns of CSV or a sheet, before the first row. */
+  columns?(names: readonly string[]): void;
   warn?(message: string, details: Record<string, string | number>): void;
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;

@@ -1,7 +1,7 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
 import { hasBackslashes } from "./csv_escape.ts";
 import { delimiterBelow } from "./csv_title.ts";
-import { binaryFault } from "./encoding.ts";
+import { binaryFault, westernWord } from "./encoding.ts";
 import { FirstRows } from "./first_rows.ts";
 import {
   DamagedFile,
@@ -9,7 +9,12 @@ import {
   type InputFormat,
   type ReadOptions,
 } from "./format.ts";
-import { hasCsv, hasJsonLines, hasUnicodeTable } from "./format_probe.ts";
+import {
+  formatOfContent,
+  hasCsv,
+  hasJsonLines,
+  hasUnicodeTable,
+} from "./format_probe.ts";
 import { JsonRows } from "./json_rows.ts";
 import { readChunkBytes, typeSampleBytes } from "./limits.ts";
 import type { LineParser } from "./line.ts";
@@ -24,8 +29,8 @@ import {
 
 export class RowReader {
   #rows: FormatReader;
-  /** Returns another reader if the first bytes need one. */
-  #probe: ((start: Uint8Array) => FormatReader | false) | undefined;
+  /** Returns the reader for an input with these first bytes. */
+  #probe: ((start: Uint8Array) => FormatReader) | undefined;
   readonly #first: FirstRows | undefined;
   readonly #encoding: string | undefined;
   readonly #parser: LineParser | undefined;
@@ -37,40 +42,29 @@ export class RowReader {
     out: RowOutput,
     from: Start = beginning,
   ) {
-    const lines = (format: Format | LineParser): FormatReader =>
-      new LineRows(format, options, out, from);
     this.#encoding = options.encoding;
     this.#parser = typeof format === "string" ? undefined : format;
-    if (out.sample && typeof format === "string" && /[ct]sv/.test(format)) {
+    const mayBeTable = typeof format === "string" &&
+      (/[ct]sv/.test(format) || options.format === "auto");
+    if (out.sample && mayBeTable) {
       const readerFor = (rows: RowOutput) =>
         new RowReader(format, options, rows);
       this.#first = new FirstRows(readerFor, out.sample);
     }
-    if (format === "json" || options.records_at !== undefined) {
-      this.#rows = new JsonRows(options, out, from);
-    } else if (format === "json or jsonl") {
-      this.#rows = new JsonRows(options, out, from);
-      this.#probe = (start) => hasJsonLines(start, options) && lines("jsonl");
-    } else if (format === "text or tsv") {
-      this.#rows = lines("text");
-      this.#probe = (start) => {
-        if (!hasUnicodeTable(start, options)) return false;
-        // Releases differ in this guess, so a pipeline may expect either form.
-        out.warn?.(
-          'Text file read as a table, so its records are JSON objects. Set "format: text" for its lines, or "format: tsv" for the table',
-          {},
-        );
-        return lines("tsv");
-      };
-    } else if (format === "tsv or csv") {
-      this.#rows = lines("tsv");
-      this.#probe = (start) => hasCsv(start, options) && lines("csv");
-    } else if (format === "csv" || format === "csv of spark") {
-      const given = { ...options, isOfSpark: format !== "csv" };
-      this.#rows = lines("csv");
-      this.#probe = (start) =>
-        new LineRows("csv", csvOptions(start, given, out), out, from);
-    } else this.#rows = lines(format);
+    const named = options.records_at === undefined ? format : "json";
+    this.#rows = named === "json"
+      ? new JsonRows(options, out, from)
+      : new LineRows(this.#parser ?? "text", options, out, from);
+    if (typeof named !== "string") return;
+    this.#probe = (start) => {
+      const given = options.format === "auto"
+        ? withEncoding(start, options, out)
+        : options;
+      const found = options.format === "auto" && !options.records_at
+        ? formatOfContent(start, named, given)
+        : named;
+      return readerOf(found, start, given, out, from);
+    };
   }
 
   /** The position of the byte that `push` expects next. After a stray quote in CSV, it goes back. */
@@ -109,7 +103,7 @@ export class RowReader {
     this.#first?.push(bytes, start);
     if (start < this.#rows.nextByte) return;
     const chunk = bytes.subarray(0, readChunkBytes);
-    this.#rows = this.#probe?.(chunk) || this.#rows;
+    this.#rows = this.#probe?.(chunk) ?? this.#rows;
     this.#probe = undefined;
     this.#rows.push(chunk);
   }
@@ -141,6 +135,55 @@ export class RowReader {
   finish(): void {
     this.#rows.finish();
   }
+}
+
+function readerOf(
+  format: InputFormat,
+  start: Uint8Array,
+  options: ReadOptions,
+  out: RowOutput,
+  from: Start,
+): FormatReader {
+  const lines = (format: Format, given = options): FormatReader =>
+    new LineRows(format, given, out, from);
+  switch (format) {
+    case "json":
+    case "json or jsonl":
+      return format !== "json" && hasJsonLines(start, options)
+        ? lines("jsonl")
+        : new JsonRows(options, out, from);
+    case "text or tsv":
+      if (!hasUnicodeTable(start, options)) return lines("text");
+      // Releases differ in this guess, so a pipeline may expect either form.
+      out.warn?.(
+        'Text file read as a table, so its records are JSON objects. Set "format: text" for its lines, or "format: tsv" for the table',
+        {},
+      );
+      return lines("tsv");
+    case "tsv or csv":
+      return lines(hasCsv(start, options) ? "csv" : "tsv");
+    case "csv":
+    case "csv of spark": {
+      const given = { ...options, isOfSpark: format !== "csv" };
+      return lines("csv", csvOptions(start, given, out));
+    }
+    default:
+      return lines(format === "unknown" ? "text" : format);
+  }
+}
+
+function withEncoding(
+  start: Uint8Array,
+  options: ReadOptions,
+  out: RowOutput,
+): ReadOptions {
+  const example = options.encoding ? undefined : westernWord(start);
+  if (example === undefined) return options;
+  out.warn?.(
+    'The file is not UTF-8, and is read as windows-1252. If the example looks wrong, set "encoding"',
+    { example },
+  );
+  return { ...options, encoding: "windows-1252" };
 }
 
 /** Adds what the first bytes of a CSV file show. */

@@ -32,6 +32,7 @@ import {
   pairsOf,
 } from "./folder_columns.ts";
 import { warnOfMissingColumns } from "./types_option.ts";
+import { compareTable, type InputTable } from "./unlike_tables.ts";
 
 /** The key of a row is `NAME:START`, or `NAME:START:CHECKSUM`. A cursor also names other files. */
 export interface RowKeys {
@@ -81,6 +82,8 @@ export class FileRecords implements PartOutput {
   /** True after the first batch with a readable row. */
   #hasCheckedColumns = false;
   #header: { readonly header: string } | undefined;
+  /** Undefined after the first readable row of the file or its part. */
+  #table: InputTable | undefined = { names: [] };
 
   constructor(
     file: string,
@@ -126,6 +129,7 @@ export class FileRecords implements PartOutput {
     const { idempotencyKey: key, fields } = batch;
     const rowStart = batch.borders[4 * batch.count + 2]!;
     if (fault === undefined) {
+      if (this.#table) this.#compare(this.#table);
       this.#memberFolders?.addTo(batch.payload, rowStart, fields);
       this.#folders?.addTo(batch.payload, rowStart, fields);
     }
@@ -181,6 +185,7 @@ export class FileRecords implements PartOutput {
     this.#part = part;
     this.#noteTypes();
     this.#header = undefined;
+    this.#table = { names: [] };
     this.#typing = this.#typing?.forNextInput();
     this.#hasCheckedColumns = false;
     this.#fields = this.#newFields();
@@ -210,7 +215,21 @@ export class FileRecords implements PartOutput {
     if (header.length <= keptHeaderCharsMax) this.#header = { header };
   }
 
+  columns(names: readonly string[]): void {
+    this.#table = { names };
+  }
+
+  #compare(table: InputTable): void {
+    this.#table = undefined;
+    const place = Object.values({ file: this.#file, ...this.#part }).join(": ");
+    compareTable(this.#stage, place, table);
+  }
+
   describe(type: DataType): Promise<void> | undefined {
+    if (type.kind === "object" && type.fields.length > 0) {
+      const names = type.fields.map(([name]) => name);
+      this.#table = { names, hasSchema: true };
+    }
     const inner = this.#memberFolders?.typeWith(type) ?? type;
     const own = this.#folders?.typeWith(inner) ?? inner;
     return this.#stage.types?.announce(this.#typing?.typeOver(own) ?? own);

@@ -37,7 +37,7 @@ const delimiter = text(
 export function formatChoice<const Name extends string>(
   ...names: readonly Name[]
 ): Option<Name> {
-  return since(3, since(4, choice(...names), ["xlsx"]), [
+  return since(3, since(4, since(5, choice(...names), ["auto"]), ["xlsx"]), [
     "tsv",
     "form",
     "container",
@@ -47,8 +47,10 @@ export function formatChoice<const Name extends string>(
 
 export const readFields = {
   format: optional(
-    since(3, formatChoice(...readFormats, ...binaryNames, "xlsx"), ["json"]),
-    "The format of the files.",
+    since(3, formatChoice(...readFormats, ...binaryNames, "xlsx", "auto"), [
+      "json",
+    ]),
+    "The format of the files. With `auto`, [their content decides](formats.md#reading).",
     {
       unset:
         "by the name, or by the first bytes for `avro`, `parquet` and `xlsx`",

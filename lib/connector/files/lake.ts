@@ -16,6 +16,7 @@ import {
 import type { LakeOptions } from "./format_options.ts";
 import {
   listsChanges,
+  lockFile,
   logFolders,
   tableKindOf,
 } from "../../formats/lake_names.ts";
@@ -164,10 +165,10 @@ export class Lake {
   report({ count, first, changes }: Leftovers): void {
     this.#changes = changes;
     if (count > 2 * this.#loggedCount) {
-      this.#log?.warn("Markers and leftovers of jobs are left out", {
-        count,
-        first,
-      });
+      const what = lockFile.test(first!.replace(/.*\//s, ""))
+        ? "Lock files of open spreadsheets"
+        : "Markers and leftovers of jobs";
+      this.#log?.warn(`${what} are left out`, { count, first });
       this.#loggedCount = count;
     }
     const logged = new Set(this.#warnings);

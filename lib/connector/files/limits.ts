@@ -53,3 +53,5 @@ export const folderColumnsMax = 100;
 export const lakeTablesMax = 1_000;
 /** Files of a table of Delta Lake. With more, the source warns, and reads all files in its folder. */
 export const deltaFilesMax = 200_000;
+/** Warnings of one source about inputs with other columns. Further inputs are not named. */
+export const unlikeTablesMax = 10;

@@ -1,5 +1,6 @@
 // Pure
 /** Finds the header among the first rows of a sheet: below its titles, and with its merged cells. */
+import { arePeriods } from "../header_names.ts";
 import type { Cell, SheetRow } from "./sheet_rows.ts";
 
 /** Merged cells. The first cell has the value. */
@@ -85,13 +86,11 @@ function widthOf(rows: readonly SheetRow[]): number {
   return Math.max(0, ...rows.map(({ cells }) => cells.length));
 }
 
-/** Names are texts, or several years or dates in rising order. */
+/** Names are texts, or several years or dates in order. */
 function areNames(cells: readonly Cell[]): boolean {
   const periods = cells.filter(({ isText }) => !isText).map(cellText);
   return periods.length !== 1 &&
-    periods.every((period, at) =>
-      /^(19|20)\d\d(-|$)/.test(period) && period > (periods[at - 1] ?? "")
-    );
+    arePeriods(periods);
 }
 
 /** True if `row` names the columns of a group such as "2024" above "Q1" and "Q2". */
@@ -109,9 +108,15 @@ function hasNamesUnder(
   const named = new Set(upper.cells.map(({ column }) => column));
   const isBelowName = (cell: Cell) =>
     named.has(cell.column) && !isInGroup(cell);
+  // Years that begin below the first name can be data, such as the two ends of a period.
+  const [first] = row.cells;
+  const mayHaveYears = first?.isText ||
+    first !== undefined && first.column > (upper.cells[0]?.column ?? 0);
   // A row of data also has values below the names that stand alone.
   return row.cells.some(isInGroup) && !row.cells.some(isBelowName) &&
-    row.cells.every(({ isText }) => isText);
+    (mayHaveYears
+      ? areNames(row.cells)
+      : row.cells.every(({ isText }) => isText));
 }
 
 function mergeAt(

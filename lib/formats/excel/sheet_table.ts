@@ -4,10 +4,9 @@ import { DamagedFile, type ReadOptions } from "../format.ts";
 import { uniqueNames } from "../header_names.ts";
 import { csvNameCharsMax, csvTitleLines } from "../limits.ts";
 import { noBytes, type PartOutput } from "../row.ts";
+import { TableDoubts } from "../table_doubts.ts";
 import { cellText, headerOf, type Merge } from "./sheet_header.ts";
 import { columnLetters, type SheetRow } from "./sheet_rows.ts";
-
-const totalLabel = /^"(grand |sub)?totals?:? ?"$/i;
 
 export class SheetTable {
   readonly #out: PartOutput;
@@ -21,7 +20,8 @@ export class SheetTable {
   /** For each column: its name as the start of a JSON member. */
   #members: readonly string[] = [];
   #named: readonly number[] = [];
-  #hasTotal = false;
+  #doubts: TableDoubts | undefined;
+  #lastNumber = Infinity;
   #errorCount = 0;
   #firstError: string | undefined;
 
@@ -69,6 +69,9 @@ export class SheetTable {
       this.#setNames([...Array(margin).fill(""), ...columns]);
     }
     const end = columns ? 0 : this.#takeHeader(rows);
+    const isBelowHeader = !columns && this.#skipped === 0;
+    this.#doubts = new TableDoubts(this.#out, this.#names, isBelowHeader);
+    this.#out.columns?.(this.#names);
     const merged = this.#merges.find(({ top, bottom }) =>
       top > Math.max(end, this.#options.skip_lines) && bottom > top
     );
@@ -130,8 +133,8 @@ export class SheetTable {
     for (; next < named.length; next++) json += `,${members[named[next]!]}null`;
     this.#errorCount += errors?.length ?? 0;
     this.#firstError ??= errors?.[0];
-    this.#warnOfTotal(row);
     const fault = row.fault ?? this.#titleFault(last);
+    if (fault === undefined) this.#noteDoubts(row);
     this.#out.payload.text(`{${json.slice(1)}}`);
     this.#out.endRow(
       { byte: number, line: number, start: number, raw: noBytes },
@@ -139,15 +142,16 @@ export class SheetTable {
     );
   }
 
-  /** A total doubles the sums of a query. It stays a record, because the guess can be wrong. */
-  #warnOfTotal({ number, cells, hasSum }: SheetRow): void {
-    if (this.#hasTotal) return;
-    this.#hasTotal = hasSum ?? totalLabel.test(cells[0]?.json ?? "");
-    if (!this.#hasTotal) return;
-    this.#out.warn(
-      "A row that looks like a total is read as data: delete it, or drop it with a function",
-      { line: number },
-    );
+  #noteDoubts({ number, cells, hasSum }: SheetRow): void {
+    const doubts = this.#doubts!;
+    doubts.isAfterGap = number > this.#lastNumber + 1;
+    this.#lastNumber = number;
+    const isUsual = !hasSum && cells.length === this.#named.length &&
+      !(cells[0]?.isText && doubts.isLabel(cellText(cells[0])));
+    if (isUsual && !doubts.needsRow) return;
+    const texts: string[] = Array(cells.at(-1)?.column ?? 0).fill("");
+    for (const cell of cells) texts[cell.column] = cellText(cell);
+    doubts.add(texts, number, hasSum);
   }
 
   /** If one name has values to its right, it is rather a title. */

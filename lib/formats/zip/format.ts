@@ -42,6 +42,12 @@ export const format: BinaryReader = {
     Archive.requireUsualSize([...chosen], input.size);
     out.listMembers?.(Array.from(chosen, ({ name }) => name));
     warnOfLeftovers(archive.members, out);
+    const others = archive.members.filter((each) =>
+      !chosen.has(each) && isOwnFile(each)
+    ).slice(0, 5).map(({ name }) => name).join(", ");
+    if (others && !reading.options.members) {
+      out.warn('Members without data are left out: see "members"', { others });
+    }
     for (const [index, member] of archive.members.entries()) {
       const offset = index * zipMemberBytesMax, last = zipMemberBytesMax - 1;
       if (!chosen.has(member) || skipped >= offset + last) continue;
@@ -75,11 +81,15 @@ async function* workbookRows(
 }
 
 /** Hidden names, and what macOS, Windows and Excel leave beside data. */
-const ofDesktop = /^(\.(?!\.?$)|~\$|(__MACOSX|Thumbs\.db|desktop\.ini)$)/i;
+const ofDesktop = /^(\.(?!\.?$)|(__MACOSX|Thumbs\.db|desktop\.ini)$)/i;
+/** The texts that come with a download. `licenses.csv` is data. */
+const ofPublisher =
+  /(^|\/)(([^/]*[-_ ])?read[-_ ]?me([-_ ][^/.]*)?|licen[cs]e|copying|notice|changelog|citation)(\.(txt|md|rst|pdf|html?|rtf|docx?|cff))?$/i;
 
-function isDataFile({ name }: Member): boolean {
+/** False for a folder, and for the leftover of a job. */
+function isOwnFile({ name }: Member): boolean {
   return !name.endsWith("/") &&
-    !name.split("/").some((each) => ofDesktop.test(each) || isLeftover(each));
+    !name.split("/").some((each) => isLeftover(each));
 }
 
 function warnOfLeftovers(members: readonly Member[], out: PartOutput): void {
@@ -100,8 +110,14 @@ function dataMembers(
   members: readonly Member[],
   patterns: readonly string[] | undefined,
 ): ReadonlySet<Member> {
-  const files = members.filter(isDataFile);
-  const tests = (patterns ?? ["*"]).map(textPattern);
+  const files = members.filter(isOwnFile).filter(({ name }) =>
+    !name.split("/").some((each) => ofDesktop.test(each))
+  );
+  if (patterns === undefined) {
+    const data = files.filter(({ name }) => !ofPublisher.test(name));
+    return new Set(data.length > 0 ? data : files);
+  }
+  const tests = patterns.map(textPattern);
   const chosen = files.filter(({ name }) =>
     tests.some((test) => test(name) || test(name.replace(/.*\//s, "")))
   );

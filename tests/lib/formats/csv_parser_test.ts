@@ -91,7 +91,14 @@ Deno.test("CsvParser reads a header and rows with a last comma, and an index wit
     );
   }
   assertMatch(`${read("a,b,\n1\n")}`, /only 1 of the 2 fields/);
-  assertMatch(`${read("a,b,\n1,2,3\n")}`, /field 3 without a name/);
+  assertMatch(`${read("a,b,\n1,2,3,\n")}`, /field 3 without a name/);
+  assertEquals(
+    rowsOf("csv", Buffer.from("a,,b,\n1,2,3,4\n5,,6,\n")).map(shown),
+    [
+      '{"a":"1","column_2":"2","b":"3","column_4":"4"}',
+      '{"a":"5","b":"6"}',
+    ],
+  );
   assertEquals(rowsOf("csv", Buffer.from(",,v\nx,0,1\n")).map(shown), [
     '{"column_1":"x","column_2":"0","v":"1"}',
   ]);

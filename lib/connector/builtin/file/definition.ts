@@ -146,7 +146,7 @@ const sourceOptions = group({
   format: optional(
     since(
       3,
-      formatChoice(...readFormats, ...binaryNames, "xlsx", "container"),
+      formatChoice(...readFormats, ...binaryNames, "xlsx", "auto", "container"),
       [
         "json",
       ],

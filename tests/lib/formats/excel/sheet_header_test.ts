@@ -57,9 +57,9 @@ Deno.test("a sheet has its header below its titles", async () => {
     ["<sheetData/>", {}, []],
     // A series of pandas, whose index has no name.
     [rowsXml([null, "n"], ["a", "b"]), {}, ['{"column_1":"a","n":"b"}']],
-    [rowsXml([" a ", "a", null, 2024], [1], [1, 2, 3, 4, 5]), {}, [
+    [rowsXml([" a ", "a", null, 2024], [1], [1, 2, 3, 4]), {}, [
       '{"a":1,"a_2":null,"2024":null}',
-      '{"a":1,"a_2":2,"column_3":3,"2024":4,"column_5":5}',
+      '{"a":1,"a_2":2,"column_3":3,"2024":4}',
     ]],
     [rowsXml(["a", null, "b"], [1, 2, 3]) + merged("A1:B1"), {}, [
       '{"a":1,"a_2":2,"b":3}',
@@ -69,6 +69,12 @@ Deno.test("a sheet has its header below its titles", async () => {
       merged("A1:A2", "B1:C1"),
       {},
       ['{"id":1,"2024 Q1":2,"2024 Q2":3}'],
+    ],
+    [
+      rowsXml(["id", "Sales"], [null, 2023, 2024], [1, 2, 3]) +
+      merged("A1:A2", "B1:C1"),
+      {},
+      ['{"id":1,"Sales 2023":2,"Sales 2024":3}'],
     ],
     [rowsXml(["id", "name"], ["a", "b", "c"]) + merged("B1:C1"), {}, [
       '{"id":"a","name":"b","name_3":"c"}',

@@ -1,0 +1,80 @@
+/** Shows `TableDoubts` the rows of CSV that it needs. A few bytes rule out most rows, so they are never decoded. */
+import { CsvFields, type Dialect } from "./csv_fields.ts";
+import type { RowForm } from "./csv_row.ts";
+import { bytesIn, type Line } from "./line.ts";
+import type { ByteRange, RowOutput } from "./row.ts";
+import { TableDoubts, totalLabels } from "./table_doubts.ts";
+
+const encoder = new TextEncoder();
+const labelStarts = new Set(
+  totalLabels.map((label) =>
+    startAt(new DataView(encoder.encode(label).buffer), 0)
+  ),
+);
+
+export class CsvDoubts extends TableDoubts {
+  readonly #header: Uint8Array;
+
+  constructor(
+    out: RowOutput,
+    names: readonly string[],
+    header: Line | undefined,
+    fromByte: number,
+  ) {
+    super(out, names, !!header && fromByte < header.byte);
+    this.#header = header ? bytesIn(header.text).slice() : new Uint8Array(0);
+  }
+
+  /** Takes a row that `writeUsualRow` has accepted. */
+  addUsual(
+    line: Line,
+    dialect: Dialect,
+    { delimiter, required }: RowForm,
+  ): void {
+    const { text } = line;
+    const isNeeded = this.needsRow || this.#mayBeTotal(text, delimiter) ||
+      hasEmptyEnd(text, delimiter, Math.max(1, required - 2)) ||
+      this.#mayBeHeader(text);
+    if (!isNeeded) return;
+    const fields = new CsvFields(dialect, "quote");
+    fields.add(line.toString());
+    fields.endLine("");
+    this.add(fields.values.map((cell) => cell.trim()), line.line);
+  }
+
+  #mayBeTotal({ view, start, end }: ByteRange, delimiter: number): boolean {
+    let at = start;
+    while (
+      at < end &&
+      (view.getUint8(at) === delimiter || view.getUint8(at) === 0x22)
+    ) at++;
+    return view.getUint8(start) === delimiter && this.hasKey ||
+      at + 3 <= end && labelStarts.has(startAt(view, at));
+  }
+
+  /** Files that were joined can each begin with a byte order mark. */
+  #mayBeHeader({ view, start, end }: ByteRange): boolean {
+    const header = this.#header, from = end - header.length;
+    if (header.length === 0 || from !== start && from !== start + 3) {
+      return false;
+    }
+    let at = 0;
+    while (at < header.length && view.getUint8(from + at) === header[at]) at++;
+    return at === header.length;
+  }
+}
+
+/** Three bytes, without the case of their letters. */
+function startAt(view: DataView, at: number): number {
+  return view.getUint16(at) << 8 | view.getUint8(at + 2) | 0x202020;
+}
+
+function hasEmptyEnd(
+  { view, start, end }: ByteRange,
+  delimiter: number,
+  fields: number,
+): boolean {
+  let at = end;
+  while (at > start && view.getUint8(at - 1) === delimiter) at--;
+  return end - at >= fields;
+}

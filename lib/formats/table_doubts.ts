@@ -1,0 +1,268 @@
+// Pure
+/**
+ * Warns of the rows of CSV or a sheet that may be no data: headers, totals and notes. They stay records,
+ * because each guess can be wrong. A cell is its trimmed text, which is empty if it has no value.
+ */
+import { arePeriods } from "./header_names.ts";
+import { summedRowsMax } from "./limits.ts";
+import type { RowOutput } from "./row.ts";
+
+const dropIt = "is read as data: delete it, or drop it with a function";
+const messages = {
+  data:
+    'The header looks like a row of data. If the table has no header, set "columns"',
+  second:
+    'The first row looks like a part of the header, and is read as data. If it is none, set "skip_lines" and "columns"',
+  repeated: `A row that repeats the header ${dropIt}`,
+  below:
+    "A row looks like the header of a second table, which is joined to the first. Save each table by itself",
+  beside:
+    "An empty column seems to part two tables, which are read as one. Save each table by itself",
+  unnamed:
+    "A value to the right of the header is in a column that is named by its number",
+  total: `A row that looks like a total ${dropIt}`,
+  note: `A row that looks like a note ${dropIt}`,
+};
+
+/** In lower case. */
+export const totalLabels: readonly string[] =
+  ("total,totals,grand total,subtotal,subtotals,sub-total,sum,summe,gesamt,gesamtsumme,gesamtergebnis," +
+    "insgesamt,total général,total general,totale,totaal,razem,итого,всего,合計,合计,总计,합계")
+    .split(",");
+
+const totalLabel = new RegExp(
+  `^(${totalLabels.join("|")})( ?:| \\(.*\\))?$`,
+  "i",
+);
+const noteStart = /^([*†‡#©]|[([]\d|\d\) |[\p{L} ]+:( |$)|(\S+ ){5})/u;
+const numberOrDate =
+  /^[-+(]?\p{Sc}?\.?\d[\d.,:/'\sTZ+-]*(e-?\d+)?[%)\p{Sc}]?$/u;
+const noValue = /^(\P{L}*|#.*|n[./]?a[.n]?|null|none|unknown|missing|\\N)$/iu;
+
+/** What the rows so far have had in a column. */
+interface Column {
+  values: number;
+  words: number;
+  sum: number;
+  largest: number;
+}
+
+type Cells = readonly string[];
+
+export class TableDoubts {
+  /** The caller sets it at an empty row. */
+  isAfterGap = false;
+  readonly #out: Pick<RowOutput, "warn">;
+  readonly #names: Cells;
+  readonly #named: number;
+  readonly #columns: Column[];
+  readonly #warned = new Set<string>();
+  /** The rows below the header, until there are three. Undefined without a header, and after a restart. */
+  #top: { readonly cells: Cells; readonly line: number }[] | undefined;
+  #rows = 0;
+
+  constructor(
+    out: Pick<RowOutput, "warn">,
+    names: Cells,
+    isBelowHeader: boolean,
+  ) {
+    this.#out = out;
+    this.#names = names;
+    this.#named = names.findLastIndex(Boolean) + 1;
+    this.#columns = names.map(() => ({
+      values: 0,
+      words: 0,
+      sum: 0,
+      largest: 0,
+    }));
+    if (isBelowHeader) this.#top = [];
+  }
+
+  /** If false, the caller may leave out a row that is plainly data. */
+  get needsRow(): boolean {
+    return this.#rows < summedRowsMax || this.isAfterGap;
+  }
+
+  /** True if this first cell of a row can begin a total or the header. */
+  isLabel(cell: string): boolean {
+    return totalLabel.test(cell) || this.#names.includes(cell);
+  }
+
+  /** True if each row so far has begun in the first column. */
+  get hasKey(): boolean {
+    return this.#isFull(0);
+  }
+
+  /** `hasSum` says that a formula adds up a column. */
+  add(cells: Cells, line: number, hasSum = false): void {
+    if (!cells.some(Boolean)) return;
+    const kind = hasSum ? "total" : this.#kindOf(cells);
+    if (kind) this.#warn(kind, cells, line);
+    else if (this.#top) this.#checkTop(this.#top, cells, line);
+    if (cells.findLastIndex(Boolean) >= this.#named && !kind) {
+      this.#warn("unnamed", cells.slice(this.#named), line);
+    }
+    this.isAfterGap = false;
+    if (kind || this.#rows >= summedRowsMax) return;
+    this.#rows++;
+    this.#columns.forEach((column, at) => {
+      const cell = cells[at] ?? "", amount = amountOf(cell);
+      if (isValue(cell)) column.values++;
+      else if (cell) column.words++;
+      column.sum += amount;
+      column.largest = Math.max(column.largest, Math.abs(amount));
+    });
+  }
+
+  #kindOf(cells: Cells): keyof typeof messages | undefined {
+    const filled = cells.filter(Boolean), first = filled[0]!;
+    if (
+      this.#named > 1 &&
+      this.#names.every((name, at) => name === (cells[at] ?? ""))
+    ) return "repeated";
+    if (this.#rows === 0) return undefined;
+    const hasHole = this.#columns.some((_, at) =>
+      !cells[at] && this.#isFull(at)
+    );
+    if (filled.some(isValue)) {
+      const isTotal = totalLabel.test(first) ||
+        !isValue(cells[0]!) && this.#hasSums(cells, hasHole);
+      if (isTotal) return "total";
+      if (!first.endsWith(":")) {
+        return this.#hasTableBeside(cells) ? "beside" : undefined;
+      }
+    }
+    const misfits = new Set(
+      cells.filter((cell, at) => isWord(cell) && this.#hasOnlyValues(at)),
+    ).size;
+    if (filled.length === 1 || first.endsWith(":")) {
+      const isNote = this.isAfterGap || misfits > 0 || noteStart.test(first);
+      return hasHole && isNote ? "note" : undefined;
+    }
+    const isHeader = this.isAfterGap ? misfits > 0 || hasHole : misfits > 1;
+    return isHeader ? "below" : undefined;
+  }
+
+  /** Small numbers often add up by chance, so they need a second sign. */
+  #hasSums(cells: Cells, hasHole: boolean): boolean {
+    const sums = this.#columns.flatMap(({ sum, largest }, at) => {
+      const amount = amountOf(cells[at] ?? "");
+      const isSum = this.#rows < summedRowsMax
+        ? Math.abs(amount - sum) < 1e-6 * Math.abs(sum)
+        : hasHole && sum > 0 && amount > sum;
+      return isSum && Math.abs(amount) > largest ? [amount] : [];
+    });
+    const isLong = (sum: number) =>
+      /[1-9]\d+[1-9]/.test(`${sum}`.replace(".", ""));
+    return sums.length > 0 &&
+      (hasHole || this.#rows > 2 && (sums.length > 1 || isLong(sums[0]!)));
+  }
+
+  /** Beside an empty column, the names repeat, or the table on one side has ended. */
+  #hasTableBeside(cells: Cells): boolean {
+    const names = this.#names,
+      from = names.findIndex(Boolean),
+      gap = names.indexOf("", from);
+    const column = this.#columns[gap];
+    if (
+      !column || gap < from + 2 || cells[gap] ||
+      column.values + column.words > 0
+    ) return false;
+    const right = names.slice(gap).filter(Boolean);
+    return right.length > 1 &&
+      (right.some((name) => names.indexOf(name) < gap) ||
+        !cells.slice(0, gap).some(Boolean) || !cells.slice(gap).some(Boolean));
+  }
+
+  #checkTop(
+    top: { cells: Cells; line: number }[],
+    cells: Cells,
+    line: number,
+  ): void {
+    const names = this.#names, first = top[0];
+    if (top.push({ cells, line }) === 3) this.#top = undefined;
+    if (!first && isData(names, cells)) this.#warn("data", names, line - 1);
+    else if (!first && namesGroups(names, cells)) {
+      this.#warn("second", cells, line);
+    } else if (top.length === 3) {
+      // Units can be signs such as `%` or `-`, and the first column has none.
+      const lacksKey = !first!.cells[0] && !!cells[0];
+      const words = first!.cells.filter((cell, at) =>
+        (lacksKey ? cell : isWord(cell)) && isValue(top[1]!.cells[at] ?? "") &&
+        isValue(cells[at] ?? "")
+      );
+      const areNames = words.length > 1 || /^\D+$/.test(words[0] ?? "");
+      if (areNames && !first!.cells.some(isValue)) {
+        this.#warn("second", first!.cells, first!.line);
+      }
+    }
+  }
+
+  #isFull(at: number): boolean {
+    const column = this.#columns[at];
+    return !!column && column.values + column.words === this.#rows;
+  }
+
+  #hasOnlyValues(at: number): boolean {
+    const column = this.#columns[at];
+    return !!column && column.values > column.words * 2;
+  }
+
+  #warn(kind: keyof typeof messages, cells: Cells, line: number): void {
+    if (this.#warned.has(kind)) return;
+    this.#warned.add(kind);
+    this.#out.warn?.(messages[kind], {
+      row: cells.filter(Boolean).join(", ").slice(0, 80).toWellFormed(),
+      line,
+    });
+  }
+}
+
+function isValue(cell: string): boolean {
+  return numberOrDate.test(cell);
+}
+
+function isWord(cell: string): boolean {
+  return !noValue.test(cell) && !isValue(cell);
+}
+
+/** Zero for a text. A last comma is the decimal one, unless it could stand between thousands. */
+function amountOf(cell: string): number {
+  if (!isValue(cell)) return 0;
+  const plain = cell.replace(/[^\d.,e-]/g, "");
+  const hasComma = /,(\d\d?|\d{4,})$|\..*,/.test(plain);
+  return Number(
+    hasComma
+      ? plain.replaceAll(".", "").replace(",", ".")
+      : plain.replaceAll(",", ""),
+  ) || 0;
+}
+
+/** Names can be numbers too, if they are years above other values, or a scale such as 0, 1, 2. */
+function isData(names: Cells, below: Cells): boolean {
+  if (names.some((name) => /^\S+@\S+\.\w+$/.test(name))) return true;
+  const from = names.findIndex(isValue), values = names.filter(isValue);
+  if (from < 0 || !isValue(below[from] ?? "")) return false;
+  if (arePeriods(values)) return arePeriods([below[from]!]);
+  const steps = values.map((value) => parseFloat(value)).map((value, at, all) =>
+    value - all[at - 1]!
+  ).slice(1);
+  const isScale = values.every((value, at) => names[from + at] === value) &&
+    (`${values}` === "0,1" ||
+      steps.length > 1 && steps.every((step) => step > 0) &&
+        (steps.length > 3 || new Set(steps).size === 1));
+  return !isScale;
+}
+
+/** True for years, or for names, below a name that spans several columns. */
+function namesGroups(names: Cells, cells: Cells): boolean {
+  const from = names.findIndex(Boolean), values = cells.filter(isValue);
+  const isSpanned = (at: number) =>
+    at > from && (!names[at] || names[at] === names[at - 1]);
+  if (!cells.some((cell, at) => cell && isSpanned(at))) return false;
+  if (values.length > 0) {
+    return values.length > 1 && arePeriods([...new Set(values)]);
+  }
+  const filled = cells.filter(Boolean);
+  return new Set(filled).size > names.filter(Boolean).length;
+}

@@ -1,0 +1,126 @@
+import { Buffer } from "node:buffer";
+import { assertEquals, assertMatch } from "@std/assert";
+import { summedRowsMax } from "../../../lib/formats/limits.ts";
+import { RowList } from "../../../lib/formats/row_list.ts";
+import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
+import { rowsXml, workbookOf, zipRows } from "../../fixtures/formats/zips.ts";
+
+function csvRead(text: string, options = {}) {
+  const warnings: string[] = [];
+  const rows = new RowList(
+    undefined,
+    (message, details) =>
+      warnings.push(`${message} ${Object.values(details).join(" ")}`),
+  );
+  const texts = rowsOf("csv", Buffer.from(text), options, { rows }).map(shown);
+  return { texts, warnings };
+}
+
+/** The same table as CSV and as a sheet. */
+async function bothReads(text: string) {
+  const rows = text.split("\n").map((line) =>
+    line.split(",").map((cell) =>
+      cell === "" ? null : /^[\d.]+$/.test(cell) ? Number(cell) : cell
+    )
+  );
+  return [csvRead(text), await zipRows(workbookOf({ a: rowsXml(...rows) }))];
+}
+
+const short = "name,city,amount\nAnn,Rome,12.5\nBob,Oslo,30\nCy,Bern,7.25\n";
+const long = short + "Di,Graz,2\n".repeat(summedRowsMax);
+
+Deno.test("a row that may be no data gets one warning, and stays a record", async () => {
+  const ends: [string, RegExp][] = [
+    ["Total,,1", /a total/],
+    ["SUMME:,all,1", /a total/],
+    ["Итого,,1", /a total/],
+    ["name,city,amount", /repeats the header/],
+    ["Source: the shop,,", /a note/],
+    ["Exported:,2024-05-01,", /a note/],
+    ["* estimated,,", /a note/],
+    [",,\nProvisional,,", /a note/],
+    ["\nproduct,colour,price", /second table/],
+    ["\nproduct,price,", /second table/],
+  ];
+  const cases: [string, RegExp][] = [
+    ...[short, long].flatMap((table) =>
+      ends.map(([end, warning]): [string, RegExp] => [table + end, warning])
+    ),
+    [
+      `${short}Everyone,anywhere,49.75`,
+      /a total.*Everyone, anywhere, 49.75 5$/,
+    ],
+    [`${short},,49.75`, /a total/],
+    [`${long},,549.75`, /a total/],
+    ["1,Ann,25\n2,Bob,31", /row of data.*"columns"/],
+    ["Ann,2024-01-05\nBob,2023-04-01", /row of data/],
+    ["Ann,ann@example.com\nBob,bob@example.com", /row of data/],
+    ["name,weight\n,kg\nAnn,60\nBob,70", /part of the header.*kg 2$/],
+    ["name,price,n\n,$,-\nAnn,6,1\nBob,7,2", /part of the header/],
+    ["Region,Sales,,Sum\n,2023,2024,\nNorth,1,2,3", /part of the header/],
+    [
+      "Who,,Where,Since\nfirst,last,city,year\nAnn,Lee,Rome,x",
+      /part of the header/,
+    ],
+    ["id,name,,id,price\n1,Ann,,7,2\n2,Bob,,8,3", /two tables/],
+    ["id,name,,item,price\n1,Ann,,a,2\n,,,b,3", /two tables/],
+    ["id,name,\n1,Ann,\n2,Bob,7", /right of the header.*7 3$/],
+  ];
+  for (const [text, warning] of cases) {
+    const rows = text.split("\n").filter((line) => /[^,]/.test(line)).length -
+      1;
+    for (const { texts, warnings } of await bothReads(text)) {
+      assertEquals(
+        [texts.filter((each) => each[0] === "{").length, warnings.length],
+        [rows, 1],
+        text.slice(-80),
+      );
+      assertMatch(warnings[0]!, warning);
+    }
+  }
+});
+
+Deno.test("clean tables get no warning", async () => {
+  for (
+    const text of [
+      long,
+      `${short}\nDi,Graz,2`,
+      `${short}Total Recall,Mars,3`,
+      `${short}John Smith,,`,
+      `${short},Graz,2`,
+      "id,n\n1,100\n2,101\n3,102\n4,303",
+      "name,n\na,10\nb,20\nc,30\nd,60",
+      "land,2023,2024\nDE,1,2",
+      "land,2024\nDE,1",
+      ",0,1,2\n0,5,6,7",
+      "name,a,b\nAnn,NA,n/a\nBob,1,2\nCy,3,4\nDi,open,open",
+      "id,How do you travel?,,,age\n1,bus,bike,,31\n2,bus,,,45\n3,,bike,train,27",
+    ]
+  ) {
+    for (const { warnings } of await bothReads(text)) {
+      assertEquals(warnings, [], text.slice(-80));
+    }
+  }
+});
+
+Deno.test("totals with decimal commas, and joined files with byte order marks are found", () => {
+  const german =
+    "Ort;Betrag\nKöln;1.200,50\nBonn;3,25\nUlm;10\nAlle;1.213,75\n";
+  assertMatch(`${csvRead(german).warnings}`, /a total/);
+  assertMatch(
+    `${csvRead(`\ufeff${long}\ufeff${short}`).warnings}`,
+    /repeats the header/,
+  );
+});
+
+Deno.test("the options that a warning advises give the clean table", () => {
+  const columns = ["name", "kg"],
+    texts = ['{"name":"Ann","kg":"60"}', '{"name":"Bob","kg":"70"}'];
+  for (const top of ["", "name,weight\n,kg\n"]) {
+    const options = { columns, skip_lines: top ? 2 : 0 };
+    assertEquals(csvRead(`${top}Ann,60\nBob,70`, options), {
+      texts,
+      warnings: [],
+    });
+  }
+});
