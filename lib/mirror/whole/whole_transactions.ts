@@ -2,6 +2,7 @@
  * Stands before the engine, and gives it only whole transactions of the source. If a batch ends inside a
  * transaction, the target keeps that start until the end arrives.
  */
+import { varintSize } from "../../../proto/field_reader.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { SourceTable } from "../../data/table_change.ts";
@@ -12,6 +13,8 @@ import { mirrorBatchBytes, mirrorKeptPartBytes } from "../limits.ts";
 import { KeptChanges } from "./kept_changes.ts";
 import type { Shelf } from "./shelf.ts";
 import { type Sorted, sortRecords } from "./sorting.ts";
+
+const recordTag = 0x12;
 
 export class WholeTransactions {
   readonly #engine: MirrorEngine;
@@ -111,13 +114,20 @@ function requireReadable(
 /** Each list has indexes of the batch, or other records in their serialized form. */
 type Lists = readonly (readonly number[] | Uint8Array)[];
 
-/** Neighbours in the batch need no copy. */
 function join(batch: BatchView, lists: Lists, memory: ByteWriter): BatchView {
+  const run = runOf(lists);
+  return run
+    ? batch.slice(...run)
+    : new BatchView(serialized(batch, lists, memory));
+}
+
+/** The range of the lists, if they name neighbours in the batch. These need no copy. */
+function runOf(lists: Lists): [from: number, to: number] | undefined {
   const [list = [], other] = lists.filter(({ length }) => length > 0);
   const first = list[0] ?? 0;
   return !other && Array.isArray(list) && list.every((i, n) => i === first + n)
-    ? batch.slice(first, first + list.length)
-    : new BatchView(serialized(batch, lists, memory));
+    ? [first, first + list.length]
+    : undefined;
 }
 
 function serialized(
@@ -125,6 +135,12 @@ function serialized(
   lists: Lists,
   memory: ByteWriter,
 ): Uint8Array {
+  const [from, to] = runOf(lists) ?? [0, 0];
+  if (from < to) {
+    const tagAt = starts[from]! - 1 - varintSize(ends[from]! - starts[from]!);
+    // Protobuf allows a longer form of the size.
+    if (bytes[tagAt] === recordTag) return bytes.subarray(tagAt, ends[to - 1]);
+  }
   memory.length = 0;
   for (const list of lists) {
     if (list instanceof Uint8Array) memory.raw(list);
@@ -132,7 +148,7 @@ function serialized(
       for (let n = 0; n < list.length; n++) {
         const start = starts[list[n]!]!, size = ends[list[n]!]! - start;
         while (list[n + 1] === list[n]! + 1) n++;
-        memory.byte(0x12).varint(size).raw(
+        memory.byte(recordTag).varint(size).raw(
           bytes.subarray(start, ends[list[n]!]),
         );
       }
