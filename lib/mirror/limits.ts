@@ -1,7 +1,7 @@
 /** The limits of `lib/mirror/`. Each comment says what happens at the limit. */
 
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
-export const mirrorBatchRecords = 12_500;
+export const mirrorBatchRecords = 25_000;
 export const mirrorBatchBytes = 8 * 1024 * 1024;
 /** Tables that a mirror looks up or describes in one step. More take further steps. */
 export const mirrorTablesAtOnce = 100;

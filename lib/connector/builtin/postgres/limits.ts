@@ -29,8 +29,8 @@ export const postgresPlainInsertRowsMin = 100;
 /** Bytes of parameters whose memory a sink keeps for its next batch. More are freed. */
 export const postgresKeptBytesMax = 2 * 1024 * 1024;
 /** Records and bytes of a batch for the sink. Each batch waits for the server's disk. More go into the next batch. */
-export const postgresBatchRecords = 20_000;
-export const postgresBatchBytes = 4 * 1024 * 1024;
+export const postgresBatchRecords = 50_000;
+export const postgresBatchBytes = 8 * 1024 * 1024;
 /** Rows, or bytes, of a batch from which a sink uses COPY. For less, the further round trips cost too much. */
 export const postgresSinkCopyRowsMin = 2_500;
 export const postgresSinkCopyBytesMin = 1280 * 1024;
