@@ -34,7 +34,8 @@ const totalLabel = new RegExp(
   `^(${totalLabels.join("|")})( ?:| \\(.*\\))?$`,
   "i",
 );
-const noteStart = /^([*†‡#©]|[([]\d|\d\) |[\p{L} ]+:( |$)|(\S+ ){5})/u;
+const noteStart =
+  /^([*†‡#©]|[([]\d|\d\) |((data )?sources?|notes?|quelle|fuente|fonte) ?:|[\p{L} ]+:( \d|$)|(\S+ ){3}.*\.$)/iu;
 const numberOrDate =
   /^[-+(]?\p{Sc}?\.?\d[\d.,:/'\sTZ+-]*(e-?\d+)?[%)\p{Sc}]?$/u;
 const noValue = /^(\P{L}*|#.*|n[./]?a[.n]?|null|none|unknown|missing|\\N)$/iu;
@@ -60,6 +61,7 @@ export class TableDoubts {
   /** The rows below the header, until there are three. Undefined without a header, and after a restart. */
   #top: { readonly cells: Cells; readonly line: number }[] | undefined;
   #rows = 0;
+  #wasAfterGap = false;
 
   constructor(
     out: Pick<RowOutput, "warn">,
@@ -96,13 +98,15 @@ export class TableDoubts {
   /** `hasSum` says that a formula adds up a column. */
   add(cells: Cells, line: number, hasSum = false): void {
     if (!cells.some(Boolean)) return;
-    const kind = hasSum ? "total" : this.#kindOf(cells);
+    // Some files have an empty line after each row.
+    const { isAfterGap } = this, isApart = isAfterGap && !this.#wasAfterGap;
+    const kind = hasSum ? "total" : this.#kindOf(cells, isApart);
     if (kind) this.#warn(kind, cells, line);
     else if (this.#top) this.#checkTop(this.#top, cells, line);
     if (cells.findLastIndex(Boolean) >= this.#named && !kind) {
       this.#warn("unnamed", cells.slice(this.#named), line);
     }
-    this.isAfterGap = false;
+    [this.isAfterGap, this.#wasAfterGap] = [false, isAfterGap];
     if (kind || this.#rows >= summedRowsMax) return;
     this.#rows++;
     this.#columns.forEach((column, at) => {
@@ -114,7 +118,7 @@ export class TableDoubts {
     });
   }
 
-  #kindOf(cells: Cells): keyof typeof messages | undefined {
+  #kindOf(cells: Cells, isApart: boolean): keyof typeof messages | undefined {
     const filled = cells.filter(Boolean), first = filled[0]!;
     if (
       this.#named > 1 &&
@@ -136,20 +140,21 @@ export class TableDoubts {
       cells.filter((cell, at) => isWord(cell) && this.#hasOnlyValues(at)),
     ).size;
     if (filled.length === 1 || first.endsWith(":")) {
-      const isNote = this.isAfterGap || misfits > 0 || noteStart.test(first);
+      const isNote = isApart || misfits > 0 || noteStart.test(first);
       return hasHole && isNote ? "note" : undefined;
     }
-    const isHeader = this.isAfterGap ? misfits > 0 || hasHole : misfits > 1;
+    const isHeader = isApart ? misfits > 0 || hasHole : misfits > 1;
     return isHeader ? "below" : undefined;
   }
 
   /** Small numbers often add up by chance, so they need a second sign. */
   #hasSums(cells: Cells, hasHole: boolean): boolean {
+    const mayBeLate = !cells[0] || totalLabel.test(cells[0].split(" ")[0]!);
     const sums = this.#columns.flatMap(({ sum, largest }, at) => {
       const amount = amountOf(cells[at] ?? "");
       const isSum = this.#rows < summedRowsMax
         ? Math.abs(amount - sum) < 1e-6 * Math.abs(sum)
-        : hasHole && sum > 0 && amount > sum;
+        : hasHole && mayBeLate && sum > 0 && amount > sum;
       return isSum && Math.abs(amount) > largest ? [amount] : [];
     });
     const isLong = (sum: number) =>
@@ -229,6 +234,7 @@ function isWord(cell: string): boolean {
 /** Zero for a text. A last comma is the decimal one, unless it could stand between thousands. */
 function amountOf(cell: string): number {
   if (!isValue(cell)) return 0;
+  if (/^-?[\d.]+$/.test(cell)) return Number(cell) || 0;
   const plain = cell.replace(/[^\d.,e-]/g, "");
   const hasComma = /,(\d\d?|\d{4,})$|\..*,/.test(plain);
   return Number(

@@ -22,6 +22,22 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "excel reads the years below a merged name as a row",
+  job: "lib/formats/excel/sheet_header",
+  edits: [{
+    file: "lib/formats/excel/sheet_header.ts",
+    from: "? areNames(row.cells)",
+    to: "? row.cells.every(({ isText }) => isText)",
+  }],
+}, {
+  name: "csv passes on a late total without a warning",
+  job: "lib/formats/table_doubts",
+  edits: [{
+    file: "lib/formats/csv_doubts.ts",
+    from: "labelStarts.has(startAt(view, at))",
+    to: "false",
+  }],
+}, {
   name: "excel reads the dates of a 1904 workbook four years early",
   job: "lib/formats/excel/cell_values",
   edits: [{

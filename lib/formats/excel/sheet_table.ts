@@ -21,7 +21,7 @@ export class SheetTable {
   #members: readonly string[] = [];
   #named: readonly number[] = [];
   #doubts: TableDoubts | undefined;
-  #lastNumber = Infinity;
+  #lastNumber = 0;
   #errorCount = 0;
   #firstError: string | undefined;
 
@@ -69,6 +69,7 @@ export class SheetTable {
       this.#setNames([...Array(margin).fill(""), ...columns]);
     }
     const end = columns ? 0 : this.#takeHeader(rows);
+    this.#lastNumber = end;
     const isBelowHeader = !columns && this.#skipped === 0;
     this.#doubts = new TableDoubts(this.#out, this.#names, isBelowHeader);
     this.#out.columns?.(this.#names);

@@ -84,7 +84,7 @@ async function* workbookRows(
 const ofDesktop = /^(\.(?!\.?$)|(__MACOSX|Thumbs\.db|desktop\.ini)$)/i;
 /** The texts that come with a download. `licenses.csv` is data. */
 const ofPublisher =
-  /(^|\/)(([^/]*[-_ ])?read[-_ ]?me([-_ ][^/.]*)?|licen[cs]e|copying|notice|changelog|citation)(\.(txt|md|rst|pdf|html?|rtf|docx?|cff))?$/i;
+  /(^|\/)(([^/]*[-_ ])?read[-_ ]?me([-_ ][^/.]*)?|licen[cs]e|copying)(\.(txt|md|rst|pdf|html?|rtf|docx?))?$/i;
 
 /** False for a folder, and for the leftover of a job. */
 function isOwnFile({ name }: Member): boolean {
