@@ -1153,6 +1153,8 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
+    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    require_empty?: boolean | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
     url: string;
@@ -1441,6 +1443,8 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
+    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    require_empty?: boolean | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
     url: string;
@@ -1868,6 +1872,8 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
+    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    require_empty?: boolean | undefined;
   } | {
     /** The file of the database. */
     path: string;

@@ -145,6 +145,8 @@ export interface Lifecycle<Options> {
   ): Promise<readonly string[]>;
   /** True if this router has files that the stage would read, at `apply`. */
   hasFiles?(options: Options, stage: StageContext): Promise<boolean>;
+  /** False if the target of a sink is missing or empty, before a run of `once`. Undefined if that is unknown. */
+  hasData?(options: Options, stage: StageContext): Promise<boolean | undefined>;
   /** Lists the tables that a source would send to a mirror, at `apply`. */
   tables?(options: Options, stage: StageContext): Promise<SourceTables>;
   /**
@@ -246,6 +248,10 @@ export interface Draft {
   /** True with `create: true`, and with `on_conflict: nothing`. */
   readonly create: boolean;
   readonly skipsConflicts: boolean;
+  /** True with `require_empty`. */
+  readonly isNew?: boolean;
+  /** For MySQL: the version of the table, if the draft has chosen its types anew. */
+  readonly madeFrom?: string | undefined;
 }
 
 export interface WriteCall extends Pick<StageContext, "pulse"> {

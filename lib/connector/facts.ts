@@ -135,6 +135,10 @@ interface SinkFacts {
   readonly replacesBy?: readonly string[] | undefined;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;
+  /** True if its target gets a repeated record a second time. */
+  readonly appends?: boolean;
+  /** True with `require_empty: false`. A run then does not ask the driver's `hasData`. */
+  readonly mayHaveData?: boolean;
   /**
    * True if it has work besides its writes, which a crash can leave unfinished. Each router then opens
    * it without waiting for a record.

@@ -147,6 +147,11 @@ export class DriverHost implements DriverCalls {
     return await driver.hasFiles?.(options, stage);
   }
 
+  async hasData(): Promise<boolean | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.hasData?.(options, stage);
+  }
+
   async tables(): Promise<SourceTables | undefined> {
     const { driver, options, stage } = this.#loaded;
     return await driver.tables?.(options, stage);

@@ -141,6 +141,7 @@ export interface DriverCalls {
   ping(): true;
   check(request: CheckRequest): Promise<readonly string[]>;
   hasFiles(): Promise<boolean | undefined>;
+  hasData(): Promise<boolean | undefined>;
   tables(): Promise<SourceTables | undefined>;
   /** `before` is JSON, with references to secrets. */
   update(before: string): Promise<void>;

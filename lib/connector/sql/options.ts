@@ -19,6 +19,8 @@ export interface RowOptions {
 
 export interface TableOptions extends RowOptions {
   readonly table: string;
+  /** For a draft: why each of these columns keeps the type of an earlier run. The first batch empties it. */
+  readonly keptTypes?: Map<string, string>;
 }
 
 export const rowFields: {

@@ -92,6 +92,7 @@ export class TableKeeper<C extends StoredColumn> {
 
   /** The rows for the table as it was last seen. Undefined if there is none, or if it must change. */
   async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
+    if (this.#options.keptTypes?.size) return undefined;
     const rows = this.#table && new Rows(batch, this.#table);
     if (!rows || this.#newNames(rows, batch).size > 0 || this.#widening(rows)) {
       return undefined;
@@ -144,6 +145,7 @@ export class TableKeeper<C extends StoredColumn> {
         refuseMisfits(rows, fixed, this.#values);
         names = this.#newNames(rows, batch);
         if (names.size === 0 && !this.#widening(rows)) {
+          await this.#reportKeptTypes(rows);
           await this.#binaries.convert(rows);
           return rows;
         }
@@ -158,6 +160,27 @@ export class TableKeeper<C extends StoredColumn> {
       else await this.#widen(this.#widening(rows!), rows!.table, fixed);
     }
     throw this.#restless();
+  }
+
+  /** Only the choice between text and another type changes the answers to queries. */
+  async #reportKeptTypes(rows: Rows): Promise<void> {
+    const { keptTypes, table } = this.#options;
+    if (!keptTypes?.size) return;
+    this.#atSource = (await this.#stage.types?.load())?.atSource ?? unknownType;
+    for (const each of rows.table.columns) {
+      const { name: column, chosen } = each, reason = keptTypes.get(column);
+      if (!reason || !chosen) continue;
+      const { type } = this.#values(rows, each).firstType();
+      if (
+        type.kind === "null" ||
+        (type.kind === "string") === (chosen.type.kind === "string")
+      ) continue;
+      this.#stage.log.warn(
+        "Column keeps its old type, although a new table would get another. Remove the cause, or drop the table",
+        { table, column, wanted: this.#store.typeName(type), reason },
+      );
+    }
+    keptTypes.clear();
   }
 
   async #read(): Promise<Catalog<C> | undefined> {

@@ -41,7 +41,8 @@ export class ReplacedTables {
     this.results = replacingSinks(plan).map(({ id, facts: { table } }) => ({
       stage: id,
       table: table!.name,
-      ...table!.kind && { kind: table!.kind, is_new: !!table!.isNew },
+      ...table!.kind && { kind: table!.kind },
+      ...table!.isNew && { is_new: true },
       outcome: "failed",
       rows: 0,
     }));

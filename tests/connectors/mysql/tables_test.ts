@@ -15,15 +15,18 @@ import {
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { mysqlDatabase } from "../replace/mysql.ts";
+import { runSituations, secondRuns } from "../replace/second_runs.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 
 for (const flavor of flavors) {
   testOrSkip(
     mysqlMissing(flavor),
     `${flavor}: upserts, keys and values stay exact`,
-    async () => {
+    async (t) => {
       await using server = await MySqlServer.start(flavor);
       const { url } = server;
+      await runSituations(t, mysqlDatabase(server), secondRuns);
       const sinkOf = (options: object) =>
         openSink(
           driver,
@@ -77,7 +80,7 @@ for (const flavor of flavors) {
       await driver.check!(options, stageOf());
       const writer = await driver.open(options, stageOf());
       await using replacing = await openSink({ open: () => writer }, options);
-      await replacing.write(['{"id":"z","n":1.5,"more":true}']);
+      await replacing.write(['{"id":"z","n":5,"more":true}']);
       assertEquals(await server.count("made"), 4);
       await server.query(
         "create table child as select id from made",
@@ -85,7 +88,7 @@ for (const flavor of flavors) {
       );
       assertEquals(await writer.swap!([await writer.draft!(1)]), true);
       assertEquals(await server.count("child"), 4);
-      assertEquals(await server.client("select * from made"), "z\t1.5\t1\n");
+      assertEquals(await server.client("select * from made"), "z\t5\t1\n");
 
       await server.query(
         "alter table users add f float default 1.2345678, add u bigint unsigned default 18446744073709551615",

@@ -12,7 +12,7 @@ import {
 import { SqliteFile } from "../sqlite/file.ts";
 
 export interface Database extends AsyncDisposable {
-  readonly connector: "postgres" | "sqlite";
+  readonly connector: "postgres" | "mysql" | "sqlite";
   /** The options that name the database. */
   readonly options: object;
   /** The definition of a column that numbers its rows. */
@@ -52,6 +52,9 @@ export function rowText(values: readonly unknown[]): string {
   return values.map(String).join(" ");
 }
 
+/** The warnings of all sinks that `open` has opened. */
+export const warnings: string[] = [];
+
 export async function open<T>(
   spec: Spec<T>,
   driver: SinkDriver<T>,
@@ -59,7 +62,10 @@ export async function open<T>(
 ): Promise<Writer> {
   const options = optionsOf(spec, { replace: true, ...given });
   await driver.check!(options, stageOf());
-  return await driver.open(options, stageOf());
+  const stage = stageOf();
+  const warn = (text: string, fields?: object) =>
+    void warnings.push(`${text} ${Deno.inspect(fields)}`);
+  return await driver.open(options, { ...stage, log: { ...stage.log, warn } });
 }
 
 /** Returns the errors of the records that the sink refuses. */

@@ -6,6 +6,7 @@ import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { type Database, replace, write } from "./databases.ts";
 import { databases, startPostgres } from "./postgres.ts";
+import { runSituations, secondRuns } from "./second_runs.ts";
 
 const situations: Record<string, (database: Database) => Promise<void>> = {
   async "views, indexes and computed columns stay"(db) {
@@ -169,12 +170,7 @@ const situations: Record<string, (database: Database) => Promise<void>> = {
 for (const { name, missing, start } of databases) {
   testOrSkip(missing, `replace in ${name}`, async (t) => {
     await using database = await start();
-    for (const [title, situation] of Object.entries(situations)) {
-      await t.step(title, async () => {
-        await situation(database);
-        assertEquals(await database.drafts(), []);
-      });
-    }
+    await runSituations(t, database, { ...situations, ...secondRuns });
   });
 }
 

@@ -25,6 +25,7 @@ import {
   replaceConflict,
   replaceFacts,
   replaceField,
+  requireEmptyField,
 } from "../../sql/replace/options.ts";
 import { mysqlBatchBytes, mysqlBatchRecords } from "./limits.ts";
 import { placeOf, serverFacts, serverFields } from "./server_options.ts";
@@ -42,6 +43,7 @@ const tableOptions = group(
     ),
     ...rowFields,
     replace: replaceField,
+    require_empty: requireEmptyField,
   },
   (options) => {
     const all = { ...options, mirror: false, replace_rows: false };

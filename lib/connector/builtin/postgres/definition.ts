@@ -42,6 +42,7 @@ import {
   replaceConflict,
   replaceFacts,
   replaceField,
+  requireEmptyField,
 } from "../../sql/replace/options.ts";
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
@@ -100,6 +101,7 @@ const sinkOptions = group(
     ...targetFields,
     ...rowFields,
     replace: replaceField,
+    require_empty: requireEmptyField,
   },
   (options) =>
     tableConflict(options) ?? replaceConflict(options) ??

@@ -4,7 +4,7 @@
  */
 import { type DataType, isFloat, isInteger } from "../../../table/data_type.ts";
 import { identifier } from "../../sql/clauses.ts";
-import type { ChosenType } from "../../sql/table.ts";
+import type { ChosenType, StoredColumn } from "../../sql/table.ts";
 import { type NewColumn, textType } from "../../sql/table_change.ts";
 
 /** A column without a type has had no value. `INT` is for a key: an `INTEGER` key would make up an id for NULL. */
@@ -70,6 +70,18 @@ export function markedColumn(
     .exec(tableSql.slice(from)) ?? [];
   if (rest === undefined) return undefined;
   return { chosen: { type, spelling }, start, end: from + rest.length };
+}
+
+/** The SQL of a table, with another type for a marked column. */
+export function redefined(
+  tableSql: string,
+  { name, type }: Pick<StoredColumn, "name" | "type">,
+  chosen: ChosenType,
+  isKey: boolean,
+): string {
+  const { start, end } = markedColumn(tableSql, name, type)!;
+  return tableSql.slice(0, start) + typedDefinition(name, chosen, isKey) +
+    tableSql.slice(end);
 }
 
 /**

@@ -14,8 +14,8 @@ import {
 } from "../../sql/table_change.ts";
 import {
   columnType,
-  markedColumn,
   plainDefinition,
+  redefined,
   typedDefinition,
   typeName,
 } from "./column_types.ts";
@@ -98,11 +98,9 @@ function widen(
     .map((each) => forStoredValues(database, name, each));
   let sql = tableSqlOf(database, table);
   for (const each of widened) {
-    const { type } = columns.find((column) => column.name === each.name)!;
-    const { start, end } = markedColumn(sql, each.name, type)!;
+    const column = columns.find(({ name }) => name === each.name)!;
     const isKey = keys.some(({ columns }) => columns.includes(each.name));
-    sql = sql.slice(0, start) + typedDefinition(each.name, each, isKey) +
-      sql.slice(end);
+    sql = redefined(sql, column, each, isKey);
   }
   const conversions = new Map(
     widened.map((each) => [each.name, conversionOf(each)]),

@@ -26,6 +26,7 @@ import {
   replaceConflict,
   replaceFacts,
   replaceField,
+  requireEmptyField,
 } from "../../sql/replace/options.ts";
 import { sqliteBatchBytes, sqliteBatchRecords } from "./limits.ts";
 
@@ -48,6 +49,7 @@ const sinkOptions = group({
   keep_text: keepTextField("`numeric`, which keep the zeros of `1.50`"),
   ...rowFields,
   replace: replaceField,
+  require_empty: requireEmptyField,
 }, (options) => tableConflict(options) ?? replaceConflict(options));
 
 const sourceOptions = group({

@@ -1,6 +1,7 @@
 /**
- * Makes a table sink with `replace` write to a draft: a table of its own with the same columns and keys.
+ * Makes a table sink with `replace` or `require_empty` write to a draft: a table with the same columns and keys.
  * The sink's table does not change until `once` asks for the swap, so a failed or killed run leaves it whole.
+ * In the draft, the columns that the sink has made have no type yet, as before a first run.
  */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
@@ -11,9 +12,13 @@ import type {
   Writer,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
-import type { ReplaceOptions } from "./options.ts";
+import { hasPlaceholder } from "../../names/template.ts";
+import { draftOption, type ReplaceOptions } from "./options.ts";
+import { notEmpty } from "./swap_steps.ts";
 
 export interface Drafts<Options> {
+  /** False for a missing table. */
+  hasRows(options: Options, stage: StageContext): Promise<boolean>;
   /** Throws FailedPrecondition if the table could not be replaced. */
   check(options: Options, stage: StageContext): Promise<void>;
   /**
@@ -28,6 +33,9 @@ export interface OpenDraft {
   readonly name: string;
   /** True if the draft stores each row that it does not refuse, unless `on_conflict` is set. */
   readonly keepsEachRow: boolean;
+  /** The columns of the sink that must keep their type, each with the reason. */
+  readonly keptTypes: Map<string, string>;
+  readonly madeFrom?: Draft["madeFrom"];
   /** Throws Unavailable if the run has lost its right, and perhaps rows of the draft. */
   requireHeld(): void;
   /** Counts the rows, and then asks if the run still has its right. */
@@ -67,12 +75,19 @@ export function withReplace<Options extends ReplaceOptions>(
 ): SinkDriver<Options> {
   return {
     ...driver,
+    hasData: async (options, stage) =>
+      hasPlaceholder(options.table)
+        ? undefined
+        : await drafts.hasRows(options, stage),
     async check(options, stage, ...rest) {
-      if (options.replace) await drafts.check(options, stage);
+      if (options.require_empty && await drafts.hasRows(options, stage)) {
+        throw notEmpty(quote(options.table));
+      }
+      if (draftOption(options)) await drafts.check(options, stage);
       return await driver.check!(options, stage, ...rest);
     },
     async open(options, stage) {
-      if (!options.replace) return await driver.open(options, stage);
+      if (!draftOption(options)) return await driver.open(options, stage);
       // A new driver would know nothing of the records that the last one has acknowledged.
       if (await stage.memory?.load(memoryName)) {
         throw lostDraft("the sink has restarted");
@@ -82,7 +97,7 @@ export function withReplace<Options extends ReplaceOptions>(
       opened.defer(() => draft.close());
       const words = new TableWords(draft.name, options.table);
       const writer = await driver.open(
-        { ...options, table: draft.name },
+        { ...options, table: draft.name, keptTypes: draft.keptTypes },
         { ...stage, log: words.log(stage.log) },
       );
       opened.defer(async () => await writer.close?.());
@@ -109,7 +124,7 @@ const memoryName = "draft";
 
 async function finished(
   draft: OpenDraft,
-  { table, create, on_conflict }: ReplaceOptions,
+  { table, create, on_conflict, require_empty: isNew = false }: ReplaceOptions,
   written: number,
 ): Promise<Draft> {
   const rows = await draft.count();
@@ -121,7 +136,8 @@ async function finished(
     throw lostDraft(`${written} records have become ${rows} rows`);
   }
   const skipsConflicts = on_conflict === "nothing";
-  return { table, name: draft.name, rows, create, skipsConflicts };
+  const { name, madeFrom } = draft;
+  return { table, name, rows, create, skipsConflicts, isNew, madeFrom };
 }
 
 /** Users know their table, so messages about the draft name that table. */

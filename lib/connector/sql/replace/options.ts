@@ -1,4 +1,4 @@
-/** The option `replace` of the sinks that write an SQL table. */
+/** The options `replace` and `require_empty` of the sinks that write an SQL table. */
 import type { MirrorOptions } from "../../../mirror/options.ts";
 import type { Facts } from "../../facts.ts";
 import { hasPlaceholder } from "../../names/template.ts";
@@ -7,6 +7,7 @@ import type { TableOptions } from "../options.ts";
 
 export interface ReplaceOptions extends TableOptions {
   readonly replace: boolean;
+  readonly require_empty: boolean | undefined;
 }
 
 export const replaceField: Field<boolean> = optional(
@@ -15,21 +16,42 @@ export const replaceField: Field<boolean> = optional(
   { default: false, since: 4 },
 );
 
+export const requireEmptyField: Field<boolean | undefined> = optional(
+  flag,
+  "Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning.",
+  { since: 5 },
+);
+
+/** The option that makes the sink write to a draft, if one does. */
+export function draftOption(
+  { replace, require_empty }: ReplaceOptions,
+): string | undefined {
+  return replace ? "replace" : require_empty ? "require_empty" : undefined;
+}
+
 /** Describes options that do not fit together. */
 export function replaceConflict(
-  { replace, mirror, table }: ReplaceOptions & MirrorOptions,
+  options: ReplaceOptions & MirrorOptions,
 ): string | undefined {
-  if (!replace) return undefined;
-  if (mirror) return 'has "replace", which a mirror does not use: remove it';
+  const { replace, require_empty, mirror, table } = options;
+  if (!replace && !require_empty) return undefined;
+  const has = `has "${draftOption(options)}"`;
+  if (replace && require_empty) return `${has} and "require_empty": remove one`;
+  if (mirror) return `${has}, which a mirror does not use: remove it`;
   return hasPlaceholder(table)
-    ? 'has "replace", which needs a "table" without placeholders, because a table that no record names would keep its old rows'
+    ? `${has}, which needs a "table" without placeholders, because a table that no record names would keep its old rows`
     : undefined;
 }
 
 /** `database` is the same for sinks that can share a transaction. */
 export function replaceFacts(
-  { table: name, replace: isReplaced }: ReplaceOptions,
+  { table: name, replace, require_empty, on_conflict }: ReplaceOptions,
   database: string,
 ): Facts {
-  return { table: { database, name, isReplaced } };
+  const isNew = require_empty === true;
+  return {
+    table: { database, name, isReplaced: replace || isNew, isNew },
+    appends: on_conflict === "error",
+    mayHaveData: require_empty === false,
+  };
 }

@@ -1,4 +1,5 @@
 /** Runs the steps of a swap in the open transaction of a database. */
+import type { Log } from "../../../base/log.ts";
 import { identifier } from "../clauses.ts";
 import {
   type DraftedTable,
@@ -8,12 +9,21 @@ import {
 } from "./swap_steps.ts";
 
 type Rows = readonly Readonly<Record<string, unknown>>[];
+type Run = (sql: string, input?: string) => Rows | PromiseLike<Rows>;
 
+/** The names of columns, by the name of their table. */
+export type TableColumns = ReadonlyMap<string, readonly string[]>;
+
+/** Resolves with the columns that have lost all their values. */
 export async function swapRows(
   tables: readonly DraftedTable[],
-  run: (sql: string, input?: string) => Rows | PromiseLike<Rows>,
+  run: Run,
   override?: string,
-): Promise<void> {
+): Promise<TableColumns> {
+  const emptied = await watchValues(
+    new Map(tables.map(({ name, oldColumns }) => [name, oldColumns])),
+    run,
+  );
   const swapped: SwappedTable[] = [];
   for (const table of tables) {
     const watched = watchedColumns(table);
@@ -29,5 +39,51 @@ export async function swapRows(
   for (const { sql, input, refusal } of swapSteps(swapped, override)) {
     const found = await run(sql, input);
     if (refusal && found.length > 0) throw refusal;
+  }
+  return await emptied();
+}
+
+/** Notes the columns that have a value. The returned function finds those that no longer have one. */
+export async function watchValues(
+  tables: TableColumns,
+  run: Run,
+  quoted: (column: string) => string = identifier,
+): Promise<() => Promise<TableColumns>> {
+  const where = async (
+    given: TableColumns,
+    queryOf: (table: string, columns: readonly string[]) => string,
+  ): Promise<TableColumns> => {
+    const found = new Map<string, readonly string[]>();
+    for (const [table, columns] of given) {
+      if (columns.length === 0) continue;
+      const [row] = await run(queryOf(table, columns.map((it) => quoted(it))));
+      found.set(table, columns.filter((_, n) => Number(row![`c${n}`]) > 0));
+    }
+    return found;
+  };
+  const filled = await where(
+    tables,
+    (table, columns) =>
+      `select ${columns.map((it, n) => `count(${it}) as c${n}`)} from ${table}`,
+  );
+  return () =>
+    where(
+      filled,
+      (table, columns) =>
+        `select ${
+          columns.map((it, n) =>
+            `not exists (select 1 from ${table} where ${it} is not null) as c${n}`
+          )
+        }`,
+    );
+}
+
+export function reportEmptied(emptied: TableColumns, log: Log): void {
+  for (const [table, columns] of emptied) {
+    if (columns.length === 0) continue;
+    log.warn(
+      "Columns had values, and are now NULL in each row, because the input has none for them",
+      { table: table.replace(/["`]/g, ""), columns: columns.join(", ") },
+    );
   }
 }

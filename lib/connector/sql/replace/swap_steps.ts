@@ -13,6 +13,12 @@ export interface DraftedTable {
   readonly draft: string;
   /** The columns of the draft, without computed ones. */
   readonly columns: readonly string[];
+  /** Those that the table has before the swap. */
+  readonly oldColumns: readonly string[];
+  /** The columns that have got no value, and so no type. The table keeps its type for them. */
+  readonly blank: readonly string[];
+  /** True if the table must be empty. */
+  readonly isNew: boolean;
   /** The columns that the table fills itself, as from a sequence, if the draft has NULL. */
   readonly automatic: readonly string[];
   /** The columns that no UPDATE can set. */
@@ -72,7 +78,11 @@ export function swapSteps(
     merged.toReversed().filter((table) => isLate(table) === late)
       .flatMap(removalSteps);
   return [
-    ...emptied.map(({ name }) => ({ sql: `delete from ${name}` })),
+    ...emptied.map(({ name, isNew }) =>
+      isNew
+        ? { sql: `select 1 from ${name} limit 1`, refusal: notEmpty(name) }
+        : { sql: `delete from ${name}` }
+    ),
     ...ordered.flatMap(({ changes }) => changes.map((sql) => ({ sql }))),
     ...removals(false),
     ...ordered.flatMap((table) => insertsOf(table, override)),
@@ -80,8 +90,16 @@ export function swapSteps(
   ];
 }
 
-function isMerged({ name, references }: DraftedTable): boolean {
-  return references.some(({ table }) => table !== name);
+/** `table` is quoted. */
+export function notEmpty(table: string): ConveyorError {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `The table ${table} has rows already, so nothing was changed. Remove "require_empty" to add to them, or set "replace" in its place`,
+  );
+}
+
+function isMerged({ name, references, isNew }: DraftedTable): boolean {
+  return !isNew && references.some(({ table }) => table !== name);
 }
 
 function parentsFirst(tables: readonly SwappedTable[]): SwappedTable[] {
@@ -155,8 +173,11 @@ function insertsOf(table: SwappedTable, override: string): readonly Step[] {
         `${identifier(column)} is ${omitted.includes(column) ? "" : "not "}null`
       );
       const list = given.map(identifier);
+      const values = given.map((column) =>
+        table.blank.includes(column) ? "null" : identifier(column)
+      );
       // Without WHERE, SQLite would read ON CONFLICT as a part of a join.
-      const input = `select ${list} from ${draft} where ${
+      const input = `select ${values} from ${draft} where ${
         conditions.join(" and ") || "1 = 1"
       }`;
       if (table.freezes && !isMerged(table)) {

@@ -1,9 +1,12 @@
 /**
  * The drafts of `replace`. A run holds a named lock on a connection of its own, and makes the swap there. DDL
- * commits, so a table gets its new columns before the transaction that gives it the new rows.
+ * commits, so a table gets its new columns before the transaction that gives it the new rows. If the table is
+ * missing, or a type changes, the draft is renamed.
  */
 import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type { Log } from "../../../../base/log.ts";
 import { pause } from "../../../../base/pause.ts";
+import { isSameType, unknownType } from "../../../../table/data_type.ts";
 import type { Draft } from "../../../contract.ts";
 import {
   draftPrefix,
@@ -13,8 +16,10 @@ import {
   type OpenDraft,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
-import { tableMisfit } from "../../../sql/table.ts";
-import { textType } from "../../../sql/table_change.ts";
+import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
+import { notEmpty } from "../../../sql/replace/swap_steps.ts";
+import { type Catalog, tableMisfit } from "../../../sql/table.ts";
+import { FixedColumn, textType } from "../../../sql/table_change.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import { isServerError, serverFault, serverOf, wordsOf } from "../faults.ts";
@@ -23,14 +28,22 @@ import { loginPlanOf } from "../login_plan.ts";
 import { strictSettings } from "../pool.ts";
 import { CreatedTable } from "./created_table.ts";
 import { stringOf } from "./literals.ts";
+import {
+  hasPrivilege,
+  referringTable,
+  renameObstacle,
+  type TablePlace,
+} from "./renames.ts";
 import { nameOf, readCatalog } from "./table.ts";
 import { partsOf } from "./table_names.ts";
 
 export const drafts: Drafts<SinkOptions> = {
+  hasRows: (options) =>
+    withConnection(options, (each) => hasRows(each, options), {}, true),
   check: (options) =>
     withConnection(options, (each) => checkDraft(each, options), {}, true),
-  async open(options) {
-    const draft = new MySqlDraft(options);
+  async open(options, { log }) {
+    const draft = new MySqlDraft(options, log);
     await draft.open().catch(async (error) => {
       await draft.close();
       throw serverFault(options, error);
@@ -38,6 +51,24 @@ export const drafts: Drafts<SinkOptions> = {
     return draft;
   },
 };
+
+/** How a table gets its new rows: by a script in the transaction, or by a part of RENAME TABLE. */
+interface Swap {
+  readonly target: string;
+  readonly oldColumns: readonly string[];
+  readonly script?: string;
+  readonly rename?: string;
+}
+
+async function hasRows(
+  connection: Connection,
+  options: SinkOptions,
+): Promise<boolean> {
+  const catalog = await readCatalog(connection, options);
+  return !!catalog &&
+    (await connection.query(`select 1 from ${catalog.name} limit 1`)).length >
+      0;
+}
 
 async function checkDraft(
   connection: Connection,
@@ -48,19 +79,13 @@ async function checkDraft(
   } (n int)`;
   await connection.query(`prepare trial from ${stringOf(trial)}`);
   const catalog = await readCatalog(connection, options);
-  if (!catalog) return;
+  if (!catalog || !options.replace) return;
   await connection.query(`delete from ${catalog.name} where false`);
-  const [other] = await connection.lists<string[]>(
-    `select table_name from information_schema.referential_constraints
-        where unique_constraint_schema = ? and referenced_table_name = ?`,
-    [databaseOf(options), partsOf(options.table).at(-1)],
-  );
+  const other = await referringTable(connection, placeOf(options));
   if (!other) return;
   throw tableMisfit(
     options,
-    `"replace" needs a table that no foreign key refers to, and ${
-      quoted(other[0]!)
-    } does`,
+    `"replace" needs a table that no foreign key refers to, and ${other} does`,
   );
 }
 
@@ -68,16 +93,25 @@ function databaseOf({ url, table }: SinkOptions): string {
   return partsOf(table).at(-2) ?? loginPlanOf(url).database ?? "";
 }
 
+function placeOf(options: SinkOptions): TablePlace {
+  return {
+    database: databaseOf(options),
+    name: partsOf(options.table).at(-1)!,
+  };
+}
+
 class MySqlDraft implements OpenDraft {
   readonly name: string;
   readonly keepsEachRow = true;
+  readonly keptTypes: Map<string, string> = new Map();
+  madeFrom: string | undefined;
   readonly #connection: Connection;
   readonly #beating = new AbortController();
   /** The table with its database. */
   readonly #table: string;
   #lost: ConveyorError | undefined;
 
-  constructor(readonly options: SinkOptions) {
+  constructor(readonly options: SinkOptions, readonly log: Log) {
     const database = databaseOf(options);
     this.#table = quoted(database, partsOf(options.table).at(-1)!);
     this.name = `${quoted(database)}.${newDraftName(this.#table)}`;
@@ -102,9 +136,10 @@ class MySqlDraft implements OpenDraft {
     ) {
       await connection.query(`drop table if exists ${quoted(database, name!)}`);
     }
-    if (await readCatalog(connection, options)) {
-      await connection.query(`create table ${this.name} like ${this.#table}`);
-    }
+    const catalog = await readCatalog(connection, options);
+    if (!catalog) return;
+    await connection.query(`create table ${this.name} like ${this.#table}`);
+    if (options.infer_types) await this.#untype(catalog);
   }
 
   requireHeld(): void {
@@ -121,23 +156,39 @@ class MySqlDraft implements OpenDraft {
 
   readonly swap = async (all: readonly Draft[]): Promise<boolean> => {
     const connection = this.#connection;
+    const swaps: Swap[] = [];
+    let emptied;
     try {
-      const scripts = [];
-      for (const draft of all) scripts.push(await this.#prepare(draft));
-      await connection.query(`begin; ${scripts.join(";")}`);
+      for (const draft of all) swaps.push(await this.#prepare(draft));
+      emptied = await watchValues(
+        new Map(swaps.map(({ target, oldColumns }) => [target, oldColumns])),
+        (sql) => connection.query(sql),
+        quoted,
+      );
+      await connection.query(
+        ["begin", ...swaps.flatMap(({ script }) => script ?? [])].join(";"),
+      );
     } catch (error) {
       await connection.query("rollback").catch(() => {});
       if ([1205, 1213].includes(Object(error).errno)) return false;
       throw this.#fault(error);
     }
-    await connection.query("commit").catch((error) => {
+    const renames = swaps.flatMap(({ rename }) => rename ?? []);
+    try {
+      await connection.query(
+        renames.length > 0 ? `commit; rename table ${renames}` : "commit",
+      );
+    } catch (error) {
+      const isLocked = Object(error).errno === 1205;
+      if (isLocked && renames.length === swaps.length) return false;
       throw new ConveyorError(
         Code.Unknown,
         `${serverOf(this.options)} did not confirm the commit: ${
           wordsOf(error)
         }`,
       );
-    });
+    }
+    await emptied().then((found) => reportEmptied(found, this.log), () => {});
     return true;
   };
 
@@ -147,27 +198,72 @@ class MySqlDraft implements OpenDraft {
     // If this fails, the next run drops the draft.
     await withConnection(
       this.options,
-      (each) => each.query(`drop table if exists ${this.name}`),
+      (each) =>
+        each.query(`drop table if exists ${this.name}, ${this.name}_old`),
     ).catch(() => {});
   }
 
-  /** Gives a table the columns of its draft. Returns the statements that give it the rows. */
-  async #prepare({ table, name, create }: Draft): Promise<string> {
+  /** A column keeps its type if the draft, which has the table's indexes, cannot lose it. */
+  async #untype({ version, columns }: Catalog): Promise<void> {
+    const connection = this.#connection, { options } = this;
+    const own = columns.flatMap(({ name, chosen: from }) =>
+      from ? [{ name, from, type: unknownType }] : []
+    );
+    if (own.length === 0) return;
+    const obstacle = await renameObstacle(
+      connection,
+      placeOf(options),
+      version,
+    );
+    if (obstacle) {
+      return own.forEach(({ name }) => this.keptTypes.set(name, obstacle));
+    }
+    this.madeFrom = version;
+    const store = new CreatedTable(connection, {
+      ...options,
+      table: this.name,
+    });
+    const change = async (widened: typeof own): Promise<void> => {
+      try {
+        await store.change({ isTyped: true, added: [], widened });
+      } catch (error) {
+        if (!(error instanceof FixedColumn)) throw error;
+        if (widened.length > 1) {
+          for (const each of widened) await change([each]);
+        } else {this.keptTypes.set(
+            widened[0]!.name,
+            `an index or a default needs its type: ${error.message}`,
+          );}
+      }
+    };
+    await change(own);
+  }
+
+  /** Gives a table the columns of its draft, unless the draft will take its name. */
+  async #prepare(
+    { table, name, create, isNew, madeFrom }: Draft,
+  ): Promise<Swap> {
     const connection = this.#connection,
       options = { ...this.options, table },
-      target = nameOf(options);
-    if (create) {
-      await connection.query(
-        `create table if not exists ${target} like ${name}`,
-      );
-    }
+      target = nameOf(options),
+      place = placeOf(options);
     const store = new CreatedTable(connection, options);
-    const before = await store.read(),
-      after = await new CreatedTable(connection, { ...options, table: name })
-        .read();
+    const after = await new CreatedTable(connection, {
+      ...options,
+      table: name,
+    }).read();
+    let before = await store.read();
+    if (!before && after && create) {
+      if (await hasPrivilege(connection, place, "ALTER")) {
+        return { target, oldColumns: [], rename: `${name} to ${target}` };
+      }
+      await connection.query(`create table ${target} like ${name}`);
+      before = await store.read();
+    }
     if (!before || !after) {
       throw lostDraft(`the table ${target} or its draft is gone`);
     }
+    if (isNew && await hasRows(connection, options)) throw notEmpty(target);
     const added = after.columns.filter(({ name }) =>
       create && !before.names.includes(name)
     )
@@ -182,22 +278,49 @@ class MySqlDraft implements OpenDraft {
               : textType,
           },
       }));
+    const blank = after.columns.filter(({ chosen }) =>
+      madeFrom && chosen?.type.kind === "null"
+    ).map(({ name }) => name);
     const widened = before.columns.flatMap(
       ({ name, comment, chosen: from }) => {
         const now = after.columns.find((each) => each.name === name);
-        return from && now?.chosen && now.comment !== comment
+        return from && now?.chosen && now.comment !== comment &&
+            !blank.includes(name)
           ? [{ name, from, ...now.chosen }]
           : [];
       },
     );
+    const oldColumns = before.columns.map(({ name }) => name);
+    if (
+      madeFrom && widened.some(({ from, type }) => !isSameType(from.type, type))
+    ) {
+      if (
+        before.version !== madeFrom ||
+        await renameObstacle(connection, place, madeFrom)
+      ) {
+        throw lostDraft(`the table ${target} has changed during the run`);
+      }
+      return {
+        target,
+        oldColumns,
+        rename: `${target} to ${name}_old, ${name} to ${target}`,
+      };
+    }
     if (added.length + widened.length > 0) {
       await store.change({ isTyped: before.isTyped, added, widened });
       await store.read();
     }
     const names = after.columns.map(({ name }) => quoted(name));
+    const values = after.columns.map(({ name }) =>
+      blank.includes(name) ? "null" : quoted(name)
+    );
     // The check sees only some foreign keys. Another one must not cascade into its table.
-    return `set foreign_key_checks = 0; delete from ${target}; set foreign_key_checks = 1;
-      insert into ${target} (${names}) select ${names} from ${name}`;
+    const removal = isNew
+      ? ""
+      : `set foreign_key_checks = 0; delete from ${target}; set foreign_key_checks = 1;`;
+    const script =
+      `${removal} insert into ${target} (${names}) select ${values} from ${name}`;
+    return { target, oldColumns, script };
   }
 
   async #beat(): Promise<void> {

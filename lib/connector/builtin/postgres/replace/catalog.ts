@@ -7,6 +7,8 @@ export interface Relation {
   readonly name: string;
   /** True for a plain or a partitioned table. */
   readonly isTable: boolean;
+  readonly isLogged: boolean;
+  readonly isOwned: boolean;
   readonly mayDelete: boolean;
   readonly hasRowSecurity: boolean;
   /** True if a BEFORE INSERT trigger can change a row. */
@@ -30,6 +32,8 @@ export interface RelationColumn {
   readonly isAutomatic: boolean;
   readonly isAlwaysIdentity: boolean;
   readonly isInView: boolean;
+  /** Describes an object that needs the type of the column. A plain index or key takes any type. */
+  readonly user: string | null;
 }
 
 export interface UniqueIndex {
@@ -50,6 +54,7 @@ const relationSql = `
   before_insert as (
     select from pg_trigger where tgrelid in (table tree) and tgtype & 7 = 7)
   select c.oid::regclass::text as name, relkind in ('r', 'p') as "isTable",
+    relpersistence = 'p' as "isLogged", pg_has_role(relowner, 'usage') as "isOwned",
     has_table_privilege(c.oid, 'delete') as "mayDelete",
     row_security_active(c.oid) as "hasRowSecurity",
     exists(table before_insert) as "hasTrigger",
@@ -65,6 +70,14 @@ const relationSql = `
           select from pg_attrdef, regexp_matches(adbin::text, ':funcid ([0-9]+)', 'g') called, pg_proc p
           where adrelid = c.oid and adnum = attnum and p.oid = called[1]::oid and provolatile = 'v'),
         'isAlwaysIdentity', attidentity = 'a',
+        'user', (
+          select min(pg_describe_object(classid, objid, objsubid)) from pg_depend
+          where refclassid = 'pg_class'::regclass and refobjid = c.oid and refobjsubid = attnum
+            and (classid, objid) not in (
+              select tableoid, oid from pg_constraint where conrelid = c.oid and contype in ('p', 'u', 'n')
+              union all select 'pg_class'::regclass, indexrelid from pg_index
+              where indrelid = c.oid and indexprs is null and indpred is null
+                and not exists(select from pg_opclass o where o.oid = any(indclass) and not opcdefault))),
         'isInView', exists(
           select from pg_depend
           where classid = 'pg_rewrite'::regclass and refobjid = c.oid and refobjsubid = attnum))
@@ -100,6 +113,14 @@ export async function readRelation(
   return (await sql.unsafe<Relation[]>(relationSql, parameters))[0];
 }
 
+export async function hasRows(sql: Sql, table: string): Promise<boolean> {
+  const [found] = await sql`select to_regclass(${
+    textParameter(sql, table)
+  })::text as name`;
+  return !!found!.name &&
+    (await sql.unsafe(`select from ${found!.name} limit 1`)).length > 0;
+}
+
 export interface Location {
   /** Null if the table is missing, and the search path has no schema. */
   readonly schema: string | null;
@@ -116,4 +137,23 @@ export async function locate(sql: Sql, table: string): Promise<Location> {
       (select nspname from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = to_regclass($1)),
       parts[cardinality(parts) - 1], current_schema()) as schema`;
   return (await sql.unsafe<Location[]>(query, [textParameter(sql, table)]))[0]!;
+}
+
+/** The SQL that gives a draft the name of its table. Its constraints get their usual names, if those are free. */
+export async function renameStatements(
+  sql: Pick<Sql, "unsafe" | "typed">,
+  draft: string,
+  table: string,
+): Promise<string> {
+  const query = `
+    select array_to_string(array(
+      select format('alter table %s rename constraint %I to %I', c.oid::regclass, conname, wanted)
+      from pg_constraint, replace(conname, relname, name) as wanted
+      where conrelid = c.oid and wanted <> conname and octet_length(wanted) < 64
+        and to_regclass(format('%s.%I', relnamespace::regnamespace, wanted)) is null
+    ) || format('alter table %s rename to %I', c.oid::regclass, name), ';') as text
+    from pg_class c, parse_ident($2) as parts, coalesce(parts[cardinality(parts)]) as name
+    where c.oid = to_regclass($1)`;
+  const names = [draft, table].map((name) => textParameter(sql, name));
+  return (await sql.unsafe(query, names))[0]!.text;
 }

@@ -5,6 +5,7 @@
  */
 import postgres from "postgres";
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import type { Log } from "../../../../base/log.ts";
 import { pause } from "../../../../base/pause.ts";
 import { answerOf } from "../../../connection/session_writer.ts";
 import type { Draft } from "../../../contract.ts";
@@ -17,7 +18,12 @@ import {
   type OpenDraft,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
-import { swapRows } from "../../../sql/replace/swap.ts";
+import { draftOption } from "../../../sql/replace/options.ts";
+import {
+  reportEmptied,
+  swapRows,
+  type TableColumns,
+} from "../../../sql/replace/swap.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { printSettings } from "../sink/column_types.ts";
@@ -39,17 +45,25 @@ import {
   postgresLockTimeoutMs,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
-import { locate, readRelation, type Relation } from "./catalog.ts";
-import { draftedTable, draftStatements } from "./statements.ts";
+import {
+  hasRows,
+  locate,
+  readRelation,
+  type Relation,
+  renameStatements,
+} from "./catalog.ts";
+import { draftedTable, draftStatements, ownColumns } from "./statements.ts";
 
 export const drafts: Drafts<SinkOptions> = {
+  hasRows: (options) =>
+    withDatabase(options, (sql) => hasRows(sql, options.table)),
   check: (options) => withDatabase(options, (sql) => check(sql, options)),
-  async open(options) {
+  async open(options, { log }) {
     const { schema, name } = await withDatabase(
       options,
       (sql) => locate(sql, options.table),
     );
-    const draft = new PostgresDraft(options, schema!, name);
+    const draft = new PostgresDraft(options, schema!, name, log);
     await draft.open().catch(async (error) => {
       await draft.close();
       throw serverFault(options, error);
@@ -63,13 +77,15 @@ async function check(sql: Sql, options: SinkOptions): Promise<void> {
   const { schema, mayCreate } = await locate(sql, options.table);
   const need = table && !table.isTable
     ? "a table, and this is a view or a foreign table"
-    : table && !table.mayDelete
+    : table && !table.mayDelete && options.replace
     ? "the DELETE privilege"
     : table?.hasRowSecurity
     ? "all rows, and row security hides some from the user"
     : !mayCreate &&
       `the CREATE privilege on the schema ${quote(schema)}, for the draft`;
-  if (need) throw tableMisfit(options, `"replace" needs ${need}`);
+  if (need) {
+    throw tableMisfit(options, `"${draftOption(options)}" needs ${need}`);
+  }
 }
 
 /** The server's own timeouts would end a long load. `transaction_timeout` is new in version 17. */
@@ -90,6 +106,8 @@ const readSql = [lockSql, swapSql, ...printSettings].join(";");
 class PostgresDraft implements OpenDraft {
   readonly name: string;
   readonly keepsEachRow = true;
+  readonly keptTypes: Map<string, string> = new Map();
+  readonly #log: Log;
   readonly #options: SinkOptions;
   readonly #schema: string;
   readonly #table: string;
@@ -103,7 +121,8 @@ class PostgresDraft implements OpenDraft {
   #isBusy = false;
   #mayExist = false;
 
-  constructor(options: SinkOptions, schema: string, table: string) {
+  constructor(options: SinkOptions, schema: string, table: string, log: Log) {
+    this.#log = log;
     this.#options = options;
     this.#schema = schema;
     this.#table = table;
@@ -128,11 +147,20 @@ class PostgresDraft implements OpenDraft {
           and starts_with(relname, ${textParameter(sql, prefix)})
           and relkind = 'r' and pg_has_role(relowner, 'usage')`;
       const table = await readRelation(sql, options.table);
+      const untyped: string[] = [];
+      for (
+        const [name, reason] of table && options.infer_types
+          ? ownColumns(table)
+          : []
+      ) {
+        if (reason) this.keptTypes.set(name, reason);
+        else untyped.push(name);
+      }
       this.#mayExist = true;
       await sql.unsafe([
         `set local lock_timeout = ${postgresLockTimeoutMs}`,
         ...left.map(({ name }) => `drop table if exists ${name} cascade`),
-        ...table ? draftStatements(table, schema, this.#bareName) : [],
+        ...table ? draftStatements(table, schema, this.#bareName, untyped) : [],
       ].join(";")).simple();
     }).catch((error) => {
       if (!isTimeout(error)) throw error;
@@ -167,11 +195,15 @@ class PostgresDraft implements OpenDraft {
     this.requireHeld();
     this.#isBusy = true;
     const sql = this.#held;
+    let emptied: TableColumns;
     try {
       await sql.unsafe(swapSql).simple();
       const tables: DraftedTable[] = [];
-      for (const draft of all) tables.push(await this.#lockedTable(draft));
-      await swapRows(
+      for (const draft of all) {
+        if (await this.#becameTable(draft)) continue;
+        tables.push(await this.#lockedTable(draft));
+      }
+      emptied = await swapRows(
         tables,
         (text, input) =>
           input
@@ -180,7 +212,7 @@ class PostgresDraft implements OpenDraft {
         "overriding system value",
       );
       await sql.unsafe(
-        `set constraints all immediate; drop table ${
+        `set constraints all immediate; drop table if exists ${
           all.map(({ name }) => name)
         } cascade`,
       ).simple();
@@ -207,6 +239,7 @@ class PostgresDraft implements OpenDraft {
       },
     );
     this.#mayExist = false;
+    reportEmptied(emptied, this.#log);
     return true;
   };
 
@@ -261,20 +294,18 @@ class PostgresDraft implements OpenDraft {
     }
   }
 
+  /** The writer has made the draft of a missing table, so it needs only the name. */
+  async #becameTable({ name, table }: Draft): Promise<boolean> {
+    const sql = this.#held;
+    if (await readRelation(sql, table)) return false;
+    if (!(await this.#relation(name)).isLogged) return false;
+    await sql.unsafe(await renameStatements(sql, name, table)).simple();
+    return true;
+  }
+
   /** Other writers wait from here on, and readers do not. */
   async #lockedTable(draft: Draft): Promise<DraftedTable> {
     const sql = this.#held;
-    if (draft.create && !await readRelation(sql, draft.table)) {
-      const [found] = await sql`
-        select to_json(parse_ident(${
-        textParameter(sql, draft.table)
-      })) as parts`;
-      await sql.unsafe(
-        `create table ${
-          found!.parts.map(identifier).join(".")
-        } (like ${draft.name} including all)`,
-      );
-    }
     const { name } = await this.#relation(draft.table);
     await sql.unsafe(`lock table ${name} in share row exclusive mode`);
     return draftedTable(

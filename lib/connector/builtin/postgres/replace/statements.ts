@@ -1,25 +1,55 @@
 /** The statements that make a draft of a table, and that give the table the columns of its draft. */
+import { unknownType } from "../../../../table/data_type.ts";
 import type { Draft } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
+import { chosenIn, commentOf } from "../sink/column_types.ts";
 import type { Relation, RelationColumn, UniqueIndex } from "./catalog.ts";
 
 const indexHead =
   /^CREATE UNIQUE INDEX (?:"[^"]*"|[^ "])+ ON (?:ONLY )?(?:"[^"]*"|[^ "])+/;
 
+const noTypeComment = `'${commentOf({ type: unknownType })}'`;
+
+/** The columns whose type the sink has chosen, each with the reason why that type must stay, if there is one. */
+export function ownColumns(
+  table: Relation,
+): ReadonlyMap<string, string | null> {
+  // The rows of a table that others refer to are updated, so their old values would have to fit.
+  const [other] = table.references;
+  const ofTable = !table.isOwned
+    ? "the user does not own the table"
+    : other && `a foreign key of ${other.table} refers to the table`;
+  return new Map(
+    table.columns.filter(isChosen).map((
+      { name, user },
+    ) => [
+      name,
+      ofTable ?? (user && `${user.replace(/^rule _RETURN on /, "")} uses it`),
+    ]),
+  );
+}
+
+function isChosen({ comment, type }: RelationColumn): boolean {
+  return chosenIn(comment.slice(1, -1), type) !== undefined;
+}
+
 /**
  * The draft refuses the rows that the table would refuse, so these become dead letters. It has no
  * triggers and no foreign keys, and takes no number from a sequence. `schema` is quoted for SQL.
+ * The columns `untyped` get their type from the records.
  */
 export function draftStatements(
   { name, columns, indexes, checks, hasTrigger }: Relation,
   schema: string,
   bareName: string,
+  untyped: readonly string[],
 ): readonly string[] {
   const draft = `${schema}.${bareName}`;
   const automatic = columns.filter(({ isAutomatic }) => isAutomatic);
   // A trigger can still mend a row, so only the table can judge it.
   const changes = [
+    ...untyped.map((name) => `alter ${identifier(name)} type text using null`),
     ...columns.filter((it) => hasTrigger || it.isAutomatic || it.isComputed)
       .map(({ name }) => `alter ${identifier(name)} drop not null`),
     ...automatic.map(({ name }) => `alter ${identifier(name)} drop default`),
@@ -35,6 +65,9 @@ export function draftStatements(
     `create unlogged table ${draft} (like ${name}
       including defaults including generated including constraints including comments)`,
     ...changes.length > 0 ? [`alter table ${draft} ${changes}`] : [],
+    ...untyped.map((name) =>
+      `comment on column ${draft}.${identifier(name)} is ${noTypeComment}`
+    ),
     ...indexes.toSorted((a, b) => rank(a) - rank(b)).map(({ sql }, n) =>
       sql.replace(
         indexHead,
@@ -51,18 +84,28 @@ export function draftStatements(
 export function draftedTable(
   table: Relation,
   draft: Relation,
-  { create, skipsConflicts }: Draft,
+  { create, skipsConflicts, isNew = false }: Draft,
 ): DraftedTable {
   const namesOf = (
     { columns }: Relation,
     test: (column: RelationColumn) => boolean,
   ) => columns.filter(test).map(({ name }) => name);
   const columns = namesOf(draft, ({ isComputed }) => !isComputed);
-  const changes = draft.columns.flatMap((it) => changesOf(table, it, create));
+  const blank = namesOf(
+    draft,
+    ({ name, comment }) =>
+      comment === noTypeComment &&
+      table.columns.some((old) => old.name === name && old.type !== "text"),
+  );
+  const changes = draft.columns.filter(({ name }) => !blank.includes(name))
+    .flatMap((it) => changesOf(table, it, create));
   return {
     name: table.name,
     draft: draft.name,
     columns,
+    oldColumns: namesOf(table, ({ name }) => columns.includes(name)),
+    blank,
+    isNew,
     automatic: namesOf(table, ({ isAutomatic }) => isAutomatic)
       .filter((name) => columns.includes(name)),
     fixed: namesOf(table, ({ isAlwaysIdentity }) => isAlwaysIdentity),

@@ -14,7 +14,8 @@ import {
   type OpenDraft,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
-import { swapRows } from "../../../sql/replace/swap.ts";
+import { draftOption } from "../../../sql/replace/options.ts";
+import { reportEmptied, swapRows } from "../../../sql/replace/swap.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { Database, rowFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -22,6 +23,7 @@ import { connect } from "../sink.ts";
 import { tableNaming } from "../table_names.ts";
 import { resolvesConflicts } from "./draft_sql.ts";
 import {
+  becameTable,
   draftedTable,
   makeDraft,
   schemaEntry,
@@ -29,6 +31,14 @@ import {
 } from "./tables.ts";
 
 export const drafts: Drafts<SinkOptions> = {
+  async hasRows({ path, table }, stage) {
+    using database = new Database(path, stage, "write");
+    return database.exists &&
+      await database.read(() =>
+        !!schemaEntry(database, table) &&
+        database.all(`select 1 from ${identifier(table)} limit 1`).length > 0
+      ).catch((error) => Promise.reject(database.fault(error)));
+  },
   async check(options, stage) {
     using database = new Database(options.path, stage, "write");
     const entry = database.exists &&
@@ -37,7 +47,9 @@ export const drafts: Drafts<SinkOptions> = {
     if (!entry || /^create table/i.test(entry.sql)) return;
     throw tableMisfit(
       options,
-      '"replace" needs a table, and this is a view or a virtual table',
+      `"${
+        draftOption(options)
+      }" needs a table, and this is a view or a virtual table`,
     );
   },
   async open(options, stage) {
@@ -50,6 +62,7 @@ export const drafts: Drafts<SinkOptions> = {
 class SqliteDraft implements OpenDraft {
   readonly name: string;
   keepsEachRow = true;
+  keptTypes: Map<string, string> = new Map();
   readonly #options: SinkOptions;
   readonly #stage: StageContext;
   readonly #database: Database;
@@ -66,7 +79,7 @@ class SqliteDraft implements OpenDraft {
   }
 
   async open(): Promise<void> {
-    const database = this.#database, { table } = this.#options;
+    const database = this.#database, { table, infer_types } = this.#options;
     try {
       this.#unlock = this.#lock();
       await database.write(() => {
@@ -78,7 +91,9 @@ class SqliteDraft implements OpenDraft {
           database.exec(`drop table ${identifier(name)}`);
         }
         const entry = schemaEntry(database, table);
-        if (entry) makeDraft(database, entry, this.name);
+        this.keptTypes = new Map(
+          entry && makeDraft(database, entry, this.name, infer_types),
+        );
         this.keepsEachRow = !resolvesConflicts(entry?.sql ?? "");
       });
     } catch (error) {
@@ -106,12 +121,15 @@ class SqliteDraft implements OpenDraft {
       for (const draft of all) {
         await widenForDraft(database, this.#options, draft);
       }
-      await database.write(async () => {
+      const emptied = await database.write(async () => {
         database.exec("pragma defer_foreign_keys = on");
-        const tables = all.map((draft) => draftedTable(database, draft));
-        await swapRows(tables, (sql) => database.all(sql));
-        for (const { name } of all) database.exec(`drop table ${name}`);
+        const tables = all.filter((draft) => !becameTable(database, draft))
+          .map((draft) => draftedTable(database, draft));
+        const emptied = await swapRows(tables, (sql) => database.all(sql));
+        for (const { draft } of tables) database.exec(`drop table ${draft}`);
+        return emptied;
       });
+      reportEmptied(emptied, this.#stage.log);
       return true;
     } catch (error) {
       if (rowFault(error)) {

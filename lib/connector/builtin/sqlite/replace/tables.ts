@@ -7,9 +7,12 @@ import type {
   Reference,
 } from "../../../sql/replace/swap_steps.ts";
 import { quote } from "../../../../base/errors.ts";
+import { unknownType } from "../../../../table/data_type.ts";
+import { redefined } from "../column_types.ts";
 import { tableStore } from "../created_table.ts";
 import type { Database } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { dependentsOf } from "../recreate.ts";
 import { readCatalog } from "../table.ts";
 import { definitionsOf, draftIndexSql, draftTableSql } from "./draft_sql.ts";
 
@@ -30,14 +33,23 @@ export function schemaEntry(
   )[0];
 }
 
+/** Returns the columns of the sink that keep their type, each with the reason. */
 export function makeDraft(
   database: Database,
   { name, sql }: SchemaEntry,
   draft: string,
-): void {
+  infersTypes: boolean,
+): [column: string, reason: string][] {
   const { names, columns } = readCatalog(database, name)!;
   const id = columns.find(({ isIdentity }) => isIdentity);
-  database.exec(draftTableSql(sql, draft, id && names.indexOf(id.name)));
+  const own = columns.filter(({ chosen }) => chosen && infersTypes);
+  // The rows of a table that others refer to are updated, so their old values would have to fit.
+  const [other] = referencesTo(database, name);
+  const untyped = other ? sql : own.reduce(
+    (sql, column) => redefined(sql, column, { type: unknownType }, false),
+    sql,
+  );
+  database.exec(draftTableSql(untyped, draft, id && names.indexOf(id.name)));
   database.all<{ sql: string }>(
     `select sql from pragma_index_list(?) join sqlite_schema using (name)
     where type = 'index' and "unique" and origin = 'c' order by seq desc`,
@@ -45,50 +57,87 @@ export function makeDraft(
   ).forEach(({ sql }, n) =>
     database.exec(draftIndexSql(sql, `${draft}_key${n || ""}`, draft))
   );
+  const reason = `a foreign key of ${other?.table} refers to the table`;
+  return other ? own.map(({ name }) => [name, reason]) : [];
 }
 
-/** A wider column needs a new table and a transaction of its own. The old rows keep their values. */
+/** The columns of the sink to which the draft has given another type. It is "null" if they have got no value. */
+function retyped(database: Database, { table, name }: Draft) {
+  const [before, after] = [table, name]
+    .map((each) => readCatalog(database, each)?.columns ?? []);
+  return before!.flatMap((column) => {
+    const { name, chosen: from } = column;
+    const to = after!.find((each) => each.name === name)?.chosen;
+    return from && to && from.type.kind !== to.type.kind
+      ? [{ column, name, from, ...to }]
+      : [];
+  });
+}
+
+/** In a table that others refer to, a wider column needs a transaction of its own. The old rows keep their values. */
 export async function widenForDraft(
   database: Database,
   options: SinkOptions,
-  { table, name }: Draft,
+  draft: Draft,
 ): Promise<void> {
-  const [before, after] = await database.read(() =>
-    [table, name].map((each) => readCatalog(database, each)?.columns ?? [])
+  const { table } = draft;
+  const widened = await database.read(() =>
+    referencesTo(database, table).length > 0 ? retyped(database, draft) : []
   );
-  const widened = before!.flatMap(({ name, type, chosen: from }) => {
-    const now = after!.find((each) => each.name === name);
-    return from && now?.chosen && now.type !== type
-      ? [{ name, from, ...now.chosen }]
-      : [];
-  });
   if (widened.length === 0) return;
   await tableStore(database, { ...options, table })
     .change({ isTyped: true, added: [], widened });
 }
 
-/** Creates the table if it is missing. */
+/** Gives the draft of a missing table its name. With the pragma, a view of that table is no error. */
+export function becameTable(database: Database, draft: Draft): boolean {
+  if (!draft.create || schemaEntry(database, draft.table)) return false;
+  database.exec(`pragma legacy_alter_table = on;
+    alter table ${draft.name} rename to ${identifier(draft.table)};
+    pragma legacy_alter_table = off`);
+  return true;
+}
+
 export function draftedTable(database: Database, draft: Draft): DraftedTable {
   const { sql: draftSql } = entryOf(database, draft.name);
-  if (draft.create && !schemaEntry(database, draft.table)) {
-    database.exec(draftTableSql(draftSql, identifier(draft.table)));
-  }
-  const stored = entryOf(database, draft.table).name, name = identifier(stored);
+  const { name: stored, sql } = entryOf(database, draft.table);
+  const name = identifier(stored);
   const table = readCatalog(database, stored)!;
   const { names, columns } = readCatalog(database, draft.name)!;
   const added = definitionsOf(draftSql).slice(0, names.length)
     .filter((_, n) => draft.create && !table.names.includes(names[n]!));
+  const references = referencesTo(database, stored);
+  const changed = retyped(database, draft).filter(({ type }) =>
+    type.kind !== "null"
+  );
+  const isKey = (name: string) =>
+    table.keys.some(({ columns }) => columns.includes(name));
+  // SQLite cannot change a type. The table is empty by then, and views find it by its name.
+  const recreation = changed.length === 0 || references.length > 0 ? [] : [
+    `drop table ${name}`,
+    changed.reduce(
+      (sql, each) => redefined(sql, each.column, each, isKey(each.name)),
+      sql,
+    ),
+    ...dependentsOf(database, stored).map(({ sql }) => sql),
+  ];
   return {
     name,
     draft: draft.name,
     columns: columns.map(({ name }) => name),
+    oldColumns: table.columns.map(({ name }) => name),
+    blank: [],
+    isNew: draft.isNew ?? false,
     automatic: table.columns.filter(({ isIdentity }) => isIdentity)
       .map(({ name }) => name),
     fixed: [],
     keys: table.keys.filter(({ isPlain }) => isPlain)
       .map(({ columns }) => columns),
-    references: referencesTo(database, stored),
-    changes: added.map((column) => `alter table ${name} add column ${column}`),
+    references,
+    changes: [
+      ...recreation,
+      ...added.map((column) => `alter table ${name} add column ${column}`),
+    ],
     skipsConflicts: false,
   };
 }
