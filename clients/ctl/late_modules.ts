@@ -13,6 +13,7 @@ void (() => [
   import("../../lib/connector/builtin/file/event_rows.ts"),
   import("../../lib/connector/builtin/file/sink_driver.ts"),
   import("../../lib/connector/builtin/file/source.ts"),
+  import("../../lib/connector/builtin/file/stream_source.ts"),
   import("../../lib/connector/builtin/function/source.ts"),
   import("../../lib/connector/builtin/generate/source.ts"),
   import("../../lib/connector/builtin/http/sink.ts"),

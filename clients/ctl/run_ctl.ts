@@ -1,7 +1,7 @@
 /** Runs one command of `ctl`: reads the command line, and prints results and errors. */
 import manifest from "../../deno.json" with { type: "json" };
 import { ConveyorError, messageOf } from "../../lib/base/errors.ts";
-import { exitCodeFor } from "../../lib/base/exit_codes.ts";
+import { exitCodeFor, OutputClosed } from "../../lib/base/exit_codes.ts";
 import { denoVersion, type StandardStream } from "../../lib/base/platform.ts";
 import { subcommandHelp } from "../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../lib/cli/subcommands.ts";
@@ -29,7 +29,7 @@ export async function runCtl(
     void print(to, `${printable(text)}\n`);
   let code = 0;
   const fail = (error: unknown): void => {
-    tell("stderr", sentenceOf(error));
+    if (!(error instanceof OutputClosed)) tell("stderr", sentenceOf(error));
     code = error instanceof ConveyorError ? exitCodeFor(error) : 1;
   };
   try {

@@ -356,7 +356,7 @@ export type PipelineConnector = {
   } | undefined;
   /** Follows files or reads them once, and writes files. */
   file?: {
-    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. */
+    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. Or a [pipe or URL](#pipes-and-downloads). */
     path: string;
     /** Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path. */
     exclude?: ReadonlyArray<string> | undefined;

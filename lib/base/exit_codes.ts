@@ -1,5 +1,5 @@
 /** Exit codes of processes, by the conventions of sysexits. */
-import { Code, type ConveyorError } from "./errors.ts";
+import { Code, ConveyorError } from "./errors.ts";
 
 export const exitCodes = {
   /** Invalid arguments: a flag, variable or key was refused. */
@@ -10,14 +10,24 @@ export const exitCodes = {
   noPermission: 77,
   /** An operator must repair something first: the node, its data directory, or the cluster. */
   configuration: 78,
+  /** As a shell reports the signal SIGPIPE. */
+  outputClosed: 141,
 } as const;
+
+/** The reader of standard output has left, as `head` does. A command then ends without a word. */
+export class OutputClosed extends ConveyorError {
+  constructor() {
+    super(Code.FailedPrecondition, "Nobody reads standard output any more");
+  }
+}
 
 /**
  * Exit codes: 64 invalid arguments, 69 temporary failure, 77 missing permission, 78 operator
  * needed, else 1.
  */
-export function exitCodeFor({ code }: ConveyorError): number {
-  switch (code) {
+export function exitCodeFor(error: ConveyorError): number {
+  if (error instanceof OutputClosed) return exitCodes.outputClosed;
+  switch (error.code) {
     case Code.InvalidArgument:
       return exitCodes.usage;
     case Code.Unavailable:

@@ -4,7 +4,7 @@
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
 import process from "node:process";
@@ -14,6 +14,8 @@ import { print, systemCodeOf } from "../base/platform.ts";
 import { launcherVariable } from "./launcher_watch.ts";
 
 const isWindows = process.platform === "win32";
+/** What a shell writes for `<(…)`. Node.js would close such a descriptor, unless it is passed on. */
+const descriptorPath = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
 
 /** Deno uses the packages that npm installed, and ignores its own files in the current folder. */
 const denoFlags = [
@@ -41,12 +43,14 @@ export async function runInDeno(
   const flags = [...denoFlags, ...cacheFlags(words[0])];
   const args = ["run", ...flags, realpathSync(program), ...words];
   const packaged = packagedDeno();
+  const pipes = words.flatMap((word) => descriptorPath.exec(word)?.[1] ?? [])
+    .map(Number).filter((fd) => fd > 2 && existsSync(`/dev/fd/${fd}`));
   // Since version 22.15, Node.js can give its process to another program.
-  if (packaged && !isWindows) {
+  if (packaged && !isWindows && pipes.length === 0) {
     process.execve?.(packaged, [packaged, ...args], process.env);
   }
   try {
-    return await runChild(packaged ?? "deno", args);
+    return await runChild(packaged ?? "deno", args, pipes);
   } catch (error) {
     if (systemCodeOf(error) !== "ENOENT") throw error;
     print(
@@ -76,9 +80,14 @@ export function packagedDeno(): string | undefined {
 async function runChild(
   deno: string,
   args: readonly string[],
+  pipes: readonly number[],
 ): Promise<number> {
+  const stdio = Array.from(
+    { length: Math.max(2, ...pipes) + 1 },
+    (_, fd) => fd <= 2 || pipes.includes(fd) ? fd : "ignore" as const,
+  );
   const child = spawn(deno, args, {
-    stdio: "inherit",
+    stdio,
     env: { ...process.env, [launcherVariable]: `${process.pid}` },
     // In this process group, the child would get Ctrl-C twice and skip its drain.
     detached: !isWindows,

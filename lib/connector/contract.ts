@@ -43,6 +43,8 @@ export interface StageContext extends StageName {
   readonly dirs?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them. */
   countValues(kind: ValueWarningKind, count: number): void;
+  /** Set under `once` and `peek`, which end with their input. */
+  readonly run?: StageRun | undefined;
   /** This field and the later ones are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   /** A note starts the router's timeouts of the stage's open writes again. */
@@ -53,6 +55,13 @@ export interface StageContext extends StageName {
   readonly types?: PipelineTypes;
   /** For a source. An edit of the pipeline can change the answer while it runs. */
   readonly sinksBehind?: () => Promise<SinksBehind>;
+}
+
+export interface StageRun {
+  /** Differs for each run. */
+  readonly id: string;
+  /** Says that the reader of standard output has left, as `head` does. Resolves only if the run goes on. */
+  outputClosed(): Promise<void>;
 }
 
 /** The types that the cluster keeps for a pipeline until it is deleted. Each call can throw Unavailable. */
@@ -199,23 +208,6 @@ export interface Driver<Options, Open> extends Lifecycle<Options> {
 
 export type SinkDriver<Options> = Driver<Options, Writer>;
 export type SourceDriver<Options> = Driver<Options, Reader | Listener>;
-export type LookupDriver<Options> = Driver<Options, Finder>;
-
-/** Finds rows for a lookup stage. The host reads the keys from the records, and keeps the cache. */
-export interface Finder {
-  /** Resolves with an answer for each key. There is at least one key, and no key comes twice. */
-  find(keys: readonly LookupKey[], call: WriteCall): Promise<readonly Found[]>;
-  close(): void | Promise<void>;
-}
-
-/** The value of each of `key_fields`, for `JSON.stringify`. A missing value is null. */
-export type LookupKey = readonly unknown[];
-
-/** The columns of the row, undefined for a miss, or the reason why the records with this key fail. */
-export type Found =
-  | readonly (readonly [name: string, text: string | null])[]
-  | undefined
-  | Error;
 
 export interface Writer {
   /**

@@ -85,6 +85,8 @@ interface SourceFacts {
   readonly startsAtFirstRead?: boolean;
   /** True if each record has the metadata `file` and `line`. */
   readonly readsFiles?: boolean;
+  /** True if it reads standard input. Two such sources would each get a part. */
+  readonly readsStandardInput?: boolean;
   /** The option that makes the source remove the files that it has read. */
   readonly removesFilesBy?: string | undefined;
   /** Set if it reads files in a way that `lib/formats/` lacks. `run` and `push` then read alike. */

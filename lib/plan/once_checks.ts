@@ -25,6 +25,19 @@ export function endlessFaults(
     : [...faults, { field: "dead_letter", description }];
 }
 
+/** Each of two readers of standard input would get a part of its bytes. */
+export function inputFaults({ stages }: Plan): readonly FieldViolation[] {
+  const [first, ...others] = stages.filter(({ facts }) =>
+    facts.readsStandardInput
+  );
+  return others.map(({ id, index }) => ({
+    field: `stages[${index}]`,
+    description: `(${quote(id)}) reads standard input, as ${
+      quote(first!.id)
+    } does. Use one source with several edges`,
+  }));
+}
+
 /** For a run without a data directory. A kill would lose the dead letters in its temporary folder, and their files would be gone. */
 export function removalFaults({ stages }: Plan): readonly FieldViolation[] {
   return stages.filter(({ facts }) => facts.removesFilesBy).map((stage) => ({

@@ -15,6 +15,7 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
+import type { StageRun } from "../connector/contract.ts";
 import {
   type ConsensusOptions,
   type ConsensusSettings,
@@ -153,6 +154,7 @@ export interface ResolvedRouterOptions {
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
   readonly local?: {
     readonly reads: string | undefined;
+    readonly run: StageRun;
     /** They have started before the router. */
     readonly workers: ConnectorWorkers;
     /** The services that run in this process, by name. */

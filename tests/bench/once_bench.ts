@@ -2,7 +2,7 @@
 /**
  * Measures `conveyor once` from a CSV file into SQLite: 100 rows beside the start of an empty router, and
  * 5 million rows beside `.import` of the `sqlite3` shell. That start is measured beside a program that
- * only loads grpc-js. It fails if a bar is missed.
+ * only loads grpc-js. Then it measures the memory for 10 million rows from a pipe. It fails if a bar is missed.
  */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
@@ -11,14 +11,16 @@ import { inTime } from "../../lib/base/pause.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { cpuMsOf, rssOf } from "./process_usage.ts";
 
-const args = parseArgs(Deno.args, { string: ["rows", "rounds"] });
+const args = parseArgs(Deno.args, { string: ["rows", "piped", "rounds"] });
 const largeRows = Number(args.rows ?? 5_000_000);
+const pipedRows = Number(args.piped ?? 2 * largeRows);
 const rounds = Number(args.rounds ?? 3);
 const bars = {
   routerRatioMax: 4,
   startRatioMax: 2,
   rateRatioMin: 0.5,
   growthMax: 1.25,
+  pipeMibMax: 350,
 };
 
 function folderWith(rows: number): OnceFolder {
@@ -151,5 +153,23 @@ async function large(): Promise<boolean> {
   return ratio >= bars.rateRatioMin && growth <= bars.growthMax;
 }
 
-const held = [await small(), largeRows === 0 || await large()];
+async function piped(): Promise<boolean> {
+  using folder = folderWith(pipedRows).edit("p.yaml", "in.csv", "pipe");
+  await folder.script("mkfifo pipe");
+  const [{ cpuMs, early, late }] = await Promise.all([
+    measuredRun(folder),
+    folder.script("cat in.csv > pipe"),
+  ]);
+  clear(folder, pipedRows);
+  console.log(
+    `${pipedRows} rows from a pipe: ${cpuMs} ms of CPU; ${early} MiB, then ${late} MiB, at most ${bars.pipeMibMax}`,
+  );
+  return Math.max(early, late) <= bars.pipeMibMax;
+}
+
+const held = [
+  rounds === 0 || await small(),
+  rounds === 0 || largeRows === 0 || await large(),
+  pipedRows === 0 || await piped(),
+];
 if (held.includes(false)) Deno.exit(1);

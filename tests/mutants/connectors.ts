@@ -46,6 +46,33 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "a download ends after the first member of its gzip",
+  job: "lib/connector/builtin/file/stream_source",
+  filter: "each format and compression",
+  edits: [{
+    file: "lib/connector/builtin/file/download.ts",
+    from: '"accept-encoding": "identity"',
+    to: '"accept-encoding": "gzip"',
+  }],
+}, {
+  name: "a download sends its login to the server of a redirect",
+  job: "lib/connector/builtin/file/stream_source",
+  filter: "only to the same server",
+  edits: [{
+    file: "lib/connector/builtin/file/download.ts",
+    from: "url.origin === first.origin",
+    to: "true",
+  }],
+}, {
+  name: "a stage that restarts reads on in the middle of a pipe",
+  job: "lib/connector/builtin/file/stream_source",
+  filter: "a stage that restarts",
+  edits: [{
+    file: "lib/connector/builtin/file/stream_source.ts",
+    from: "earlier === run!.id",
+    to: "false",
+  }],
+}, {
   name: "file acknowledges rows whose flush has failed",
   job: "lib/connector/builtin/file/sink",
   filter: "during a flush",

@@ -5,7 +5,7 @@ import { onEndSignal } from "../../../lib/base/platform.ts";
 import { msOf } from "../../../lib/base/wire_time.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
 import type { CallOptions } from "../../../lib/net/transport.ts";
-import { endlessFaults } from "../../../lib/plan/once_checks.ts";
+import { endlessFaults, inputFaults } from "../../../lib/plan/once_checks.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import { storedPlan } from "../../../lib/plan/stored_plan.ts";
 import { ownRunKey } from "../../../lib/router/handlers/audit.ts";
@@ -22,8 +22,8 @@ export function requireEnd(
   { plan, refusal }: FilePipeline,
   own?: readonly string[],
 ): void {
-  const endless = endlessFaults(plan, own);
-  if (endless.length > 0) throw refusal(endless);
+  const faults = [...endlessFaults(plan, own), ...inputFaults(plan)];
+  if (faults.length > 0) throw refusal(faults);
 }
 
 /** Stores the pipeline, whatever its `enabled` says. Each run gets the warnings of `apply`, not only the first. */

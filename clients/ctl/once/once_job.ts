@@ -15,6 +15,7 @@ import {
   OnceRun,
 } from "../../../lib/router/local/once_run.ts";
 import { ReplacedTables } from "../../../lib/router/local/replaced_tables.ts";
+import { StageType } from "../../../proto/messages/router.ts";
 import { AdminClient } from "../../admin_client.ts";
 import type { RunOnceOptions } from "../../run_once.ts";
 import { LocalLetters } from "../letters/local_letters.ts";
@@ -84,6 +85,10 @@ export async function runJob(
       creates: true,
       isTemporary: dataDir === undefined,
       reads: replayed === undefined ? config.id : undefined,
+      // Another sink would silently lack the rest.
+      endsWithOutput: !options.own && config.stages
+            .filter(({ stageType }) => stageType === StageType.Sink).length ===
+          1,
       workers,
       instances,
     }),

@@ -50,6 +50,7 @@ export class Sample implements PipelineTypes {
         nodeId: 1,
         log,
         countValues: () => {},
+        run: { id: "peek", outputClosed: () => Promise.resolve() },
         types: sample,
       };
       const reader = await driver.open(options, context) as Reader;

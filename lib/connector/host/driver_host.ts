@@ -15,7 +15,6 @@ import { Pulse } from "../connection/pulse.ts";
 import type {
   Draft,
   Driver,
-  Finder,
   Listener,
   Reader,
   Recopy,
@@ -24,6 +23,7 @@ import type {
   WriteCall,
   Writer,
 } from "../contract.ts";
+import type { Finder } from "../lookup_contract.ts";
 import { resolveDefined } from "../defined_options.ts";
 import type { Connector } from "../definition.ts";
 import type { Inspector } from "../inspection.ts";
@@ -87,7 +87,7 @@ export class DriverHost implements DriverCalls {
   }
 
   async load(setup: DriverSetup): Promise<void> {
-    const { secrets, pipelineId, stageId, nodeId, dirs } = setup;
+    const { secrets, pipelineId, stageId, nodeId, dirs, runId } = setup;
     this.#definition = await loadDefinition(setup.folder);
     const spec = this.#definition[setup.role]!;
     const options = resolveDefined(this.#definition, setup, secrets);
@@ -105,6 +105,10 @@ export class DriverHost implements DriverCalls {
         log,
         countValues: (kind, count) =>
           this.#router.notify("countValues", { kind, count }),
+        run: runId === undefined ? undefined : {
+          id: runId,
+          outputClosed: () => this.#router.call("outputClosed", undefined),
+        },
         memory,
         pulse: new Pulse(() => this.#router.notify("progressed", undefined)),
         gaps: {

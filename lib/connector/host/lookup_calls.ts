@@ -10,7 +10,8 @@ import type { BatchView } from "../../data/batch_view.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { LookupCache } from "../../records/flow/calls/lookup_cache.ts";
 import type { LookupSettings } from "../../records/pipeline/types.ts";
-import type { Finder, Found, WriteCall } from "../contract.ts";
+import type { WriteCall } from "../contract.ts";
+import type { Finder, Found } from "../lookup_contract.ts";
 import { encodingFault } from "../sink/write_encoded.ts";
 import { lookupRowBytesMax } from "./limits.ts";
 

@@ -64,6 +64,7 @@ export interface DriverSetup extends StageName, DriverName {
   readonly lookup?: LookupSettings;
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
+  readonly runId?: string | undefined;
 }
 
 /** The number of partitions that routers share, or "local" for a source that runs on each. */
@@ -194,6 +195,8 @@ export interface RouterCalls {
   lostAnswer(writeId: number): void;
   /** The server of a slow write still answers. */
   progressed(): void;
+  /** As in StageRun. */
+  outputClosed(): Promise<void>;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   advanceCursors(

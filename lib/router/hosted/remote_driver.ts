@@ -16,6 +16,7 @@ import type {
   MirrorFeed,
   StageMemory,
   StageName,
+  StageRun,
 } from "../../connector/contract.ts";
 import {
   advanceCursor,
@@ -74,7 +75,9 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   /** The other routers. Absent for a router without ports. */
   readonly peers?: Peers | undefined;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
-  readonly local?: { readonly reads: string | undefined } | undefined;
+  readonly local?:
+    | { readonly reads: string | undefined; readonly run: StageRun }
+    | undefined;
   /** Set for a run, which calls its functions right after their check. */
   readonly checked?: CheckedFunctions | undefined;
 }
@@ -164,6 +167,7 @@ export class RemoteDriver implements Tenant {
       progressed: () => {
         for (const write of this.openWrites.values()) write.progressed();
       },
+      outputClosed: () => host.local!.run.outputClosed(),
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),
@@ -212,7 +216,8 @@ export class RemoteDriver implements Tenant {
       },
     });
     const { dirs } = grants, folder = definitionOf(stage.name)!.name;
-    const setup = { ...stage, folder, nodeId, secrets, dirs };
+    const runId = host.local?.run.id;
+    const setup = { ...stage, folder, nodeId, secrets, dirs, runId };
     this.#loaded = this.#link.call("load", setup)
       .then(() => {
         this.#isLoaded = this.#worker.hasLoaded = true;

@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { adminService } from "../../../proto/services.ts";
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { OutputClosed } from "../../base/exit_codes.ts";
 import { LockedError } from "../../metadata/store/file_lock.ts";
 import {
   openKvStore,
@@ -39,6 +40,8 @@ export interface LocalRouterOptions {
   readonly isTemporary?: boolean;
   /** The id of the pipeline whose sources it opens. @default none */
   readonly reads?: string | undefined;
+  /** True if it fails with OutputClosed when nobody reads standard output. @default false */
+  readonly endsWithOutput?: boolean;
   /** The router closes them. @default new ones */
   readonly workers?: ConnectorWorkers;
   /** The services that run in this process, by name. @default none */
@@ -84,10 +87,18 @@ export class LocalRouter implements AsyncDisposable {
     // With this address, connectors may use all that the user may. Nothing listens on it.
     const addresses = { grpcAddr: "127.0.0.1:0", httpAddr: "" };
     const { workers = localWorkers(), instances } = options;
+    const run = {
+      id: crypto.randomUUID(),
+      outputClosed(): Promise<void> {
+        if (!options.endsWithOutput) return Promise.resolve();
+        failed.abort(new OutputClosed());
+        return new Promise(() => {});
+      },
+    };
     try {
       const resolved = {
         ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-        local: { reads, workers, instances },
+        local: { reads, run, workers, instances },
       };
       const parts = await startParts(resolved, isTemporary, started, failed);
       return new LocalRouter(parts, failed.signal);

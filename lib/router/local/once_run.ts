@@ -127,7 +127,9 @@ export class OnceRun {
       this.#router.records.flow.endLingering();
       const ended = done.catch(() => {});
       const canDrain = signal.aborted && this.#troubles().length === 0;
-      await inTime(canDrain ? drainTimeoutMs : lastingTroubleMs, ended);
+      if (!this.#router.failed.aborted) {
+        await inTime(canDrain ? drainTimeoutMs : lastingTroubleMs, ended);
+      }
       this.#closing.abort();
     }
   }

@@ -41,6 +41,7 @@ import {
   duration,
   flag,
   group,
+  hostOf,
   list,
   optional,
   required,
@@ -52,6 +53,7 @@ import {
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
 import { baseFolder, filesBelow, isPathPattern } from "./path_pattern.ts";
+import { isStandardInput, isUrl } from "./stream_path.ts";
 
 const multiline = group(
   {
@@ -94,22 +96,24 @@ const whenDone = group(
       : undefined,
 );
 
+const sourcePath = since(
+  5,
+  text(
+    "must be the path of a file or a folder, without .. after a *",
+    (path) => isUrl(path) || isPathPattern(path),
+  ),
+  /^(-$|https?:\/\/)/i,
+);
+
 const sourceOptions = group({
   path: required(
     // Earlier routers refuse a `*` in a folder, and read these files as text.
     since(
       3,
-      since(
-        4,
-        text(
-          "must be the path of a file or a folder, without .. after a *",
-          isPathPattern,
-        ),
-        /\/$|\.(zip|xls[xm])$/i,
-      ),
+      since(4, sourcePath, /\/$|\.(zip|xls[xm])$/i),
       /\*.*\/|\.(avro|parquet|zstd?)$/i,
     ),
-    "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name.",
+    "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name. Or a [pipe or URL](#pipes-and-downloads).",
   ),
   exclude: optional(
     list(text()),
@@ -279,11 +283,25 @@ const eventRows = new URL("./event_rows.ts", import.meta.url);
 
 function sourceFacts(options: FileSourceOptions): Facts {
   const { follow, format, when_done } = options;
+  const ofRows: Facts = {
+    gives: format === "text" ? "text" : "data",
+    readsFiles: true,
+    readsStandardInput: isStandardInput(options.path),
+    loadRowReader: hasEvents(options)
+      ? async () => (await import(eventRows.href)).eventRows.bind(null, options)
+      : undefined,
+  };
+  if (options.path === "-") return ofRows;
+  if (isUrl(options.path)) {
+    const hosts = URL.canParse(options.path) ? [hostOf(options.path)] : [];
+    return { ...ofRows, uses: { hosts } };
+  }
   const path = options.path.endsWith("/")
     ? filesBelow(options.path)
     : options.path;
   const wayOut = `write to a place that "${path}" does not match`;
   return {
+    ...ofRows,
     // A rotated file has another name in the same folder. The file can be a link to another folder.
     uses: { paths: [baseFolder(path), path, when_done?.move_to ?? []].flat() },
     files: { folder: baseFolder(path), path },
@@ -297,16 +315,11 @@ function sourceFacts(options: FileSourceOptions): Facts {
         // Without `follow`, the records come back only at the next start.
         { wayOut, isCertain: follow },
     },
-    gives: format === "text" ? "text" : "data",
     readsPart: options.start === "end"
       ? 'skips the lines that exist. Remove "start"'
       : when_done && 'removes the files that it has read. Remove "when_done"',
-    readsFiles: true,
     removesFilesBy: when_done && "when_done",
     forgetsSettled: when_done !== undefined,
-    loadRowReader: hasEvents(options)
-      ? async () => (await import(eventRows.href)).eventRows.bind(null, options)
-      : undefined,
   };
 }
 

@@ -74,3 +74,13 @@ export const gzipMemberBytesMax: number = 64 * 1024 * 1024;
 export const joinedPartsMax = 10_000;
 /** Files of a sink's folder that are listed at a time. Other work of the thread runs in between. */
 export const listedFilesAtOnce = 1_000;
+/** Time that a server may send nothing while a download waits for it. Then the run fails. */
+export const downloadSilenceMs = 60_000;
+/** Redirects that a download follows. With more, the run fails. */
+export const downloadRedirectsMax = 20;
+/** Layers of gzip and zstd that are taken off a stream before its format is found. */
+export const streamPackingsMax = 2;
+/** Time without new bytes after which the rows of a stream go on without a full batch. */
+export const streamLingerMs = 50;
+/** The pause before an empty, non-blocking pipe is read again. */
+export const emptyPipePauseMs = 2;

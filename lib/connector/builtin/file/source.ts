@@ -5,6 +5,7 @@ import { messageOf, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import type {
+  Reader,
   ReadEvent,
   ReadStart,
   SourceDriver,
@@ -30,9 +31,13 @@ import { withFolderPath } from "./folder_path.ts";
 import { filesLag } from "./lag.ts";
 import { inTurns, openFound } from "./listing.ts";
 import { seesWriters } from "./open_writers.ts";
+import { isStandardInput, isUrl } from "./stream_path.ts";
+
+const streamSource = new URL("./stream_source.ts", import.meta.url);
 
 export const driver: SourceDriver<FileSourceOptions> = {
   async check(given, stage) {
+    if (isStream(given)) return await streamReader(given, stage).then(() => []);
     const { path } = given, options = withFolderPath(given, stage);
     try {
       await settingsOf(options);
@@ -47,6 +52,7 @@ export const driver: SourceDriver<FileSourceOptions> = {
     return (await lake.listing(openFilesMax)).files.size > 0;
   },
   open(options, stage) {
+    if (isStream(options)) return streamReader(options, stage);
     const running = new Set<FileSet>();
     return {
       read: (start) => read(options, start, stage, running),
@@ -56,6 +62,27 @@ export const driver: SourceDriver<FileSourceOptions> = {
     };
   },
 };
+
+/** `/dev/stdin` can also stand for a regular file, which has positions as any other. */
+function isStream({ path }: FileSourceOptions): boolean {
+  if (path === "-" || isUrl(path)) return true;
+  try {
+    const { isFile, isFifo } = Deno.statSync(path);
+    return isStandardInput(path) ? !isFile : isFifo === true;
+  } catch {
+    return isStandardInput(path);
+  }
+}
+
+async function streamReader(
+  options: FileSourceOptions,
+  stage: StageContext,
+): Promise<Reader> {
+  const { StreamReader }: typeof import("./stream_source.ts") = await import(
+    streamSource.href
+  );
+  return new StreamReader(await settingsOf(options), stage);
+}
 
 async function settingsOf(options: FileSourceOptions): Promise<FileSettings> {
   if (options.multiline === undefined) return options;

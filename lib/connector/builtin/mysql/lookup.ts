@@ -5,7 +5,7 @@
 import type { FieldPacket } from "mysql2";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type Log, warningOnce } from "../../../base/log.ts";
-import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
+import type { Found, LookupDriver, LookupKey } from "../../lookup_contract.ts";
 import { inHalves } from "../../sql/halves.ts";
 import { severalRows } from "../../sql/lookup_options.ts";
 import { parametersIn, subquery } from "../../sql/lookup_query.ts";

@@ -5,7 +5,7 @@
 import postgres from "postgres";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type Log, warningOnce } from "../../../base/log.ts";
-import type { Found, LookupDriver, LookupKey } from "../../contract.ts";
+import type { Found, LookupDriver, LookupKey } from "../../lookup_contract.ts";
 import { inHalves } from "../../sql/halves.ts";
 import { requireDistinct, severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";

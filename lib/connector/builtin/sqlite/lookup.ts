@@ -6,14 +6,13 @@ import type { SQLInputValue, StatementSync } from "node:sqlite";
 import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { nextTurn } from "../../../base/pause.ts";
+import type { StageContext, WriteCall } from "../../contract.ts";
 import type {
   Finder,
   Found,
   LookupDriver,
   LookupKey,
-  StageContext,
-  WriteCall,
-} from "../../contract.ts";
+} from "../../lookup_contract.ts";
 import { identifier } from "../../sql/clauses.ts";
 import { severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";

@@ -26,6 +26,8 @@ export const driver: SinkDriver<StdoutOptions> = {
       try {
         await writeOut(isTerminal ? withoutControls(bytes) : bytes, log);
       } catch (error) {
+        const isClosed = error instanceof Deno.errors.BrokenPipe;
+        if (isClosed) await stage.run?.outputClosed();
         throw diskError("write to standard output", error);
       }
       isFirst &&= bytes.length === 0;
