@@ -41,7 +41,7 @@ void (() => [
   import("../../lib/connector/builtin/postgres/source.ts"),
   import("../../lib/connector/builtin/redis/sink.ts"),
   import("../../lib/connector/builtin/redis/source.ts"),
-  import("../../lib/connector/builtin/s3/sink.ts"),
+  import("../../lib/connector/builtin/s3/sink_driver.ts"),
   import("../../lib/connector/builtin/s3/source.ts"),
   import("../../lib/connector/builtin/sqlite/lookup.ts"),
   import("../../lib/connector/builtin/sqlite/mirror/store.ts"),

@@ -494,6 +494,10 @@ export type PipelineConnector = {
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
+    /** [Replaces the files](../once.md#replace-files) at the end of a run of `once`. @default false */
+    replace?: boolean | undefined;
+    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    require_empty?: boolean | undefined;
   } | undefined;
   /** Makes records from a template. */
   generate?: {
@@ -1758,6 +1762,8 @@ export type PipelineConnector = {
     } | undefined;
     /** The start of each key. It can have [placeholders](../connectors.md#placeholders): `logs/{{date}}/`. */
     prefix?: string | undefined;
+    /** In its place: one object, whose name gives the format. It needs `replace` or `require_empty`. */
+    key?: string | undefined;
     /** The format of the objects. @default "jsonl" */
     format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
     /** Compresses each new file, or the pages of `parquet`. Only these can have `snappy`. Default: none; `zstd` for `parquet`. */
@@ -1820,6 +1826,10 @@ export type PipelineConnector = {
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
+    /** [Replaces the files](../once.md#replace-files) at the end of a run of `once`. @default false */
+    replace?: boolean | undefined;
+    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    require_empty?: boolean | undefined;
     /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
     part_bytes?: number | `\${${string}}` | undefined;
     /** Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS). Default: the bucket's. */

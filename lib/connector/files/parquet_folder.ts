@@ -1,7 +1,9 @@
 /** The Parquet files of one sink: their schema, their partitions, and the work on them between writes. */
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Schema } from "../../formats/message_codec.ts";
+import { columnFor } from "../../formats/parquet/column_choice.ts";
 import { givenEncoder } from "../../formats/parquet/file_encoder.ts";
+import { basicType } from "../../table/basic_type.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { withCellsRead } from "../schemas/cell_rows.ts";
@@ -72,6 +74,9 @@ export class ParquetFolder implements SinkFiles {
     ]);
     schema.begin(batch);
     const { form, infers } = schema;
+    if (batch.count === 0 && atSource.kind === "object") {
+      schema.grow(columnFor(infers ? atSource : basicType(atSource)));
+    }
     const encoder = given ? givenEncoder(given) : schema.encoder(atSource);
     const partitions = partitionsIn(form, settings.partitions);
     const own = given ? batch : this.#inOwnForm(batch);

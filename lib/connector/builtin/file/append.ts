@@ -12,6 +12,7 @@ import {
 } from "../../../formats/format.ts";
 import { type Header, withHead } from "../../../formats/row_writer.ts";
 import type { WriteCall } from "../../contract.ts";
+import { publishedName } from "./drafts/options.ts";
 import type { Members } from "./compressed_members.ts";
 import {
   openToWrite,
@@ -73,7 +74,7 @@ export async function append(
 
 /** Loads zlib only for a name with `.gz` or `.zst`, because it adds to the memory of the Worker. */
 export async function membersFor(path: string): Promise<Members | undefined> {
-  const compression = compressionOfName(path);
+  const compression = compressionOfName(publishedName(path));
   return compression &&
     new (await import("./compressed_members.ts")).Members(compression);
 }

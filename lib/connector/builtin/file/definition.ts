@@ -14,12 +14,12 @@ import {
   type InputFormat,
   readFormats,
 } from "../../../formats/format.ts";
-import { lineBytesMax } from "../../../formats/limits.ts";
 import type { Breach } from "../../../records/pipeline/faults.ts";
 import { textPattern } from "../../../records/pipeline/text_pattern.ts";
-import { countIn, plural, wordsBy } from "../../cursor/words.ts";
+import { wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { Facts } from "../../facts.ts";
+import { draftConflict, draftFacts, draftFields } from "./drafts/options.ts";
 import {
   binaryConflict,
   columnFacts,
@@ -52,6 +52,7 @@ import {
 } from "../../option.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
+import { filesWords } from "./cursor_words.ts";
 import { baseFolder, filesBelow, isPathPattern } from "./path_pattern.ts";
 import { isStandardInput, isUrl } from "./stream_path.ts";
 
@@ -218,13 +219,15 @@ const sinkFields = {
   value_schema: fileSchemaField,
   partition_by: partitionField,
   ...parquetFields,
+  ...draftFields,
 };
 
 const sinkOptions = group(sinkFields, (options) => {
   if ((options.folder === undefined) === (options.path === undefined)) {
     return 'needs either "folder" or "path"';
   }
-  const format = sinkFormat(options);
+  const format = sinkFormat(options), conflict = draftConflict(options);
+  if (conflict) return conflict;
   if (format === "parquet" && options.path) return oneFileConflict(options);
   if ((options.gzip || options.compression) && options.path) {
     const name = options.gzip ? "gzip" : "compression";
@@ -332,10 +335,7 @@ function sinkFacts(options: FileSinkOptions): Facts {
     uses: withSchemaUses(options, {
       paths: [sinkFolder(options), path ?? []].flat(),
     }),
-    files: {
-      folder: sinkFolder(options).replace(/[^/]*\{\{.*/s, "") || ".",
-      path: path ?? folder!,
-    },
+    files: { folder: fixedFolder(options), path: path ?? folder! },
     writes: { servers, name },
     // A file named `.parquet` can have the text of an earlier version, and then gets more.
     needsJson: needsJson(format) && (!isParquet || options.format === format),
@@ -345,26 +345,8 @@ function sinkFacts(options: FileSinkOptions): Facts {
       { batch: bulkBatch(1_000, { ...options, format }) },
     worksBetweenWrites: isParquet,
     replacesBy: [],
+    ...draftFacts(options, path ? "file" : "folder", path ?? folder!),
   };
-}
-
-/** A cursor knows a file by its inode, and not by its name. */
-function filesWords(spans: string, bookmarks: string): string {
-  const begun = bookmarks.split(" ").slice(1).map((each) => each.split(":"))
-    .filter(([, , byte]) => byte !== "0");
-  const sum = (at: number, noun: string): string =>
-    plural(begun.reduce((sum, parts) => sum + Number(parts[at]), 0), noun);
-  // The position in a zip or a workbook is no number of bytes, and lies far beyond the start of a last line.
-  const hasParts = begun.some((parts) =>
-    Number(parts[2]) - Number(parts[5]) > lineBytesMax
-  );
-  const bytes = hasParts ? "" : ` (${sum(2, "byte")})`;
-  const closed = countIn(spans), files = plural(begun.length, "file");
-  const parts = [
-    closed > 0 && plural(closed, "whole file"),
-    begun.length > 0 && `${sum(3, "line")}${bytes} of ${files}`,
-  ].filter(Boolean).join(", and ");
-  return parts ? `after ${parts}` : "at the start of the files";
 }
 
 /** True if a record can have several lines of a log. */
@@ -384,6 +366,11 @@ export function sourceFormat(
 
 export function sinkFolder({ folder, path }: FileSinkOptions): string {
   return folder ?? dirname(path!);
+}
+
+/** The folder before the first placeholder. */
+export function fixedFolder(options: FileSinkOptions): string {
+  return sinkFolder(options).replace(/[^/]*\{\{.*/s, "") || ".";
 }
 
 export function sinkFormat(

@@ -51,6 +51,19 @@ export async function syncFolder(folder: string): Promise<void> {
   await handle.sync();
 }
 
+/** A file that replaces another must not be open to more users. */
+export function keepRights(path: string, draft: string): void {
+  const { mode, uid, gid } = ifFound(() => Deno.statSync(path)) ?? {};
+  if (!mode || Deno.build.os === "windows") return;
+  try {
+    Deno.chownSync(draft, null, gid!);
+    Deno.chownSync(draft, uid!, null);
+  } catch {
+    // Only root can give a file away.
+  }
+  Deno.chmodSync(draft, mode & 0o777);
+}
+
 /** The result of `work`, or undefined if its file does not exist. */
 export function ifFound<T>(work: () => T): T | undefined {
   try {

@@ -116,7 +116,7 @@ export const driver: SinkDriver<FileSinkOptions> = {
     return {
       async write(batch, call) {
         const writer = await text.forBatch(batch);
-        return await writeEncoded(
+        return await writeRows(
           batch,
           writer.row,
           ({ bytes }) =>
@@ -129,6 +129,12 @@ export const driver: SinkDriver<FileSinkOptions> = {
     };
   },
 };
+
+/** An empty batch stands for an empty table, whose file has only its header or its schema. */
+const writeRows: typeof writeEncoded = async (batch, encode, write) =>
+  batch.count > 0
+    ? await writeEncoded(batch, encode, write)
+    : await write({ bytes: new Uint8Array(0), indexes: [], ends: [] }) ?? [];
 
 async function binaryWriter(
   format: BinaryName,
@@ -198,7 +204,7 @@ function wholeFiles(
         );
         note?.(path, bytes, below);
       };
-      return await writeEncoded(
+      return await writeRows(
         batch,
         encode,
         async ({ bytes, ends, indexes }) => {

@@ -1,57 +1,23 @@
-/** The driver of the sink: the writer of one file or folder, for each path that the records name. */
-import { messageOf } from "../../../base/errors.ts";
+/** The driver of the sink. It writes to its targets at once, or to drafts of them. */
 import type { SinkDriver } from "../../contract.ts";
-import { pathNaming } from "../../files/path_names.ts";
-import { withTargets } from "../../names/target_writer.ts";
-import { filledIn } from "../../names/template.ts";
-import { type FileSinkOptions, sinkFormat } from "./definition.ts";
-import { driver as oneTarget } from "./sink.ts";
-import { pathsWithParts } from "./unjoined_parts.ts";
-import { tryWrite } from "./write_trial.ts";
+import { draftOption } from "./drafts/options.ts";
+import type { FileSinkOptions } from "./definition.ts";
+import { hasData, targetOf } from "./drafts/destination.ts";
+import { DiskDestination } from "./drafts/disk_destination.ts";
+import { checkDrafts, draftWriter } from "./drafts/draft_writer.ts";
+import { namedTargets } from "./named_targets.ts";
 
-const ignoresCase = ["darwin", "windows"].includes(Deno.build.os);
-
-const namedTargets: SinkDriver<FileSinkOptions> = withTargets(oneTarget, {
-  naming: {
-    ...pathNaming,
-    identity: (path) => ignoresCase ? path.normalize().toLowerCase() : path,
-  },
-  template,
-  optionsFor,
-  unfinished: (options) =>
-    options.path && sinkFormat(options) === "parquet"
-      ? pathsWithParts(options.path)
-      : [],
-  checkServer: (options, stage) =>
-    oneTarget.check!(
-      optionsFor(options, filledIn(template(options), () => "_")),
-      stage,
-    ),
-});
+const direct = namedTargets();
 
 export const driver: SinkDriver<FileSinkOptions> = {
-  ...namedTargets,
-  async check(options, stage, ...rest) {
-    const warnings = await namedTargets.check!(options, stage, ...rest);
-    const name = filledIn(template(options), () => "_");
-    try {
-      tryWrite(optionsFor(options, name), stage);
-      return warnings;
-    } catch (error) {
-      if (name === template(options)) throw error;
-      // The paths that the records name may exist, with other rights.
-      return [...warnings, messageOf(error)];
-    }
-  },
+  check: (options, stage) =>
+    draftOption(options)
+      ? checkDrafts(new DiskDestination(options), options, stage)
+      : direct.check!(options, stage),
+  hasData: (options) =>
+    hasData(new DiskDestination(options), targetOf(options), options),
+  open: (options, stage) =>
+    draftOption(options)
+      ? draftWriter(new DiskDestination(options), options, stage)
+      : direct.open(options, stage),
 };
-
-function template({ folder, path }: FileSinkOptions): string {
-  return folder ?? path!;
-}
-
-/** A value at the end of a path does not choose the format. */
-function optionsFor(options: FileSinkOptions, name: string): FileSinkOptions {
-  if (options.folder !== undefined) return { ...options, folder: name };
-  const own = { ...options, path: name }, format = sinkFormat(options);
-  return sinkFormat(own) === format ? own : { ...own, format };
-}

@@ -6,6 +6,7 @@ import type { BinaryInput } from "../../../formats/binary_format.ts";
 import { extensionOf } from "../../../formats/format.ts";
 import type { StageContext } from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import { draftEnding, draftOption, publishedName } from "./drafts/options.ts";
 import {
   type Chunks,
   FileChanged,
@@ -16,7 +17,14 @@ import {
 import { fileCompression } from "../../files/format_options.ts";
 import { grantedPath } from "../../files/granted_path.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
-import { ifFound, openToWrite, readAt, syncFolder, writeAll } from "./disk.ts";
+import {
+  ifFound,
+  keepRights,
+  openToWrite,
+  readAt,
+  syncFolder,
+  writeAll,
+} from "./disk.ts";
 import { withLock } from "./file_lock.ts";
 import { listedFilesAtOnce } from "./limits.ts";
 
@@ -41,9 +49,9 @@ export class SinkFolder implements FolderStore {
     this.#folder = sinkFolder(options);
     this.#stage = stage;
     this.#extension = extension ?? extensionOf(
-      sinkFormat(options),
-      fileCompression(options),
-    );
+          sinkFormat(options),
+          fileCompression(options),
+        ) + (draftOption(options) ? draftEnding : "");
     const owner = [pipelineId, stageId, `${nodeId}`, options.path ?? []].flat();
     this.#hidden = `.${digest(owner)}-`;
   }
@@ -73,7 +81,7 @@ export class SinkFolder implements FolderStore {
     signal: AbortSignal,
   ): Promise<void> {
     const draft = await this.#draft("merge", chunks, signal);
-    keepMode(this.granted(path), draft);
+    keepRights(this.granted(path), draft);
     await this.#publish(draft, path);
   }
 
@@ -117,7 +125,9 @@ export class SinkFolder implements FolderStore {
     }
     for (; names.length > 0; await nextTurn()) {
       signal.throwIfAborted();
-      const files = names.splice(0, listedFilesAtOnce).filter(isParquetName)
+      const files = names.splice(0, listedFilesAtOnce).filter((name) =>
+        isParquetName(publishedName(name))
+      )
         .flatMap((name) => this.stored(below + name) ?? []);
       if (files.length > 0) yield files;
     }
@@ -147,7 +157,7 @@ export class SinkFolder implements FolderStore {
       if (!this.stored(path)) throw new FileChanged();
       await withLock(join(folder, lockName), signal, () => {
         if (this.stored(path)?.version !== version) throw new FileChanged();
-        keepMode(join(folder, basename(path)), draft);
+        keepRights(join(folder, basename(path)), draft);
         Deno.renameSync(draft, join(folder, basename(path)));
       });
     } finally {
@@ -224,10 +234,4 @@ export class SinkFolder implements FolderStore {
 
 function versionOf({ ino, size, mtime }: Deno.FileInfo): string {
   return `${ino} ${size} ${mtime?.getTime()}`;
-}
-
-/** A file that replaces another must not be open to more users. */
-function keepMode(path: string, draft: string): void {
-  const mode = ifFound(() => Deno.statSync(path))?.mode;
-  if (mode && Deno.build.os !== "windows") Deno.chmodSync(draft, mode & 0o777);
 }

@@ -1,10 +1,20 @@
 /** Defines `s3`. */
-import { binaryNames } from "../../../formats/binary_format.ts";
-import { extensionOf, formats } from "../../../formats/format.ts";
+import {
+  type BinaryName,
+  binaryNames,
+} from "../../../formats/binary_format.ts";
+import { extensionOf, type Format, formats } from "../../../formats/format.ts";
 import type { Breach } from "../../../records/pipeline/faults.ts";
 import { countIn, plural, wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
-import type { Uses } from "../../facts.ts";
+import type { StageName } from "../../contract.ts";
+import type { Facts, Uses } from "../../facts.ts";
+import {
+  draftConflict,
+  draftFacts,
+  draftFields,
+  draftOption,
+} from "../file/drafts/options.ts";
 import {
   binaryConflict,
   columnFacts,
@@ -50,6 +60,7 @@ import {
 import { serverOf } from "../../place.ts";
 import { fileSchemaField, withSchemaUses } from "../../schemas/options.ts";
 import { bulkBatch } from "../../sink/bulk_batch.ts";
+import { sinkFormat } from "../file/definition.ts";
 import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
 
 const bucketFields = {
@@ -114,80 +125,137 @@ function bucketConflict(options: BucketOptions): Breach | undefined {
     tlsConflict(options.endpoint, options.tls);
 }
 
-const sinkOptions = group(
-  {
-    ...bucketFields,
-    prefix: optional(
-      nameOption(
-        templateText(
-          'must be a text without the folders "." and ".."',
-          fitsUrl,
-        ),
-        /date|hour/,
+const sinkFields = {
+  ...bucketFields,
+  prefix: optional(
+    nameOption(
+      templateText(
+        'must be a text without the folders "." and ".."',
+        fitsUrl,
       ),
-      "The start of each key. It can have [placeholders](../connectors.md#placeholders): `logs/{{date}}/`.",
-      { readAs: "" },
+      /date|hour/,
     ),
-    format: optional(
-      formatChoice(...formats, ...binaryNames),
-      "The format of the objects.",
-      {
-        default: "jsonl",
-      },
-    ),
-    ...compressionFields,
-    ...writeFields,
-    value_schema: fileSchemaField,
-    partition_by: partitionField,
-    ...parquetFields,
-    part_bytes: optional(
-      integer(uploadPartBytesMin, uploadPartBytesMax),
-      "A larger object is a multipart upload, with parts of this size.",
-      { unset: "none; 8 MiB for a merged file", since: 3 },
-    ),
-    encryption: optional(
-      choice("s3", "kms"),
-      "Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS).",
-      { unset: "the bucket's", since: 3 },
-    ),
-    kms_key_id: optional(headerValue, "The id or ARN of the key for `kms`.", {
-      unset: "the account's key for S3",
-      since: 3,
-    }),
-  },
-  (options) => {
-    if (options.encryption && options.customer_key) {
-      return 'must have either "encryption" or "customer_key"';
-    }
-    if (options.kms_key_id && options.encryption !== "kms") {
-      return 'has "kms_key_id", which needs "encryption: kms"';
-    }
-    return bucketConflict(options) ?? binaryConflict(options) ??
-      parquetConflict(options, options.format) ??
-      columnsConflict(options);
-  },
-);
+    "The start of each key. It can have [placeholders](../connectors.md#placeholders): `logs/{{date}}/`.",
+    { readAs: "" },
+  ),
+  key: optional(
+    nameOption(templateText(
+      'must name an object, without the folders "." and ".."',
+      (key) => fitsUrl(key) && /[^/]$/.test(key),
+    )),
+    "In its place: one object, whose name gives the format. It needs `replace` or `require_empty`.",
+    { since: 5 },
+  ),
+  format: optional(
+    formatChoice(...formats, ...binaryNames),
+    "The format of the objects.",
+    {
+      default: "jsonl",
+    },
+  ),
+  ...compressionFields,
+  ...writeFields,
+  value_schema: fileSchemaField,
+  partition_by: partitionField,
+  ...parquetFields,
+  ...draftFields,
+  part_bytes: optional(
+    integer(uploadPartBytesMin, uploadPartBytesMax),
+    "A larger object is a multipart upload, with parts of this size.",
+    { unset: "none; 8 MiB for a merged file", since: 3 },
+  ),
+  encryption: optional(
+    choice("s3", "kms"),
+    "Asks for encryption with a key of S3 (SSE-S3) or of KMS (SSE-KMS).",
+    { unset: "the bucket's", since: 3 },
+  ),
+  kms_key_id: optional(headerValue, "The id or ARN of the key for `kms`.", {
+    unset: "the account's key for S3",
+    since: 3,
+  }),
+};
+
+const sinkOptions = group(sinkFields, (options) => {
+  if (options.encryption && options.customer_key) {
+    return 'must have either "encryption" or "customer_key"';
+  }
+  if (options.kms_key_id && options.encryption !== "kms") {
+    return 'has "kms_key_id", which needs "encryption: kms"';
+  }
+  const written = { ...options, format: objectFormat(options) };
+  return bucketConflict(options) ?? draftConflict(options) ??
+    placeConflict(written) ??
+    binaryConflict(written) ?? parquetConflict(options, written.format) ??
+    columnsConflict(written);
+});
 
 export type S3SinkOptions = ValueOf<typeof sinkOptions>;
 
+/** The name of one object wins over the default. */
+export function objectFormat(
+  { key: path, format }: {
+    key: string | undefined;
+    format: Format | BinaryName;
+  },
+): Format | BinaryName {
+  const named = sinkFormat({ format: undefined, path });
+  return format === "jsonl" && named !== "text" ? named : format;
+}
+
+function placeConflict(
+  options: ValuesOf<typeof sinkFields>,
+): string | undefined {
+  const { key, prefix, format } = options, option = draftOption(options);
+  if (key === undefined) {
+    // Otherwise the prefix can be the start of another sink's prefix.
+    return option && /[^/]$/.test(prefix)
+      ? `has "${option}", which needs a "prefix" that ends with "/"`
+      : undefined;
+  }
+  if (prefix) return 'must have either "prefix" or "key"';
+  if (!option) {
+    return 'has "key", but S3 cannot add to an object: set "replace", or use "prefix"';
+  }
+  const packed = format === "parquet" ? [] : ["gzip", "compression"] as const;
+  const name = (["partition_by", "rewrite", ...packed] as const).find((it) =>
+    options[it]
+  );
+  if (name) return `has "${name}", which needs "prefix"`;
+  if (format === "avro") return 'has the format avro, which needs "prefix"';
+}
+
 export const s3Sink: Spec<S3SinkOptions> = {
   options: sinkOptions,
-  load: driverAt(new URL("./sink.ts", import.meta.url)),
-  facts: (options, { pipelineId, stageId }) => ({
+  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
+  facts: (options, stage) =>
+    sinkFacts({ ...options, format: objectFormat(options) }, stage),
+};
+
+function sinkFacts(
+  options: S3SinkOptions,
+  { pipelineId, stageId }: StageName,
+): Facts {
+  return {
     ...columnFacts(options.format, options),
     uses: withSchemaUses(options, uses(options)),
     writes: {
       servers: [serverOf(bucketUrl(options))],
-      name: options.prefix,
-      ending: extensionOf(options.format, fileCompression(options)),
+      name: options.key ?? options.prefix,
+      ending: options.key ??
+        extensionOf(options.format, fileCompression(options)),
     },
     needsJson: needsJson(options.format),
     batch: bulkBatch(5_000, options),
     worksBetweenWrites: options.format === "parquet",
     replacesBy: [],
     keyScope: `the objects of "${pipelineId}/${stageId}"`,
-  }),
-};
+    ...draftFacts(
+      options,
+      options.key ? "object" : "prefix",
+      `${options.bucket}/${options.key ?? options.prefix}`,
+    ),
+  };
+}
 
 const sourceOptions = group({
   ...bucketFields,

@@ -8,6 +8,9 @@ export const objectsAheadBytesMax = 16 * 1024 * 1024;
 /** Bounds for the parts of an upload. S3 refuses a smaller part, and a sink holds a part in memory. */
 export const uploadPartBytesMin = 5 * 1024 * 1024;
 export const uploadPartBytesMax = 64 * 1024 * 1024;
+/** S3 allows no more parts in an upload, and no more keys in a delete. Parts get larger, and deletes are split. */
+export const uploadPartsMax = 10_000;
+export const removedKeysMax = 1_000;
 /** Objects of one batch that are uploaded at the same time. Its other partitions wait. */
 export const uploadsAtOnce = 8;
 /** Time to abort an upload that has failed. Then the next upload of its key aborts it. */

@@ -189,7 +189,7 @@ async function found(
 }
 
 /** One request deletes all, so readers see both copies of the records only for a moment. */
-async function removeAll(
+export async function removeAll(
   bucket: Bucket,
   keys: readonly string[],
 ): Promise<void> {
@@ -211,7 +211,9 @@ async function removeAll(
   throw answerError(
     answer,
     Code.FailedPrecondition,
-    `${name || "no result"} for a delete; "merge" needs s3:DeleteObject`,
+    `${
+      name || "no result"
+    } for a delete; "merge" and "replace" need s3:DeleteObject`,
   );
 }
 

@@ -18,6 +18,7 @@ import {
 } from "../../http/http_answer.ts";
 import type { HttpRequest } from "../../http/http_client.ts";
 import { element, xmlText } from "../../login/aws_xml.ts";
+import type { Retry } from "../file/drafts/destination.ts";
 import { type Bucket, errorName, isNotImplemented, s3Error } from "./bucket.ts";
 import { uploadAbortMs } from "./limits.ts";
 
@@ -55,34 +56,82 @@ export async function upload(
           bucket.put(key, { ...put, headers: { ...headers, ...condition } })
         );
       }
+      if (uploadId === undefined) await abortUploads(bucket, key, call);
       uploadId ??= await begin(bucket, key, headers, call);
-      const partNumber = `${etags.length + 1}`;
-      const answer = await bucket.put(key, put, { partNumber, uploadId });
-      if (!answer.ok) throw s3Error(answer);
-      etags.push(answer.headers.get("etag") ?? "");
+      await addPart(bucket, key, uploadId, etags, put);
     }
     return isCreated = await finish((condition) =>
       complete(bucket, key, uploadId!, etags, condition, call)
     );
   } finally {
     if (uploadId !== undefined && !isCreated) {
-      const deadlineMs = systemClock.monotonicMs() + uploadAbortMs;
-      await abort(bucket, key, uploadId, { deadlineMs }).catch(() => {});
+      await giveUp(bucket, key, uploadId);
     }
   }
 }
 
-/** Aborts all unfinished uploads of a key. */
+/** An upload that has all its parts. `complete` replaces any object with its key. */
+export interface HeldUpload {
+  complete(): Promise<void>;
+  abort(): Promise<void>;
+}
+
+export async function heldUpload(
+  bucket: Bucket,
+  { key, headers, chunks, partBytes }: NewObject,
+  retry: Retry,
+): Promise<HeldUpload> {
+  const id = await retry(() => begin(bucket, key, headers, {}));
+  const etags: string[] = [], abort = () => giveUp(bucket, key, id);
+  try {
+    for await (const { body } of partsOf(chunks, partBytes)) {
+      await retry(() => addPart(bucket, key, id, etags, { body }));
+    }
+  } catch (error) {
+    await abort();
+    throw error;
+  }
+  return {
+    async complete() {
+      const answer = await retry(() =>
+        complete(bucket, key, id, etags, {}, {})
+      );
+      if (!answer.ok) throw s3Error(answer);
+    },
+    abort,
+  };
+}
+
+async function addPart(
+  bucket: Bucket,
+  key: string,
+  uploadId: string,
+  etags: string[],
+  put: Call & { readonly body: Uint8Array },
+): Promise<void> {
+  const partNumber = `${etags.length + 1}`;
+  const answer = await bucket.put(key, put, { partNumber, uploadId });
+  if (!answer.ok) throw s3Error(answer);
+  etags.push(answer.headers.get("etag") ?? "");
+}
+
+async function giveUp(bucket: Bucket, key: string, id: string): Promise<void> {
+  const deadlineMs = systemClock.monotonicMs() + uploadAbortMs;
+  await abort(bucket, key, id, { deadlineMs }).catch(() => {});
+}
+
+/** Aborts all unfinished uploads of a key, or of the keys with this start that `isOwn` accepts. */
 export async function abortUploads(
   bucket: Bucket,
   key: string,
   call: Call,
+  isOwn = (found: string): boolean => found === key,
 ): Promise<void> {
   const answer = await bucket.ask({ uploads: "", prefix: key }, call);
   if (!answer.ok) throw withRight(answer, "s3:ListBucketMultipartUploads");
-  // No key of a sink begins with another, so all of these uploads have this key.
   for (const entry of textOf(answer).split("<Upload>").slice(1)) {
-    await abort(bucket, key, element(entry, "UploadId"), call);
+    const found = element(entry, "Key"), id = element(entry, "UploadId");
+    if (isOwn(found)) await abort(bucket, found, id, call);
   }
 }
 
@@ -115,7 +164,6 @@ async function begin(
   headers: NewObject["headers"],
   call: Call,
 ): Promise<string> {
-  await abortUploads(bucket, key, call);
   const request = { method: "POST", headers, ...call };
   const answer = await bucket.send(key, request, { uploads: "" });
   const uploadId = element(textOf(answer), "UploadId");

@@ -1,11 +1,19 @@
-/** Finds the Parquet files of a template whose rows are still in hidden parts, as after a crash. */
+/** Finds the files or folders that the placeholders of a template have named. */
 import { textPattern } from "../../../records/pipeline/text_pattern.ts";
 import { filledIn, hasPlaceholder } from "../../names/template.ts";
 
 const parts = /^\.(.+)\.parts$/s;
 
-/** Each path is spelled as the template would give it. */
+/** The Parquet files whose rows are still in hidden parts, as after a crash. */
 export function pathsWithParts(template: string): readonly string[] {
+  return namedPaths(template, (name) => parts.exec(name)?.[1]);
+}
+
+/** Each path is spelled as the template would give it. `fileOf` gives the file that a name stands for. */
+export function namedPaths(
+  template: string,
+  fileOf = (name: string): string | undefined => name,
+): readonly string[] {
   const names = filledIn(template, () => "{{}}").split("/");
   let paths: readonly (readonly string[])[] = [[]];
   for (const [n, name] of names.entries()) {
@@ -15,7 +23,7 @@ export function pathsWithParts(template: string): readonly string[] {
       const found = !isFile && !hasPlaceholder(name)
         ? [name]
         : namesIn([...above, "."].join("/"))
-          .flatMap((each) => isFile ? parts.exec(each)?.[1] ?? [] : each)
+          .flatMap((each) => isFile ? fileOf(each) ?? [] : each)
           .filter(isMatch);
       return found.map((each) => [...above, each]);
     });
