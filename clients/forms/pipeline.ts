@@ -402,7 +402,7 @@ export type PipelineConnector = {
     columns?: ReadonlyArray<string> | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -412,6 +412,10 @@ export type PipelineConnector = {
       decimal_comma?: boolean | undefined;
       /** The comma, point, space or apostrophe between groups of three digits. */
       thousands?: string | undefined;
+      /** The sign or word beside each number, such as `%`. */
+      unit?: string | undefined;
+      /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
+      accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
       nulls?: ReadonlyArray<string | number | boolean> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
@@ -566,7 +570,7 @@ export type PipelineConnector = {
     columns?: ReadonlyArray<string> | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -576,6 +580,10 @@ export type PipelineConnector = {
       decimal_comma?: boolean | undefined;
       /** The comma, point, space or apostrophe between groups of three digits. */
       thousands?: string | undefined;
+      /** The sign or word beside each number, such as `%`. */
+      unit?: string | undefined;
+      /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
+      accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
       nulls?: ReadonlyArray<string | number | boolean> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
@@ -1693,7 +1701,7 @@ export type PipelineConnector = {
     columns?: ReadonlyArray<string> | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -1703,6 +1711,10 @@ export type PipelineConnector = {
       decimal_comma?: boolean | undefined;
       /** The comma, point, space or apostrophe between groups of three digits. */
       thousands?: string | undefined;
+      /** The sign or word beside each number, such as `%`. */
+      unit?: string | undefined;
+      /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
+      accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
       nulls?: ReadonlyArray<string | number | boolean> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */

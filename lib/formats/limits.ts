@@ -22,8 +22,14 @@ export const readChunkBytes = 64 * 1024;
 /** Rows, and bytes of their payloads, that are passed on together. More go into the next batch. */
 export const outputRows = 2_000;
 export const outputBytes = 512 * 1024;
-/** Bytes at the start of a file that `types: infer` looks at. A later cell of another type stays text. */
+/** Bytes at the start of a file that `types: auto` and `infer` look at. A later cell of another type stays text. */
 export const typeSampleBytes = 512 * 1024;
+/** Bytes of rows in which a stage looks for columns that need `types`. Later rows get no such warning. */
+export const unaskedSampleBytes = 2 * 1024 * 1024;
+/** Different cells that show whether a column can have numbers or times. Otherwise it is text. */
+export const readingTrialCells = 100;
+/** Odd cells of a column that a warning offers as `nulls`. With more, it offers none. */
+export const strayNullsMax = 5;
 /** Columns of an input whose types `"*"` announces and infers. Each further cell decides by itself. */
 export const typedColumnsMax = 4_000;
 /** Levels of brackets in the format `json`. A deeper value ends like one with broken syntax. */

@@ -51,9 +51,13 @@ export class RowList implements PartOutput {
     this.#start = length;
   }
 
+  header(text: string): void {
+    this.#typing?.header(text);
+  }
+
   enter(part: Part): void {
     this.#part = part;
-    this.#typing = this.#typing?.forNextInput();
+    this.#typing = this.#typing?.forNextInput(part);
   }
 
   /** Commands and requests delete no file. */

@@ -38,6 +38,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "auto reads 12.500 beside decimal commas as 12.5",
+  job: "lib/formats/cells/readings",
+  filter: "has one reading",
+  edits: [{
+    file: "lib/formats/cells/readings.ts",
+    from: "if (best.length === 1) habits.add(habitOf(best[0]!.rule));",
+    to: 'if (best.length === 1) habits.add(".");',
+  }],
+}, {
   name: "excel reads the dates of a 1904 workbook four years early",
   job: "lib/formats/excel/cell_values",
   edits: [{

@@ -8,10 +8,10 @@ export const templates: readonly Template[] = [
     "title": "Start a project",
     "steps": "conveyor peek orders.csv\nconveyor test\nconveyor once pipeline.yaml\nconveyor peek shop.db --table orders",
     "files": {
-      "clean.ts": "import type { RecordFunction } from \"./conveyor.d.ts\";\n\n// Return a record, a list of records, or null to drop it. A throw makes a dead letter.\nconst clean: RecordFunction = (record) => {\n  // The cells of a CSV file are texts.\n  const { email, total } = record.json;\n  if (Number(total) === 0) return null;\n  if (!email) throw new Error(\"the order has no email\");\n  return { ...record, json: { ...record.json, email: email.toLowerCase() } };\n};\n\nexport default clean;\n",
+      "clean.ts": "import type { RecordFunction } from \"./conveyor.d.ts\";\n\n// Return a record, a list of records, or null to drop it. A throw makes a dead letter.\nconst clean: RecordFunction = (record) => {\n  const { email, total } = record.json;\n  if (total === 0) return null;\n  if (!email) throw new Error(\"the order has no email\");\n  return { ...record, json: { ...record.json, email: email.toLowerCase() } };\n};\n\nexport default clean;\n",
       "orders.csv": "id,email,total,day\n1,Ada@Example.com,19.90,2026-01-30\n2,bob@example.com,0,2026-01-30\n3,Eve@Example.com,5.25,2026-01-31\n",
-      "pipeline.test.yaml": "cases:\n  - name: drops free orders, and writes emails in lower case\n    input: orders.csv\n    sinks:\n      store:\n        - json.email: ada@example.com\n        - json.email: eve@example.com\n  - name: refuses an order without an email\n    input:\n      - json: { id: \"4\", total: \"1\" }\n    dead_letters:\n      - { stage: clean, reason: no email }\n",
-      "pipeline.yaml": "id: orders\nenabled: true\nstages:\n  - id: read\n    connector: { file: { path: orders.csv } }\n  - id: clean\n    function: { file: clean.ts }\n  - id: store\n    connector:\n      sqlite:\n        path: shop.db\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> clean -> store]\n"
+      "pipeline.test.yaml": "cases:\n  - name: drops free orders, and writes emails in lower case\n    input: orders.csv\n    sinks:\n      store:\n        - json.email: ada@example.com\n        - json.email: eve@example.com\n  - name: refuses an order without an email\n    input:\n      - json: { id: 4, total: 1 }\n    dead_letters:\n      - { stage: clean, reason: no email }\n",
+      "pipeline.yaml": "id: orders\nenabled: true\nstages:\n  - id: read\n    connector: { file: { path: orders.csv, types: auto } }\n  - id: clean\n    function: { file: clean.ts }\n  - id: store\n    connector:\n      sqlite:\n        path: shop.db\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> clean -> store]\n"
     }
   },
   {
@@ -21,7 +21,7 @@ export const templates: readonly Template[] = [
     "files": {
       "inbox/monday.csv": "id,status\n007,new\n008,new\n",
       "load.test.yaml": "cases:\n  - name: sends each row to both tables\n    input: inbox/monday.csv\n    sinks:\n      local:\n        - json.id: \"007\"\n        - json.id: \"008\"\n      shared:\n        - json.id: \"007\"\n        - json.id: \"008\"\n",
-      "load.yaml": "id: load\nstages:\n  - { id: read, connector: { file: { path: inbox/*.csv } } }\n  - id: local\n    connector:\n      sqlite:\n        path: shop.db\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\n  - id: shared\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> local, read -> shared]\n"
+      "load.yaml": "id: load\nstages:\n  - { id: read, connector: { file: { path: inbox/*.csv, types: auto } } }\n  - id: local\n    connector:\n      sqlite:\n        path: shop.db\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\n  - id: shared\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: orders\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> local, read -> shared]\n"
     }
   },
   {

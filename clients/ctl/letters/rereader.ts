@@ -44,6 +44,7 @@ export class Rereader {
   sample(record: Record): void {
     if (!this.#typing) return;
     const row = this.#parsed(record);
+    this.#typing.header(record.metadata.header ?? "");
     if (row.recordType !== unreadableType) this.#typing.look(row);
   }
 

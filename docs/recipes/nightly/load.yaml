@@ -1,6 +1,6 @@
 id: load
 stages:
-  - { id: read, connector: { file: { path: inbox/*.csv } } }
+  - { id: read, connector: { file: { path: inbox/*.csv, types: auto } } }
   - id: local
     connector:
       sqlite:

@@ -7,6 +7,6 @@ cases:
         - json.email: eve@example.com
   - name: refuses an order without an email
     input:
-      - json: { id: "4", total: "1" }
+      - json: { id: 4, total: 1 }
     dead_letters:
       - { stage: clean, reason: no email }

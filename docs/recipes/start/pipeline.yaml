@@ -2,7 +2,7 @@ id: orders
 enabled: true
 stages:
   - id: read
-    connector: { file: { path: orders.csv } }
+    connector: { file: { path: orders.csv, types: auto } }
   - id: clean
     function: { file: clean.ts }
   - id: store

@@ -25,12 +25,14 @@ import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
+import { CellWatch } from "./cell_watch.ts";
 import {
   type FolderColumns,
   FolderTypes,
   type Pairs,
   pairsOf,
 } from "./folder_columns.ts";
+import { ReadingLog } from "./reading_log.ts";
 import { warnOfMissingColumns } from "./types_option.ts";
 import { compareTable, type InputTable } from "./unlike_tables.ts";
 
@@ -77,6 +79,8 @@ export class FileRecords implements PartOutput {
   #lastTaken: RowMark | undefined;
   #faults = 0;
   #typing: RowTyping | undefined;
+  readonly #readings: ReadingLog;
+  #watch: CellWatch | undefined;
   /** What `types` has made of the rows so far, in all parts of the file. */
   #type: DataType | undefined;
   /** True after the first batch with a readable row. */
@@ -96,7 +100,9 @@ export class FileRecords implements PartOutput {
     if (folder_columns !== false) this.#memberTypes = new FolderTypes();
     this.#file = file;
     this.#stage = stage;
-    this.#typing = types && new RowTyping(types);
+    this.#readings = ReadingLog.of(stage.log, types);
+    this.#typing = types &&
+      new RowTyping(types, (it) => this.#readings.followed(it, this.#place));
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
     this.#checksumOf = checksumOf;
     this.#recordType = recordType;
@@ -130,6 +136,15 @@ export class FileRecords implements PartOutput {
     const rowStart = batch.borders[4 * batch.count + 2]!;
     if (fault === undefined) {
       if (this.#table) this.#compare(this.#table);
+      if (this.#readings.unaskedBytes > 0 && (cells || this.#part.sheet)) {
+        const { bytes, length } = batch.payload;
+        this.#watch ??= new CellWatch(
+          this.#readings,
+          this.#place,
+          this.#header,
+        );
+        this.#watch.add(bytes.subarray(rowStart, length), cells);
+      }
       this.#memberFolders?.addTo(batch.payload, rowStart, fields);
       this.#folders?.addTo(batch.payload, rowStart, fields);
     }
@@ -182,17 +197,22 @@ export class FileRecords implements PartOutput {
       ? this.#memberTypes?.columnsOf(pairs, false)
       : undefined;
     this.#offset = offset;
-    this.#part = part;
     this.#noteTypes();
+    this.#part = part;
+    this.#watch = undefined;
     this.#header = undefined;
     this.#table = { names: [] };
-    this.#typing = this.#typing?.forNextInput();
+    this.#typing = this.#typing?.forNextInput(part);
     this.#hasCheckedColumns = false;
     this.#fields = this.#newFields();
   }
 
+  get #place(): { readonly file: string } {
+    return { file: this.#file, ...this.#part };
+  }
+
   #newFields(): NumberedFields {
-    const metadata = { file: this.#file, ...this.#part };
+    const metadata = this.#place;
     return new NumberedFields(
       { recordType: this.#recordType, metadata },
       "line",
@@ -204,14 +224,11 @@ export class FileRecords implements PartOutput {
   }
 
   warn(message: string, details: Record<string, string | number>): void {
-    this.#stage.log.warn(message, {
-      file: this.#file,
-      ...this.#part,
-      ...details,
-    });
+    this.#stage.log.warn(message, { ...this.#place, ...details });
   }
 
   header(header: string): void {
+    this.#typing?.header(header);
     if (header.length <= keptHeaderCharsMax) this.#header = { header };
   }
 
@@ -265,14 +282,12 @@ export class FileRecords implements PartOutput {
   }
 
   #noteTypes(): void {
+    this.#watch?.settle();
     if (!this.#typing?.hasRows) return;
     this.#type = joined(this.#type ?? unknownType, this.#typing.typeOver());
     if (this.#hasCheckedColumns) return;
     this.#hasCheckedColumns = true;
-    warnOfMissingColumns(this.#typing, this.#stage.log, {
-      file: this.#file,
-      ...this.#part,
-    });
+    warnOfMissingColumns(this.#typing, this.#stage.log, this.#place);
   }
 
   /** One unreadable record that stands for the rest of the file. */

@@ -96,7 +96,7 @@ export const readFields = {
   ),
   types: optional(
     typesOption,
-    "Gives records real values: `infer`, or a type for each column, such as `{ id: integer }`.",
+    "Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`.",
     { unset: "cells are text", since: 4 },
   ),
   sheet: optional(

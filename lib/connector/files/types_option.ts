@@ -18,6 +18,7 @@ import {
   type Option,
   optional,
   parsed,
+  since,
   text,
   withShorthand,
 } from "../option.ts";
@@ -25,10 +26,13 @@ import {
 const typeName = parsed(
   `must be one of ${typeNames.join(", ")}`,
   (name) =>
-    typeof name === "string" && (name === "infer" || givenType(name))
+    typeof name === "string" && (typeNames.includes(name) || givenType(name))
       ? name
       : undefined,
 );
+
+const withAuto = <O extends Option<unknown>>(option: O): O =>
+  since(5, option, ["auto"]);
 
 const nullText = parsed(
   "must be a text or a number",
@@ -37,7 +41,9 @@ const nullText = parsed(
 );
 
 const column = group({
-  type: optional(typeName, "The type of the column.", { default: "infer" }),
+  type: optional(withAuto(typeName), "The type of the column.", {
+    default: "infer",
+  }),
   format: optional(
     text(),
     "The form of a date or a time, such as `%d.%m.%Y`.",
@@ -53,6 +59,13 @@ const column = group({
     ),
     "The comma, point, space or apostrophe between groups of three digits.",
   ),
+  unit: optional(text(), "The sign or word beside each number, such as `%`.", {
+    since: 5,
+  }),
+  accounting: optional(flag, "`(5)`, `5-` and `−5` are negative.", {
+    unset: "`false`",
+    since: 5,
+  }),
   nulls: optional(list(nullText), "The texts that mean NULL, such as `[NA]`."),
   keep_empty: optional(
     flag,
@@ -63,7 +76,7 @@ const column = group({
 
 export const columnFields = column.type.fields;
 
-const columns = mapping(withShorthand(column, (type) => ({ type })));
+const columns = mapping(withAuto(withShorthand(column, (type) => ({ type }))));
 
 /** A named column has the spelling of numbers and of NULL that `"*"` has, unless it has its own. */
 const rules: Option<GivenTypes> = {
@@ -76,6 +89,9 @@ const rules: Option<GivenTypes> = {
       format: own?.format,
       decimal_comma: own?.decimal_comma ?? others?.decimal_comma,
       thousands: own?.thousands ?? others?.thousands,
+      unit: own?.unit ?? others?.unit,
+      accounting: own?.accounting ?? others?.accounting,
+      written: own,
       nulls: own?.nulls ?? others?.nulls,
       keep_empty: own?.keep_empty ?? others?.keep_empty,
     }]));
@@ -83,7 +99,7 @@ const rules: Option<GivenTypes> = {
 };
 
 export const typesOption: Option<GivenTypes> = withShorthand(
-  checked(rules, (types, path, faults) => {
+  checked(withAuto(rules), (types, path, faults) => {
     for (const [name, rule] of types) {
       const [field, broken] = conflictOf(rule) ?? [];
       if (!field) continue;

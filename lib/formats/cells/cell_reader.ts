@@ -16,6 +16,7 @@ import { timeDigitsMax } from "../../table/limits.ts";
 import { textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import type { Spelling } from "./given_types.ts";
+import { numberSpelling } from "./number_spelling.ts";
 import { type TimeReader, timeReader } from "./time_format.ts";
 
 const quote = 0x22, minus = 0x2d, colon = 0x3a;
@@ -93,28 +94,6 @@ export class CellReader {
     return plain?.replace(/^(?:\+|(-))?0*(?=\d)/, "$1")
       .replace(isInteger(type) ? /(?<=^-?\d+)\.0*$/ : /(?<=^-?\d+)\.$/, "");
   }
-}
-
-/**
- * Returns a function that gives a number a point and no separator of thousands. Its result is undefined
- * for a text with a point or a separator in a wrong place. Undefined if the rule has the plain spelling.
- */
-export function numberSpelling(
-  { decimal_comma: hasComma, thousands }: Spelling,
-): ((text: string) => string | undefined) | undefined {
-  if (!hasComma && !thousands) return undefined;
-  // Spreadsheets write a space that does not break.
-  const separator = thousands === " " ? "[ \u00a0\u202f]" : `[${thousands}]`;
-  const grouped = new RegExp(
-    `^[+-]?[1-9]\\d{0,2}(${separator}\\d{3})+(?=$|[${hasComma ? "," : "."}])`,
-  );
-  return (text) => {
-    const whole = thousands
-      ? text.replace(grouped, (digits) => digits.replace(/[^\d+-]/g, ""))
-      : text;
-    if (!hasComma) return whole;
-    return whole.includes(".") ? undefined : whole.replace(",", ".");
-  };
 }
 
 /**

@@ -3,10 +3,17 @@ import { type DataType, decimalType } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
 
 export interface ColumnRule extends Spelling {
-  /** Undefined for `infer`. */
+  /** Undefined for `infer` and `auto`. */
   readonly type: DataType | undefined;
   readonly nulls?: readonly string[] | undefined;
   readonly keep_empty?: boolean | undefined;
+  readonly written?: WrittenRule | undefined;
+}
+
+/** A rule as the option has it. */
+export interface WrittenRule extends Spelling {
+  readonly type: string;
+  readonly nulls?: readonly string[] | undefined;
 }
 
 export interface Spelling {
@@ -14,6 +21,8 @@ export interface Spelling {
   readonly format?: string | undefined;
   readonly decimal_comma?: boolean | undefined;
   readonly thousands?: string | undefined;
+  readonly unit?: string | undefined;
+  readonly accounting?: boolean | undefined;
 }
 
 /** By the name of the column. */
@@ -36,7 +45,7 @@ const named = new Map<string, DataType>([
   ["json", { kind: "json" }],
 ]);
 
-export const typeNames = ["infer", ...named.keys(), "decimal(10,2)"];
+export const typeNames = ["auto", "infer", ...named.keys(), "decimal(10,2)"];
 
 export function givenType(name: string): DataType | undefined {
   const [, precision, scale] = /^decimal\(([1-9]\d?), ?(\d\d?)\)$/.exec(name)

@@ -13,7 +13,13 @@ import type { DataType } from "../../table/data_type.ts";
 import { stringIn } from "../../table/fitting.ts";
 import { typedColumnsMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
-import { type GivenTypes, otherColumns } from "./given_types.ts";
+import { AutoColumn } from "./auto_column.ts";
+import {
+  type ColumnRule,
+  type GivenTypes,
+  otherColumns,
+} from "./given_types.ts";
+import { habitOf, type Reading, readingsOf, semicolons } from "./readings.ts";
 import { TypedColumn } from "./typed_column.ts";
 
 /** A payload, and the mark of its cells if it has some. */
@@ -25,10 +31,13 @@ export interface CellRow {
 interface Member {
   readonly name: string;
   /** Undefined if no rule applies. */
-  readonly column: TypedColumn | undefined;
+  readonly column: TypedColumn | AutoColumn | undefined;
   /** True if the input has a type for it, so that its texts are no cells. */
   isDescribed?: true;
 }
+
+/** Gets what `auto` has found, by the name of the column. */
+export type ReadingReport = (readings: ReadonlyMap<string, Reading>) => void;
 
 export class RowTyping {
   /** `look` for the output of a reader. Undefined if no column is inferred. */
@@ -45,11 +54,29 @@ export class RowTyping {
   readonly #row: Member[] = [];
   #layout: JsonLayout | undefined;
 
-  constructor(types: GivenTypes) {
+  readonly #report: ReadingReport | undefined;
+  readonly #isSheet: boolean;
+  /** True if only tables have cells that can change. */
+  readonly #isAllAuto: boolean;
+  #habits: Set<string>;
+  /** The columns of `auto` whose sample is still open, and the readings that are not reported yet. */
+  readonly #unsettled: AutoColumn[] = [];
+  readonly #found = new Map<string, Reading>();
+
+  constructor(types: GivenTypes, report?: ReadingReport, isSheet = false) {
     const others = types.get(otherColumns);
     this.#types = types;
-    this.#further = others && new TypedColumn(others);
-    const infers = types.values().some(({ type }) => !type);
+    this.#further = others && new TypedColumn(others, isSheet);
+    this.#report = report;
+    this.#isSheet = isSheet;
+    const rules = [...types.values()];
+    this.#isAllAuto = rules.every((rule) => isAuto(rule) && !rule.nulls);
+    this.#habits = new Set(
+      rules.filter((rule) =>
+        rule.format ?? rule.decimal_comma ?? rule.thousands === ","
+      ).map(habitOf),
+    );
+    const infers = rules.some((rule) => isSheet ? isAuto(rule) : !rule.type);
     this.sample = infers
       ? (payload) => this.look({ payload, cells: noNulls })
       : undefined;
@@ -57,12 +84,31 @@ export class RowTyping {
   }
 
   /** Each member of a zip has its own sample, so that a restart in it infers the same types. */
-  forNextInput(): RowTyping {
-    return new RowTyping(this.#types);
+  forNextInput({ sheet }: { readonly sheet?: string }): RowTyping {
+    return new RowTyping(this.#types, this.#report, sheet !== undefined);
+  }
+
+  /** Takes the header of CSV, before the first row. */
+  header(text: string): void {
+    if (text.includes(";")) this.#habits.add(semicolons);
+  }
+
+  /** Ends the sample of `auto`, and reports what is new. */
+  settle(): void {
+    if (this.#unsettled.length > 0) {
+      const columns = this.#unsettled.splice(0);
+      const { readings, habits } = readingsOf(columns, this.#habits);
+      this.#habits = habits;
+      columns.forEach((column, k) => column.settle(readings[k]!, habits));
+    }
+    if (this.#found.size === 0) return;
+    this.#report?.(this.#found);
+    this.#found.clear();
   }
 
   /** The type of the rows so far. `described` is the type that the input itself has. */
   typeOver(described?: DataType): DataType {
+    this.settle();
     const own = described?.kind === "object" ? described : undefined;
     const fields = new Map(own?.fields);
     for (const name of fields.keys()) this.#named(name).isDescribed = true;
@@ -98,7 +144,7 @@ export class RowTyping {
   /** Notes the names of a row, and adds its cells to the sample. */
   look({ payload, cells }: CellRow): void {
     const isRow = this.#scan(payload, viewOf(payload), 0, payload.length);
-    if (!isRow || !cells) return;
+    if (!isRow || !cells && !this.#isSheet) return;
     const { count, valueStarts, valueEnds } = this.#parts;
     for (let k = 0; k < count; k++) {
       this.#row[k]!.column?.sample(payload, valueStarts[k]!, valueEnds[k]!);
@@ -111,7 +157,10 @@ export class RowTyping {
    */
   apply(rows: ByteWriter, start: number, cells?: string): string | undefined {
     const { bytes, view, length } = rows, out = this.#typed;
+    const isCell = !!cells || this.#isSheet;
+    if (!isCell && this.#isAllAuto) return undefined;
     if (!this.#scan(bytes, view, start, length)) return undefined;
+    this.settle();
     const { count, valueStarts, valueEnds } = this.#parts;
     let copied = start;
     out.length = 0;
@@ -125,7 +174,7 @@ export class RowTyping {
         !column.keepsEmpty && isNullIn(cells, name);
       try {
         if (isNull) out.text("null");
-        else column.write(out, bytes, from, to, !!cells && !isDescribed);
+        else column.write(out, bytes, from, to, isCell && !isDescribed);
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;
         return `does not fit "types": the column ${
@@ -136,6 +185,7 @@ export class RowTyping {
     out.range(view, copied, length);
     rows.length = start;
     rows.range(out.view, 0, out.length);
+    this.settle();
     return undefined;
   }
 
@@ -164,8 +214,16 @@ export class RowTyping {
       return { name, column: this.#further };
     }
     const rule = own ?? others;
-    const member = { name, column: rule && new TypedColumn(rule) };
+    const column = rule && isAuto(rule)
+      ? new AutoColumn(rule, this.#isSheet, (it) => this.#found.set(name, it))
+      : rule && new TypedColumn(rule, this.#isSheet);
+    if (column instanceof AutoColumn) this.#unsettled.push(column);
+    const member = { name, column };
     this.#members.set(name, member);
     return member;
   }
+}
+
+function isAuto({ written }: ColumnRule): boolean {
+  return written?.type === "auto";
 }

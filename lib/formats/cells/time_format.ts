@@ -1,6 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Reads dates and times in a format of `strptime`, such as `%d.%m.%Y`. Names of months are English. */
 import type { TimeType } from "../../table/data_type.ts";
+import type { WrittenRule } from "./given_types.ts";
 
 /** Returns the text in ISO 8601, or undefined. The result can still be a day that no month has. */
 export type TimeReader = (text: string) => string | undefined;
@@ -95,4 +96,39 @@ function clockOf({ hour, half, minute, second, fraction }: Parts): string {
 
 function two(number: string | number = 0): string {
   return `${number}`.padStart(2, "0");
+}
+
+const clockPart =
+  /(?:^|,? |T)\d\d?:\d\d(:\d\d)?(\.\d+)?( ?[ap]m)?( ?(?:Z|[+-]\d\d:?\d\d))?$/i;
+const datePart =
+  /^(\d{1,4}|[a-z]{3,9})([-/ ]|\. ?)(\d\d?|[a-z]{3,9})([-/ ]|[.,] ?)(\d\d?|[12]\d{3})$/i;
+
+/** The formats that most of these texts can have: none, one, or several orders of day, month and year. */
+export function timeFormatsOf(texts: readonly string[]): WrittenRule[] {
+  const found = texts.map(formatsOf).filter(({ length }) => length > 0);
+  if (2 * found.length < texts.length) return [];
+  return found.find(([first]) => first!.format !== isoDate) ?? found[0] ?? [];
+}
+
+const isoDate = "%Y-%m-%d";
+
+function formatsOf(text: string): WrittenRule[] {
+  const [clock = "", second, fraction, half, zone] = clockPart.exec(text) ?? [];
+  const time = clock && clock.replace(/\d.*/, "") + (half ? "%I:%M" : "%H:%M") +
+      (second ? ":%S" : "") + (fraction ? ".%f" : "") +
+      (half?.replace(/\S+/, "%p") ?? "") + (zone?.replace(/\S+/, "%z") ?? "");
+  // Without AM or PM, `1:45` can be a duration.
+  if (clock === text) return half ? [{ type: "time", format: time }] : [];
+  const date = text.slice(0, text.length - clock.length);
+  const [, a, between, , before, c] = datePart.exec(date) ?? [];
+  // `1.2.10` is rather a version.
+  if (!a || /^(\d\.\d+|\d+\.\d)\.\d\d?$/.test(date)) return [];
+  const month = /[a-z]/i.test(date) ? "b" : "m", year = c![2] ? "Y" : "y";
+  const orders = /^[12]\d{3}/.test(a)
+    ? [`Y${month}d`]
+    : [`d${month}${year}`, `${month}d${year}`, ...c![2] ? [] : [`y${month}d`]];
+  const type = zone ? "timestamptz" : clock ? "timestamp" : "date";
+  return orders.map(([x, y, z]) => (
+    { type, format: `%${x}${between}%${y}${before}%${z}${time}` }
+  ));
 }

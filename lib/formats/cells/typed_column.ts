@@ -6,8 +6,10 @@ import { TypeSample, widened } from "../../table/inference.ts";
 import { numberIn, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import { Misfit } from "../misfit.ts";
-import { CellReader, numberSpelling, writeValue } from "./cell_reader.ts";
+import { CellReader, writeValue } from "./cell_reader.ts";
 import type { ColumnRule } from "./given_types.ts";
+import { numberSpelling } from "./number_spelling.ts";
+import { cellOf } from "./readings.ts";
 
 const quote = 0x22;
 
@@ -25,7 +27,7 @@ export class TypedColumn {
   #hasOtherNumbers = false;
   readonly #respelled = new ByteWriter();
 
-  constructor(rule: ColumnRule) {
+  constructor(rule: ColumnRule, readonly isSheet = false) {
     this.keepsEmpty = rule.keep_empty ?? false;
     this.#given = rule.type;
     this.#reader = rule.type && new CellReader(rule.type, rule);
@@ -41,7 +43,8 @@ export class TypedColumn {
   }
 
   sample(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#given || this.#meansNull(bytes, start, end)) return;
+    if (this.#given || this.isSheet) return;
+    if (this.#meansNull(bytes, start, end)) return;
     this.#inferred = undefined;
     const plain = this.#plainCell(bytes, start, end);
     if (plain) this.#sample.add(plain.bytes, 0, plain.length, true);
@@ -62,8 +65,15 @@ export class TypedColumn {
     else if (reader) {
       if (reader.write(out, bytes, start, end)) return;
       const found = JSON.parse(textIn(bytes, start, end));
+      // Excel stores 1.1 * 3 as 3.3000000000000003, and counts with 15 digits.
+      if (this.isSheet && typeof found === "number" && Math.abs(found) < 1e15) {
+        const shown = cellOf(`${Number(found.toPrecision(15))}`);
+        if (reader.write(out, shown.bytes, 1, shown.length - 1)) return;
+      }
       throw Misfit.of(`must be ${reader.expected}`, found);
-    } else if (!isCell || !this.#writeInferred(out, bytes, start, end)) {
+    } else if (
+      !isCell || this.isSheet || !this.#writeInferred(out, bytes, start, end)
+    ) {
       writeTyped(out, text, bytes, start, end);
     }
   }

@@ -14,6 +14,7 @@ import {
   sheetTextCharsMax,
 } from "../limits.ts";
 import type { Part, PartOutput } from "../row.ts";
+import { RowList } from "../row_list.ts";
 import { Archive } from "../zip/archive.ts";
 import { type Book, readBook, type Sheet } from "./book.ts";
 import type { Merge } from "./sheet_header.ts";
@@ -39,16 +40,34 @@ export async function* readWorkbook(
     if (skipped >= offset + sheetRowsMax) continue;
     await requireUsualTexts(archive, book, sheet);
     out.enter({ ...part, offset: part.offset + offset, sheet: sheet.name });
-    const merges: Merge[] = [], rows = new SheetRows(book);
-    const from = Math.max(0, skipped - offset);
-    const table = new SheetTable(out, options, merges, from);
-    const chunks = archive.chunks(sheet.member, mergeFinder(merges));
-    for await (const _ of readXml(sheet.member.name, chunks, rows)) {
-      yield* table.add(rows.rows.splice(0));
-      yield;
-    }
-    yield* table.finish();
+    const steps = async function* (to: PartOutput, from: number) {
+      const merges: Merge[] = [], rows = new SheetRows(book);
+      const table = new SheetTable(to, options, merges, from);
+      const chunks = archive.chunks(sheet.member, mergeFinder(merges));
+      for await (const _ of readXml(sheet.member.name, chunks, rows)) {
+        yield* table.add(rows.rows.splice(0));
+        yield;
+      }
+      yield* table.finish();
+    };
+    if (out.sample) await sampleSheet(steps, out.sample);
+    yield* steps(out, Math.max(0, skipped - offset));
   }
+}
+
+/** Reads the first rows a second time, as `FirstRows` does for CSV. */
+async function sampleSheet(
+  steps: (to: PartOutput, from: number) => AsyncGenerator<unknown>,
+  sample: (payload: Uint8Array) => void,
+): Promise<void> {
+  const first = new RowList();
+  try {
+    for await (const _ of steps(first, 0)) if (first.isFull) break;
+  } catch (error) {
+    // The rows before the damage still arrive.
+    if (!(error instanceof DamagedFile)) throw error;
+  }
+  for (const { payload, fault } of first.take()) if (!fault) sample(payload);
 }
 
 /** The first sheet with data. A hidden sheet comes last. */

@@ -5,6 +5,7 @@ import type { GivenTypes } from "../../../formats/cells/given_types.ts";
 import { RowTyping } from "../../../formats/cells/row_typing.ts";
 import { Misfit } from "../../../formats/misfit.ts";
 import type { StageContext } from "../../contract.ts";
+import { ReadingLog } from "../../files/reading_log.ts";
 import { warnOfMissingColumns } from "../../files/types_option.ts";
 import { RefusedRequest } from "../../http/refused_request.ts";
 
@@ -22,7 +23,11 @@ export class RequestTyping {
 
   /** Announces the types. Refuses the whole request if a value does not fit. */
   async typed(records: Records, path: string): Promise<Records> {
-    const typing = new RowTyping(this.#types);
+    const log = ReadingLog.of(this.#stage.log, this.#types);
+    const typing = new RowTyping(
+      this.#types,
+      (it) => log.followed(it, { path }),
+    );
     for (const { payload, cells } of records) {
       if (cells) typing.sample?.(payload!);
     }

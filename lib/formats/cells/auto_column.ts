@@ -1,0 +1,164 @@
+/**
+ * Gives the cells of one column their values by `types: auto`. A cell after the sample can add to the
+ * reading, as the first `NA` or `1,200` does, but it cannot change what earlier cells meant.
+ */
+import type { ByteWriter } from "../../data/byte_writer.ts";
+import { type DataType, isNumeric } from "../../table/data_type.ts";
+import { fits, stringIn } from "../../table/fitting.ts";
+import { widened } from "../../table/inference.ts";
+import { textIn } from "../../table/number_text.ts";
+import { UsualValues } from "../../table/usual_values.ts";
+import { Misfit } from "../misfit.ts";
+import { CellReader, writeValue } from "./cell_reader.ts";
+import type { ColumnRule } from "./given_types.ts";
+import {
+  cellOf,
+  type ColumnSample,
+  doubt,
+  type Habit,
+  laterReading,
+  mergingZeros,
+  nullWord,
+  type Reading,
+  speller,
+} from "./readings.ts";
+
+const quote = 0x22, zero = 0x30;
+const text: DataType = { kind: "string" };
+const anyNumber: DataType = { kind: "double" };
+
+export class AutoColumn implements ColumnSample {
+  readonly keepsEmpty: boolean;
+  readonly texts = new Set<string>();
+  numbers = 0;
+  /** The type of the sample. */
+  type: DataType = { kind: "null" };
+  #reading: Reading = { type: this.type };
+  #habits: ReadonlySet<Habit> = new Set();
+  #spell = speller({ type: "decimal" });
+  #usual: UsualValues | undefined;
+  /** True if the sample has `4.1` and nothing like `4.10`. */
+  #isUnpadded = false;
+  #hasStray = false;
+  /** True if a column without a type has passed on an empty text. */
+  #hasEmptyText = false;
+
+  constructor(
+    readonly given: ColumnRule,
+    readonly isSheet: boolean,
+    readonly report: (reading: Reading) => void,
+  ) {
+    this.keepsEmpty = given.keep_empty ?? false;
+  }
+
+  sample(bytes: Uint8Array, start: number, end: number): void {
+    const cell = cellIn(bytes, start, end);
+    if (this.given.nulls?.includes(cell)) return;
+    if (bytes[start] === quote) this.texts.add(cell);
+    else if (bytes[start]! <= 0x39) this.numbers++;
+  }
+
+  /** Ends the sample. */
+  settle(reading: Reading, habits: ReadonlySet<Habit>): void {
+    const texts = reading.type.kind === "number" ? [...this.texts] : [];
+    this.#isUnpadded = texts.some((cell) => /\.[1-9]$/.test(cell)) &&
+      !texts.some((cell) => mergingZeros.test(cell));
+    this.texts.clear();
+    // The numbers of a sheet are not in the sample, so sinks find their type.
+    if (!this.isSheet) this.type = reading.type;
+    this.#habits = habits;
+    this.#follow(reading);
+  }
+
+  /** Throws a Misfit if the column's spelling is assumed, and the cell has another. */
+  write(
+    out: ByteWriter,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    isCell: boolean,
+  ): void {
+    const { type } = this.#reading, { nulls } = this.given;
+    if (nulls?.includes(cellIn(bytes, start, end))) out.text("null");
+    else if (!isCell || bytes[start] !== quote) {
+      writeValue(out, text, bytes, start, end);
+    } else if (
+      this.#usual
+        ? this.#usual.has(bytes, start, end, true) &&
+          !(this.#isUnpadded && bytes[end - 2] === zero)
+        : type.kind !== "null" && fits(type, bytes, start, end, true)
+    ) writeValue(out, type, bytes, start, end);
+    else if (!this.#writeOther(out, stringIn(bytes, start, end))) {
+      writeValue(out, text, bytes, start, end);
+    }
+  }
+
+  /** Returns false if the cell stays text. */
+  #writeOther(out: ByteWriter, cell: string): boolean {
+    const { type, assumed, habit } = this.#reading, value = cell.trim();
+    if (type.kind === "null") {
+      this.#hasEmptyText ||= !value;
+      if (!value) return false;
+    } else if (!value || nullWord.test(value)) {
+      if (value && !assumed?.nulls) this.#follow(this.#readingWith(cell));
+      out.text("null");
+      return true;
+    } else {
+      // After whole numbers, `1.200` has two readings.
+      const isNew = this.#isUnpadded && mergingZeros.test(value) ||
+        !habit && isNumeric(type) && /[.,e]/i.test(value);
+      if (!isNew && this.#writeSpelled(out, value)) return true;
+    }
+    if (this.#hasStray) return false;
+    const next = this.#readingWith(cell);
+    if (!next.doubt || type.kind === "null") {
+      this.#follow(next);
+      return this.#writeSpelled(out, value);
+    }
+    if (assumed?.format || assumed?.decimal_comma || assumed?.thousands) {
+      const { expected } = new CellReader(type, assumed);
+      const rule = `must be ${expected} like the first rows, or get a rule`;
+      throw Misfit.of(rule, cell);
+    }
+    this.#hasStray = true;
+    this.report(next);
+    return false;
+  }
+
+  #writeSpelled(out: ByteWriter, value: string): boolean {
+    const plain = this.#spell(value), own = this.#reading.type;
+    if (!plain) return false;
+    const { bytes, length } = cellOf(plain);
+    const type = isNumeric(own)
+      ? anyNumber
+      : widened(own, bytes, 0, length, true);
+    if (type.kind !== "string") writeValue(out, type, bytes, 0, length);
+    return type.kind !== "string";
+  }
+
+  #readingWith(cell: string): Reading {
+    const sample = { ...this, texts: new Set([cell]) };
+    const merges = this.#isUnpadded && mergingZeros.test(cell);
+    const next = laterReading(this.#reading, sample, this.#habits, merges);
+    if (!this.#hasEmptyText || next.type.kind === "string") return next;
+    const choices = [{ type: "auto", nulls: [""] }, { type: "text" }];
+    return doubt(cell, "follows empty texts", choices);
+  }
+
+  #follow(reading: Reading): void {
+    const { type, assumed, habit } = this.#reading = reading;
+    this.#spell = isNumeric(type) || assumed?.format
+      ? speller(assumed ?? { type: "decimal" })
+      : (value) => value;
+    this.#usual = isNumeric(type)
+      ? new UsualValues(habit === "." ? anyNumber : { kind: "long" })
+      : undefined;
+    this.report(reading);
+  }
+}
+
+function cellIn(bytes: Uint8Array, start: number, end: number): string {
+  if (bytes[start] !== quote) return textIn(bytes, start, end);
+  const cell = textIn(bytes, start + 1, end - 1);
+  return cell.includes("\\") ? stringIn(bytes, start, end) : cell;
+}

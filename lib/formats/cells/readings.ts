@@ -1,0 +1,314 @@
+// Pure
+/**
+ * Finds the rule of `types` that a person would write for each column of a sample, if the sample leaves
+ * one. `types: auto` follows the result, and a source without it warns of it.
+ */
+import { quote } from "../../base/errors.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { type DataType, isNumeric, isText } from "../../table/data_type.ts";
+import { TypeSample } from "../../table/inference.ts";
+import { withoutZeros } from "../../table/number_text.ts";
+import { timeIn } from "../../table/time_text.ts";
+import { readingTrialCells, strayNullsMax } from "../limits.ts";
+import type { Spelling, WrittenRule } from "./given_types.ts";
+import { numberSpelling, numberSpellingsOf } from "./number_spelling.ts";
+import { timeFormatsOf, timeReader } from "./time_format.ts";
+
+export interface ColumnSample {
+  readonly texts: ReadonlySet<string>;
+  /** How many cells are numbers already, as in a sheet. */
+  readonly numbers: number;
+  readonly isSheet: boolean;
+  /** What the user has said of the spelling. */
+  readonly given: Spelling;
+}
+
+export interface Reading {
+  /** It is "null" while the column has no value. */
+  readonly type: DataType;
+  /** Missing if the cells are written as programs write them. */
+  readonly assumed?: WrittenRule | undefined;
+  /** Missing if the values are the same with each habit. */
+  readonly habit?: Habit | undefined;
+  /** Why the column stays text, and the rules that the user can choose from. */
+  readonly doubt?: { cause: string; choices: readonly WrittenRule[] };
+}
+
+/** What the columns of a file share: the mark before a fraction, or the order of day and month. */
+export type Habit = string;
+/** Spreadsheets put semicolons between the fields if their numbers have a decimal comma. */
+export const semicolons: Habit = ";";
+
+export function habitOf({ format, decimal_comma }: Spelling): Habit {
+  return format?.slice(0, "%d/%m".length) ?? (decimal_comma ? "," : ".");
+}
+
+/** These mean NULL, except among texts. */
+export const nullWord =
+  /^(n\.?[/ ]?a\.?|k\.a\.|nan|nat|<na>|\(?null\)?|none|nil|missing|0000-00-00|\\N|[-–—.]{1,3}|[?:…]|#(n\/a|div\/0!|value!|ref!|num!|null!|name\?))$/i;
+
+/** As a number, `4.10` is `4.1`. */
+export const mergingZeros = /\.\d*[1-9]0+$/;
+
+/** `known` are the habits that the file has shown so far. The result has them too. */
+export function readingsOf(
+  columns: readonly ColumnSample[],
+  known: Iterable<Habit>,
+): { readings: Reading[]; habits: Set<Habit> } {
+  const tried = columns.map(triedColumn), habits = new Set(known);
+  for (const { best } of tried) {
+    if (best.length === 1) habits.add(habitOf(best[0]!.rule));
+  }
+  return { readings: tried.map((each) => readingOf(each, habits)), habits };
+}
+
+/** The reading after one more cell, which is the only one of `sample`. It has a doubt if the cell contradicts. */
+export function laterReading(
+  known: Reading,
+  sample: ColumnSample,
+  habits: ReadonlySet<Habit>,
+  merges: boolean,
+): Reading {
+  const { type, assumed, habit } = known, [cell = ""] = sample.texts;
+  const numbers = Number(isNumeric(type));
+  const next = readingsOf([{ ...sample, numbers }], habit ? [habit] : habits)
+    .readings[0]!;
+  if (type.kind === "null") return next;
+  const withOwn = (rule?: WrittenRule): WrittenRule => (
+    {
+      type: nameOf(type),
+      ...assumed,
+      ...JSON.parse(JSON.stringify(rule ?? {})),
+    }
+  );
+  if (nullWord.test(cell.trim())) {
+    return { ...known, assumed: { ...withOwn(), nulls: [cell] } };
+  }
+  const agrees = (a?: string, b?: string): boolean => !a || !b || a === b;
+  if (
+    numbers && isNumeric(next.type) && agrees(habit, next.habit) &&
+    agrees(assumed?.unit, next.assumed?.unit) &&
+    !merges
+  ) {
+    const rule = next.assumed ? withOwn(next.assumed) : assumed;
+    return { type, assumed: rule, habit: habit ?? next.habit };
+  }
+  const rules = merges ? [undefined] : numbers && next.doubt?.choices || [];
+  const choices = rules.filter((rule) => rule?.type !== "text").map(withOwn);
+  return doubt(cell, "is unlike the first rows", [...choices, {
+    type: "text",
+  }]);
+}
+
+/** Returns a function that gives a cell the spelling of programs, or undefined if it lacks that of the rule. */
+export function speller(
+  rule: WrittenRule,
+): (text: string) => string | undefined {
+  if (rule.format) {
+    const read = timeReader(rule.format, forms[rule.type]!);
+    return (text) => {
+      return [text, read(text) ?? ""].find((time) => {
+        const { bytes, length } = cellOf(time);
+        return timeIn(bytes, 1, length - 1);
+      });
+    };
+  }
+  const read = numberSpelling(rule);
+  return (text) => number.exec((read ? read(text) : text) ?? "")?.[1];
+}
+
+const number =
+  /^(?:\+(?!-))?(-?(?:(?:0|[1-9]\d*)(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d{1,6})?|-?(?:[iI]nf|Infinity))$/;
+const forms: Record<string, "date" | "clock" | "local" | "instant"> = {
+  date: "date",
+  time: "clock",
+  timestamp: "local",
+  timestamptz: "instant",
+};
+const text: Reading = { type: { kind: "string" } };
+
+interface Trial {
+  readonly rule: WrittenRule;
+  /** The result of `speller` for each value. */
+  readonly read: readonly (string | undefined)[];
+  readonly strays: readonly string[];
+}
+
+interface TriedColumn extends ColumnSample {
+  readonly values: readonly string[];
+  readonly nulls: string[];
+  /** The trials with the fewest strays. None if most values are neither numbers nor times. */
+  readonly best: readonly Trial[];
+}
+
+function triedColumn(column: ColumnSample): TriedColumn {
+  const values: string[] = [], nulls: string[] = [];
+  for (const text of column.texts) {
+    const value = text.trim();
+    if (nullWord.test(value)) nulls.push(text);
+    else if (value) values.push(value);
+  }
+  const trialsOf = (some: readonly string[]): Trial[] => {
+    const rules = rulesFor(some, column.given);
+    const trials = rules.map((rule) => {
+      const read = some.map(speller(rule));
+      return { rule, read, strays: some.filter((_, k) => !read[k]) };
+    });
+    const others = some.filter((value, k) =>
+      !trials.some(({ read }) => read[k]) && !/^-?0\d+[.,]\d+$/.test(value)
+    );
+    return others.length > (some.length + column.numbers) / 2 ? [] : trials;
+  };
+  const isSettled = /^(null|time)$/.test(typeOfAll(values, "time").kind) ||
+    trialsOf(values.slice(0, readingTrialCells)).length === 0;
+  const trials = isSettled || hasCodes(values) ? [] : trialsOf(values);
+  const fewest = Math.min(...trials.map(({ strays }) => strays.length));
+  const best = trials.filter(({ strays }) => strays.length === fewest);
+  return { ...column, values, nulls, best };
+}
+
+function rulesFor(values: readonly string[], given: Spelling): WrittenRule[] {
+  const formats = timeFormatsOf(values.slice(0, readingTrialCells));
+  if (formats.length > 0) return formats;
+  const hasComma = given.decimal_comma ??
+    (given.thousands === "," ? false : undefined);
+  return numberSpellingsOf(values)
+    .filter((each) =>
+      !!each.decimal_comma === (hasComma ?? !!each.decimal_comma)
+    )
+    .map((each) => ({ type: "decimal", ...each }));
+}
+
+/** `007`, `C536` and `+49` are codes, and so is their column. */
+function hasCodes(values: readonly string[]): boolean {
+  return values.some((value) => /^(0|\+|[A-Z]+-?)\d[\d ]*$/.test(value)) &&
+    !values.some((value) => /^-\d|\d[.,/-]\d/.test(value));
+}
+
+function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
+  const { values, texts, numbers, best } = column;
+  const nulls = column.nulls.length > 0 ? column.nulls : undefined;
+  if (values.length === 0 && numbers === 0) {
+    if (!nulls) return { type: { kind: "null" } };
+    const choices = [{ type: "auto", nulls }, { type: "text" }];
+    return doubt(nulls[0]!, "can be a text or NULL", choices);
+  }
+  const trial = best.length > 0 ? chosen(column, habits) : undefined;
+  const found = trial === undefined && best.length > 0
+    ? twoReadings(column)
+    : trial && doubtOf(trial, column);
+  if (found) return found;
+  const read = trial?.read as string[] ?? values;
+  const type = typeOfAll(numbers > 0 ? ["0", ...read] : read);
+  if (isText(type)) return text;
+  const isPlain = !nulls && !(column.isSheet && values[0] && isNumeric(type)) &&
+    read.every((value, k) => value === values[k]) &&
+    [...texts].every((text) => text === text.trim());
+  const name = numbers > 0 ? "decimal" : nameOf(type);
+  const rule = { ...trial?.rule, type: name, nulls };
+  const habit = trial && isDisputed(column) ? habitOf(rule) : undefined;
+  return { type, habit, assumed: isPlain ? undefined : rule };
+}
+
+/** False if the values do not depend on a habit, as for whole numbers. */
+function isDisputed({ best: [a, b] }: TriedColumn): boolean {
+  return !b || !!a!.rule.format || a!.read.some((v, k) => v !== b.read[k]);
+}
+
+/** Undefined if two readings remain. */
+function chosen(
+  column: TriedColumn,
+  habits: ReadonlySet<Habit>,
+): Trial | undefined {
+  const { best, values, numbers } = column, first = best[0]!;
+  if (best.length === 1 || !isDisputed(column)) return first;
+  const usual = best.filter(({ rule }) => habits.has(habitOf(rule)));
+  const isPlain = first.read.every((value, k) => value === values[k]);
+  if (usual.length > 0) {
+    const isRisky = usual[0]!.rule.thousands === "," && habits.has(semicolons);
+    return usual.length === 1 && !isRisky ? usual[0] : undefined;
+  }
+  // A program that writes `12.500` for 12.5 would write `980.000`.
+  const isUneven = values.some((value) => /\.\d\d0$/.test(value)) &&
+    (numbers > 0 || values.some((value) => /^-?[1-9]\d*$/.test(value)));
+  return isPlain && !isUneven && !habits.has(semicolons) ? first : undefined;
+}
+
+function twoReadings({ best, values, nulls }: TriedColumn): Reading {
+  const [a, b] = best.map(({ read }) => read);
+  const value = values.find((_, k) => a![k] !== b![k]) ?? values[0]!;
+  const choices = best.map((trial) => ruleOf(trial, nulls));
+  return doubt(value, "has two readings", choices);
+}
+
+/** What speaks against the only reading. */
+function doubtOf(
+  trial: Trial,
+  { values, nulls }: TriedColumn,
+): Reading | undefined {
+  const { rule: { format, unit, accounting, thousands }, read, strays } = trial;
+  const against = (value: string, cause: string): Reading =>
+    doubt(value, cause, [ruleOf(trial, nulls), { type: "text" }]);
+  const first = values[0]!;
+  if (strays[0]) return against(strays[0], "is unlike the other cells");
+  if (format?.includes("%y")) return against(first, "has no century");
+  if (format) return undefined;
+  if (unit && !/\p{Sc}/u.test(unit)) return against(first, "has a unit");
+  const signed = accounting && values.every((v) => /^\(?\d+[)-]?$/.test(v)) &&
+    values.find((value) => /[)-]/.test(value));
+  if (signed) return against(signed, "need not be negative");
+  const isLikeId = (value: string): boolean =>
+    value.length === first.length && /^\d+([. ]\d{3}){2,}$/.test(value);
+  if (thousands && values.every(isLikeId)) {
+    return against(first, "can be a code");
+  }
+  const padded = read.filter((value) => mergingZeros.test(value!));
+  const all = new Set(padded.length > 0 ? read : []);
+  const twin = padded.find((value) => all.has(withoutZeros(value!)));
+  return twin
+    ? against(twin, `and "${withoutZeros(twin)}" would be the same number`)
+    : undefined;
+}
+
+/** The rule reads a few strays with words as NULL. */
+function ruleOf({ rule, strays }: Trial, known: string[]): WrittenRule {
+  const words = strays.filter((value) => /\p{L}|^\P{N}+$/u.test(value));
+  const nulls = [...known, ...words.length > strayNullsMax ? [] : words];
+  return { ...rule, nulls: nulls.length > 0 ? nulls : undefined };
+}
+
+export function doubt(
+  value: string,
+  cause: string,
+  choices: WrittenRule[],
+): Reading {
+  return { ...text, doubt: { cause: `${quote(value)} ${cause}`, choices } };
+}
+
+const cell = new ByteWriter();
+
+/** The result is valid until the next call. */
+export function cellOf(text: string): ByteWriter {
+  cell.length = 0;
+  return cell.text(JSON.stringify(text));
+}
+
+/** Ends early if the first values are texts, or not of the `wanted` kind. */
+function typeOfAll(values: readonly string[], wanted?: string): DataType {
+  const sample = new TypeSample();
+  for (const [k, value] of values.entries()) {
+    const { bytes, length } = cellOf(value);
+    sample.add(bytes, 0, length, true);
+    if (k !== readingTrialCells) continue;
+    if (wanted ? sample.type.kind !== wanted : isText(sample.type)) break;
+  }
+  const { type } = sample;
+  return type.kind === "number" && type.isInteger ? { kind: "long" } : type;
+}
+
+function nameOf(type: DataType): string {
+  if (type.kind === "long") return "integer";
+  if (isNumeric(type)) return "decimal";
+  const form = type.kind === "time" && type.form;
+  return Object.keys(forms).find((name) => forms[name] === form) ?? type.kind;
+}

@@ -1,0 +1,113 @@
+/**
+ * Random tables, as people in several countries save them, reach the target as the clean table does.
+ * `SEED` chooses other tables.
+ */
+import { DatabaseSync } from "node:sqlite";
+import { assertEquals, assertMatch } from "@std/assert";
+import { type Random, seededRandom } from "../../../lib/base/random.ts";
+import { offersOf } from "../../fixtures/formats/typed_source.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { file, rowsIn } from "./sqlite_loads.ts";
+
+const seed = Number(Deno.env.get("SEED") ?? 1);
+const store = {
+  connector: {
+    sqlite: { path: "out.db", table: "t", create: true, replace: true },
+  },
+};
+
+interface Row {
+  readonly id: number;
+  readonly people: number | null;
+  readonly amount: number | null;
+  readonly day: string | null;
+  readonly code: string;
+  readonly country: string;
+}
+
+/** The first row leaves one reading for the numbers and the dates. */
+function tableOf(random: Random): Row[] {
+  const below = (max: number): number => Math.floor(random() * max);
+  const orNull = <T>(value: T): T | null => below(5) === 0 ? null : value;
+  const first = { people: 12_500, amount: 0.25, day: "2024-01-31" };
+  return Array.from({ length: 2 + below(40) }, (_, id) => ({
+    id,
+    people: orNull(below(10 ** below(8))),
+    amount: orNull((below(10 ** below(9)) - 5_000) / 100),
+    day: orNull(new Date(below(30_000) * 864e5).toISOString().slice(0, 10)),
+    code: `0${below(1_000)}`,
+    country: id === 0 ? "DE" : ["NA", "US", "FR"][below(3)]!,
+    ...id === 0 && first,
+  }));
+}
+
+function saved(rows: readonly Row[], locale: string, random: Random): string {
+  const pick = <T>(...all: T[]): T => all[Math.floor(random() * all.length)]!;
+  const number = (digits: number) =>
+    new Intl.NumberFormat(locale, { minimumFractionDigits: digits });
+  const people = number(0), amount = number(2);
+  const month = pick("2-digit", "numeric") as "numeric";
+  const form = { year: "numeric", month, day: month, timeZone: "UTC" } as const;
+  const day = new Intl.DateTimeFormat(locale, form);
+  const missing = pick("", "NA", "n/a", "-", "NULL", "#N/A");
+  const delimiter = amount.format(0.5).includes(",") ? ";" : pick(",", "\t");
+  return [
+    Object.keys(rows[0]!),
+    ...rows.map((row) => [
+      `${row.id}`,
+      row.people === null ? missing : people.format(row.people),
+      row.amount === null ? missing : amount.format(row.amount),
+      row.day === null ? missing : day.format(new Date(row.day)),
+      row.code,
+      row.country,
+    ]),
+  ].map((cells) =>
+    cells.map((cell) => cell.includes(delimiter) ? `"${cell}"` : cell)
+      .join(delimiter)
+  ).join(pick("\n", "\r\n"));
+}
+
+Deno.test(`SEED=${seed}: tables of several locales arrive as typed, also in a second run`, async () => {
+  const random = seededRandom(seed);
+  const locales = ["en-US", "en-GB", "de-DE", "de-CH", "fr-FR", "sv-SE", "ja"];
+  const sources = Object.fromEntries(
+    locales.map((id) => [id, file({ path: `${id}.csv`, types: "auto" })]),
+  );
+  using folder = new OnceFolder().pipeline({ ...sources, store }, {
+    edges: locales.map((id) => `${id} -> store`),
+  });
+  for (const run of ["first", "second"]) {
+    const all = locales.flatMap((locale, k) => {
+      const rows = tableOf(random)
+        .map((row) => ({ ...row, id: 100 * k + row.id }));
+      folder.write(`${locale}.csv`, saved(rows, locale, random));
+      return rows;
+    });
+    const { warnings } = await folder.once();
+    using database = new DatabaseSync(`${folder.path}/out.db`);
+    const found = database.prepare("select * from t order by id").all();
+    assertEquals([found.map((row) => ({ ...row })), warnings], [all, []], run);
+  }
+});
+
+Deno.test("once and peek warn of a column without types, and the line of the warning mends it", async () => {
+  const load = (types?: unknown) =>
+    folder.pipeline({ read: file({ path: "in.csv", types }), store }).once();
+  using folder = new OnceFolder()
+    .write("in.csv", "n,day\n9.9,01/02/2024\nNA,03/02/2024\n");
+  const warnings = (await load()).warnings as string[];
+  assertEquals(rowsIn(folder, "n, day")[1], "'NA','03/02/2024'");
+  assertEquals(warnings.length, 2);
+  assertMatch(warnings[0]!, /^Column "n" .* Set types: auto /);
+  assertMatch(
+    (await folder.run("peek p.yaml")).stderr,
+    /Warning: Column "day"/,
+  );
+  const [dayFirst] = offersOf(warnings[1]!.replace(/ stage=.*/, ""));
+  Deno.removeSync(`${folder.path}/out.db`);
+  assertEquals((await load(dayFirst)).warnings, []);
+  assertEquals(rowsIn(folder, "n, day"), [
+    "9.9,'2024-02-01'",
+    "NULL,'2024-02-03'",
+  ]);
+});

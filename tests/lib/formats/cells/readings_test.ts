@@ -1,0 +1,210 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import {
+  csvOf,
+  offersOf,
+  TypedSource,
+} from "../../../fixtures/formats/typed_source.ts";
+import { rowsXml, workbookOf } from "../../../fixtures/formats/zips.ts";
+
+async function read(file: string | Uint8Array, types: unknown = "auto") {
+  const source = new TypedSource(types), all = await source.read(file);
+  const { notes, warnings } = source;
+  return { all, values: all.join("|"), notes, warnings };
+}
+
+const asText = (cells: string): string =>
+  cells.split("|").map((cell) => JSON.stringify(cell)).join("|");
+
+Deno.test("auto reads a column that has one reading, and says what it has assumed", async () => {
+  const samples = [
+    ["9.9|NA||55.9", "9.9|null|null|55.9"],
+    ["1|n/a|#DIV/0!|-|NaN", "1|null|null|null|null"],
+    ["2024-01-31|NULL", '"2024-01-31"|null'],
+    ["true|NA", "true|null"],
+    [" 12 |7| ", "12|7|null"],
+    ["950.00|75,300.25", "950.00|75300.25"],
+    ["1,234,567|12", "1234567|12"],
+    ["9,5|1.234,5|-0,25", "9.5|1234.5|-0.25"],
+    ["1\u202f234,5|7", "1234.5|7"],
+    ["1’234.5|7", "1234.5|7"],
+    ["+1.5|-2", "1.5|-2"],
+    ["$1,234.50|($7.00)|-$3.10", "1234.50|-7.00|-3.10"],
+    ["12,50 €|3,00- €", "12.50|-3.00"],
+    ["−3|4", "-3|4"],
+    ["12.500|980", "12500|980", "9,5", ";"],
+    ["1,234|12", "1234|12", "0.5"],
+    ["1,234|12", "1.234|12", "0,5", ";"],
+    ["31/01/2024|04/03/2024", '"2024-01-31"|"2024-03-04"'],
+    ["1/31/2024|4/3/2024", '"2024-01-31"|"2024-04-03"'],
+    ["01/02/2024", '"2024-02-01"', "31/01/2024"],
+    ["2024/01/02|NA", '"2024-01-02"|null'],
+    ["3 Feb 2024|1 March 2024", '"2024-02-03"|"2024-03-01"'],
+    ["Feb 3, 2024", '"2024-02-03"'],
+    ["31.01.2024 7:05", '"2024-01-31T07:05:00"'],
+    ["1/31/2024 1:05:09 PM", '"2024-01-31T13:05:09"'],
+    ["1:05 PM|9:00 AM", '"13:05:00"|"09:00:00"'],
+  ];
+  for (const [cells, expected, ...form] of samples) {
+    const file = csvOf(cells!, ...form);
+    const { values, notes, warnings } = await read(file);
+    assertEquals([values, warnings], [expected, []], cells);
+    assertMatch(notes.join(), /^Assumed { c: /, cells);
+    // Without the option, the cells stay, and the warning offers it.
+    const plain = await read(file, null);
+    assertEquals(plain.values, asText(cells!));
+    assertEquals(plain.warnings.flatMap(offersOf), ["auto"], cells);
+  }
+});
+
+Deno.test("auto says nothing about clean columns, codes and texts", async () => {
+  const numbers = [
+    "1|-2",
+    "1.234|45.125|7",
+    "1.500|2.250",
+    "4.10|4.20",
+    "5|5.0",
+  ];
+  const texts = [
+    "NA|DE|US",
+    "007|12|NA",
+    "+49|+1",
+    "C536|537|538",
+    "12e3|45",
+    "1.2.10|1.10.2|2.0.1",
+    "10.0.0.1|192.168.1.20",
+    "1:45|12:30",
+    "Room 1|Room 2",
+    "1984|Dune|Emma",
+    "2024-01|2024-02",
+    "2024-01-31|2024-02-01",
+    "2024-01-31T13:45:00Z",
+  ];
+  for (const cells of [...numbers, ...texts, "12345678901234567890123|1"]) {
+    const { values, notes, warnings } = await read(csvOf(cells));
+    const expected = texts.includes(cells) ? asText(cells) : cells;
+    assertEquals([values, notes, warnings], [expected, [], []]);
+    assertEquals((await read(csvOf(cells), null)).warnings, [], cells);
+  }
+});
+
+Deno.test("auto leaves a doubtful column as text, and each line of its warning works", async () => {
+  const samples = [
+    ["01/02/2024|NA", "two readings", '"2024-02-01"|null "2024-01-02"|null'],
+    ["1,234|12", "two readings", "1234|12 1.234|12"],
+    ["12.500|980", "two readings", "12.500|980 12500|980"],
+    ["1.234|5.678", "two readings", "1.234|5.678 1234|5678", "x", ";"],
+    ["1,234", "two readings", "1234 1.234", "4.1", ";"],
+    ["4.1|4.10", "the same number", "4.1|4.10 text"],
+    ["31/01/55|28/02/99", "no century", '"2055-01-31"|"1999-02-28" text'],
+    ["12.5%|7%", "a unit", "12.5|7 text"],
+    ["1,5 kg|7 kg", "a unit", "1.5|7 text"],
+    ["1985|1990-", "not be negative", "1985|-1990 text"],
+    ["612 345 678|699 000 111", "a code", "612345678|699000111 text"],
+    ["007.50|010.25", "unlike", "7.50|10.25 text"],
+    ["1|2|about 3", "unlike", "1|2|null text"],
+    ["2024-01-31|soon", "unlike", '"2024-01-31"|null text'],
+    ["NA|NA", "a text or NULL", "null|null text"],
+  ];
+  for (const [cells, cause, results, ...form] of samples) {
+    const file = csvOf(cells!, ...form), text = asText(cells!);
+    const { values, warnings } = await read(file);
+    assertEquals([values, warnings.length], [text, 1], cells);
+    assertMatch(warnings[0]!, new RegExp(`^Column "c" stays text: .*${cause}`));
+    const offers = offersOf(warnings[0]), pasted = [];
+    for (const types of offers) {
+      const { values, warnings } = await read(file, types);
+      assertEquals(warnings, [], cells);
+      pasted.push(values === text ? "text" : values);
+    }
+    assertEquals(pasted.join(" "), results);
+    for (const types of [null, "infer"]) {
+      const { warnings } = await read(file, types);
+      assertEquals(warnings.map(offersOf), [offers], cells);
+    }
+  }
+});
+
+Deno.test("auto never changes a cell after the sample in silence", async () => {
+  const filler = "x".repeat(20_000);
+  const samples = [
+    ["7", "NA", "null", "note"],
+    ["2024-01-31", "n/a", "null", "note"],
+    ["7", "1.5", "1.5", ""],
+    ["7.5", "1,200.5", "1200.5", "note"],
+    ["7.5", "1,200", "1200", "note"],
+    ["7", "1.200", "1200", "note", "0,5", ";"],
+    ["7", "1.234", '"1.234"', "warning", "x", ";"],
+    ["7", "1,234", '"1,234"', "warning"],
+    ["7", "007", '"007"', "warning"],
+    ["7.5", "9,5", '"9,5"', "warning"],
+    ["4.1", "4.10", '"4.10"', "warning"],
+    ["$5", "€5", '"€5"', "warning"],
+    ["2024-01-31", "soon", '"soon"', "warning"],
+    ["2024-01-31", "2024-01-31 13:45", '"2024-01-31T13:45:00"', ""],
+    ["", "9,5", "9.5", "note"],
+    ["", "Ann", '"Ann"', ""],
+    ["", "01/02/2024", '"01/02/2024"', "warning"],
+    ['""', "5", '"5"', "warning"],
+    ["Ann", "NA", '"NA"', ""],
+    ["31/01/2024", "01/31/2024", "refused", "warning"],
+    ["9,5", "1.5", "refused", "warning"],
+  ];
+  for (const [first, late, expected, told, beside, delimiter] of samples) {
+    const fileOf = (cells: string): string =>
+      csvOf(cells, beside, delimiter)
+        .replace(/$/gm, `${delimiter ?? ","}${filler}`).replace(filler, "e");
+    const start = Array(30).fill(first).join("|");
+    const before = await read(fileOf(start));
+    const file = fileOf(`${start}|${late}|${late}`);
+    const { all, notes, warnings } = await read(file);
+    const last = all.at(-1)!.replace(/.*line 33 .* "c" .*/, "refused");
+    const said = warnings.length > 0
+      ? "warning".repeat(warnings.length)
+      : "note".repeat(notes.length - before.notes.length);
+    assertEquals([last, said], [expected, told], `${first}, then ${late}`);
+    assertEquals(all.slice(0, 30), before.all);
+    if (last === "refused" || told !== "warning") continue;
+    const [offer] = offersOf(warnings[0]);
+    assertEquals((await read(file, offer)).warnings, [], warnings[0]);
+  }
+});
+
+Deno.test("auto names files of one source that get different readings, and says each thing once", async () => {
+  const source = new TypedSource("auto");
+  for (const cells of ["9,5|12.500", "9,5|12.500", "12.500", "1.25"]) {
+    await source.read(csvOf(cells));
+  }
+  assertEquals(source.notes, [
+    'Assumed { c: { type: decimal, decimal_comma: true, thousands: "." } }',
+  ]);
+  assertEquals(source.warnings.length, 1);
+  assertMatch(source.warnings[0]!, /"c" is read with "\.", but with ","/);
+});
+
+Deno.test("auto follows the options beside it, and its warning keeps them", async () => {
+  const german = { type: "auto", decimal_comma: true, nulls: [-999] };
+  const { values } = await read(csvOf("1.234|-999"), { "*": german });
+  assertEquals(values, "1234|null");
+  const { warnings } = await read(csvOf("NA"), { d: "text", c: "auto" });
+  assertEquals(offersOf(warnings[0])[1], { "*": "auto", d: "text", c: "text" });
+});
+
+Deno.test("auto reads the texts of a sheet, and keeps its numbers", async () => {
+  const book = (...cells: (string | number)[]) =>
+    workbookOf({ a: rowsXml(["c", "d"], ...cells.map((cell) => [cell, 1])) });
+  const mixed = book(1.234, "NA", "9,5", "7", "31.000");
+  assertEquals((await read(mixed)).values, "1.234|null|9.5|7|31000");
+  assertEquals(
+    (await read(mixed, "infer")).values,
+    '1.234|"NA"|"9,5"|"7"|"31.000"',
+  );
+  const texts = book("1", "2");
+  assertEquals((await read(texts)).values, "1|2");
+  assertEquals((await read(texts, null)).warnings.flatMap(offersOf), ["auto"]);
+  const late = await read(book(...Array(2_500).fill(1), "NA", "about 2"));
+  assertEquals(late.all.slice(-2), ["null", '"about 2"']);
+  assertEquals(late.warnings.length, 1);
+  // Excel shows the first as 3.3.
+  const sums = await read(book(1.1 * 3, 3.333), { c: "decimal(10,2)" });
+  assertMatch(sums.values, /^3\.3\|.*found 3\.333$/);
+});
