@@ -36,7 +36,7 @@ export async function download(
   let url = first;
   for (let hops = 0; hops <= downloadRedirectsMax; hops++) {
     const forbidden = forbiddenAddress(hostOf(url.href));
-    if (forbidden) throw new ConveyorError(Code.PermissionDenied, forbidden);
+    if (forbidden) throw new Error(forbidden);
     const name = streamName(url.href);
     const login = url.origin === first.origin ? loginOf(first) : undefined;
     const { status, headers, body } = await answered(
