@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "dfa589a77a241a0339886a3d305eee57397918c43524d46aaded877e4227d60b";
+  "3c8c596dc1dfd42cc3091926ea39c46a220be7c49bc63ac0c7b4368a96808ec4";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -2,7 +2,12 @@
 import { systemClock } from "../base/clock.ts";
 import { type Log, log } from "../base/log.ts";
 import { pause } from "../base/pause.ts";
-import { functionLineCharsMax, functionLinesPerSecondMax } from "./limits.ts";
+import {
+  functionLineCharsMax,
+  functionLinesPerSecondMax,
+  hintNamesMax,
+} from "./limits.ts";
+import { hintStart } from "./sandbox/protocol.ts";
 
 /** V8 prints this before it ends a process. The stack trace behind it does not help a user. */
 const fullHeap = /^<--- Last few GCs --->|^# Fatal (JavaScript|process out of)/;
@@ -12,6 +17,8 @@ export class FunctionConsole {
   readonly #log: Log;
   #secondStartMs = -Infinity;
   #lines = 0;
+  /** Each process of the function gives the same hints. */
+  readonly #hints = new Set<string>();
 
   constructor(name: string, to: Log = log) {
     this.#log = to;
@@ -46,7 +53,12 @@ export class FunctionConsole {
   }
 
   #print(line: string, hide: (line: string) => string): void {
-    if (line === "") return;
+    if (line === "" || this.#hints.has(line)) return;
+    if (line.startsWith(hintStart) && this.#hints.size < hintNamesMax) {
+      this.#hints.add(line);
+      const hint = hide(line).slice(hintStart.length, functionLineCharsMax);
+      return this.#log.warn(`In a function, ${hint}`, { function: this.#name });
+    }
     const nowMs = systemClock.monotonicMs();
     if (nowMs - this.#secondStartMs >= 1000) {
       this.#secondStartMs = nowMs;

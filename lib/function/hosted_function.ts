@@ -24,6 +24,7 @@ import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
 import type { NetworkSetup } from "./network_protocol.ts";
 import type { FunctionSecrets } from "./sandbox/protocol.ts";
+import { TextCells } from "./text_cells.ts";
 import { runOneByOne } from "./crash_search.ts";
 
 const restarts = resolveRetryPolicy();
@@ -61,6 +62,7 @@ export class HostedFunction implements TransformPort {
   readonly #name: string;
   readonly #settings: FunctionSettings;
   readonly #console: FunctionConsole;
+  readonly #cells: TextCells | undefined;
   readonly #runners: readonly Runner[];
   readonly #idleMs: number;
   readonly #grants: FunctionHost["grants"];
@@ -82,6 +84,7 @@ export class HostedFunction implements TransformPort {
     this.#name = name;
     this.#settings = settings;
     this.#console = new FunctionConsole(name);
+    if (settings.lacksTypes) this.#cells = new TextCells(name);
     // The rate and the concurrency of requests hold for the whole stage.
     const processesMax = settings.network ? 1 : functionProcessesMax;
     this.#runners = Array.from(
@@ -97,6 +100,7 @@ export class HostedFunction implements TransformPort {
    * slow batch is answered in part.
    */
   async call(request: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
+    this.#cells?.look(request);
     const runner = this.#runners.reduce((least, other) =>
       other.pending < least.pending ? other : least
     );

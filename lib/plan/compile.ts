@@ -2,24 +2,30 @@
 import type { BatchPolicy, Stage } from "../../proto/messages/router.ts";
 import { codecNamed } from "../../proto/schema.ts";
 import { commitName } from "../data/table_change.ts";
-import { isMirror, mirrorBatch } from "../mirror/options.ts";
-import { writerSuffix } from "../records/pipeline/buffer_stages.ts";
+import { isMirror } from "../mirror/options.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../records/pipeline/buffer_stages.ts";
 import {
   allOf,
   always,
   type Condition,
 } from "../records/pipeline/condition.ts";
+import { reachable } from "../records/pipeline/graph.ts";
 import {
   compilePipeline,
   type PipelineResult,
   withStages,
 } from "../records/pipeline/pipeline.ts";
+import { targetsOf } from "../records/pipeline/route.ts";
 import { replacesNothing } from "../records/pipeline/stage_settings.ts";
 import type {
   CompiledStage,
   StageRoutes,
   TargetKey,
 } from "../records/pipeline/types.ts";
+import { connectorBatch } from "./batch_checks.ts";
 import { commitStages, mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
@@ -33,11 +39,15 @@ export function compileWithFacts(
   const batched = { ...config, stages: stages.map(withBatch) };
   const result = compilePipeline(batched, isStored);
   if (result.kind === "invalid") return result;
+  const untyped = untypedStages(result.pipeline.stages, stages);
   const pipeline = withStages(result.pipeline, (stage) => {
+    const { selector } = stage, { hosted } = selector;
     const planned = stages[stage.index]!, { facts } = planned;
     const targetKey = targetKeyOf(stage, planned);
     return {
       ...stage,
+      ...hosted?.kind === "function" && untyped.has(stage.index) &&
+        { selector: { ...selector, hosted: { ...hosted, lacksTypes: true } } },
       ...targetKey && { targetKey },
       ...facts.keysFrom && { keysByContent: true },
       ...facts.overwrites && { overwrites: true },
@@ -49,6 +59,22 @@ export function compileWithFacts(
   }
   const deadLetter = { ...pipeline.deadLetter, worksBetweenWrites: true };
   return { kind: "valid", pipeline: { ...pipeline, deadLetter } };
+}
+
+/** The stages from each source without `types` up to the first function. A buffer counts as its source. */
+function untypedStages(
+  stages: readonly CompiledStage[],
+  planned: readonly PlannedStage[],
+): ReadonlySet<number> {
+  const typed = planned.filter(({ options }) => Object(options).types)
+    .flatMap(({ id }) => [id, id + readerSuffix]);
+  return reachable(
+    stages.map(({ selector, routes }) =>
+      selector.hosted?.kind === "function" ? [] : targetsOf(routes)
+    ),
+    stages.filter(({ id, kind }) => kind === "source" && !typed.includes(id))
+      .map(({ index }) => index),
+  );
 }
 
 /** The graph that a router runs. The stages before and at a mirror stop at a record that fails. */
@@ -119,8 +145,8 @@ function targetKeyOf(
 }
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */
-function withBatch({ config, options, facts }: PlannedStage): Stage {
-  const defaults = facts.batch ?? (isMirror(options) ? mirrorBatch : undefined);
+function withBatch(stage: PlannedStage): Stage {
+  const { config } = stage, defaults = connectorBatch(stage);
   if (defaults === undefined || config.batch?.linger) return config;
   // Encoding and decoding fills in the missing fields.
   const batch = policyCodec.decode(policyCodec.encode(defaults));

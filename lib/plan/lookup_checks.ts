@@ -1,6 +1,7 @@
 /** Finds the lookups whose answer nothing uses. An answer is metadata, and most sinks write only the payload. */
 import { quote } from "../base/errors.ts";
-import type { CompiledStage, StageRoutes } from "../records/pipeline/types.ts";
+import { readsField } from "../records/pipeline/route.ts";
+import type { CompiledStage } from "../records/pipeline/types.ts";
 import { stagesBehind } from "./edge_checks.ts";
 import type { Plan } from "./plan.ts";
 
@@ -13,7 +14,7 @@ export function lookupWarnings(plan: Plan): string[] {
     }
     const prefix = stage.lookup.outputPrefix;
     const isUsed = stagesBehind(plan, [stage.id]).some(({ index, facts }) =>
-      readsMetadata(stages[index]!.routes) || index !== stage.index &&
+      readsField(stages[index]!.routes, "metadata") || index !== stage.index &&
         (facts.writesMetadata || mayRead(stages[index]!, prefix))
     );
     return isUsed ? [] : [
@@ -22,12 +23,6 @@ export function lookupWarnings(plan: Plan): string[] {
       `Name it in "columns" of a table, as in { name: metadata.${prefix}name }, or copy it into the payload with a function`,
     ];
   });
-}
-
-function readsMetadata(routes: StageRoutes): boolean {
-  if (routes.kind === "fixed") return false;
-  return (routes.kind === "edges" ? routes.edges : routes.rules)
-    .some(({ condition }) => condition.reads.has("metadata"));
 }
 
 /** A function or a service can read anything. Settings name the parts that they read, also in placeholders. */

@@ -9,6 +9,7 @@ import {
 } from "../connector/references/secret_references.ts";
 import { hostedLevel } from "../metadata/state/command_levels.ts";
 import { isHosted } from "../metadata/state/pipeline_outline.ts";
+import { readsField } from "../records/pipeline/route.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -22,10 +23,18 @@ export const placementLevel = 4;
 const letterSinkLevel = 4;
 /** The level from which routers know `replaces_by`. */
 const replacesByLevel = 5;
+/** The level from which conditions have `record.json`. */
+const jsonConditionLevel = 5;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
-  return Math.max(own, highest(running.parts.map(stageLevel)));
+  const readsJson = running.pipeline?.stages
+    .some(({ routes }) => readsField(routes, "json"));
+  return Math.max(
+    own,
+    readsJson ? jsonConditionLevel : 0,
+    highest(running.parts.map(stageLevel)),
+  );
 }
 
 function stageLevel({ config: stage, spec, facts }: PlannedStage): number {

@@ -8,6 +8,7 @@ import { withBufferStages } from "../records/pipeline/buffer_stages.ts";
 import { type LongForm, longForm } from "../records/pipeline/long_form.ts";
 import type { PipelineResult } from "../records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../records/pipeline/types.ts";
+import { batchWarnings } from "./batch_checks.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
@@ -108,6 +109,7 @@ export class Plan {
   /** The warnings about a valid pipeline that need neither a server nor other pipelines. */
   get warnings(): readonly string[] {
     return [
+      ...batchWarnings(this),
       ...edgeWarnings(this),
       ...lookupWarnings(this),
       ...repeatWarnings(this),

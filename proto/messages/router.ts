@@ -358,8 +358,8 @@ export interface Condition {
    * the pipeline is refused. If it fails on a record, it counts as false. A
    * record has: type, source_id (string), partition, sequence (uint: 3u), key
    * (bytes), metadata (map of strings), event_time (timestamp) and, if it is
-   * JSON, payload: record.payload.delay / 60 > 5. Arithmetic with JSON numbers
-   * uses doubles; comparisons of integers are exact.
+   * JSON, json or payload: record.json.delay / 60 > 5. Arithmetic with JSON
+   * numbers uses doubles; comparisons of integers are exact.
    */
   expression?: string | undefined;
   /** True if all of these conditions are true. */

@@ -25,3 +25,6 @@ export const functionGarbageBytesMax = 512 * 1024;
 export const functionKeptBytesMax = 8 * 1024 * 1024;
 /** The cursor of a source's page, as JSON. With more, the poll fails. */
 export const functionCursorBytesMax = 64 * 1024;
+/** The hint for `record.payload.NAME` learns the names of the first records, and then of one of so many. */
+export const namedRecordsFirst = 16;
+export const namedRecordsEvery = 1_024;

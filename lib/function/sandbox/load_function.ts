@@ -3,6 +3,7 @@ import { messageOf, quote } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { linesOf, originAt, type Span } from "../bundle_lines.ts";
 import type { ViewedRecord } from "../payload_views.ts";
+import { withHints } from "./hints.ts";
 import { type FunctionSecrets, readFrame } from "./protocol.ts";
 import { reportRoundings } from "./rounding.ts";
 
@@ -19,19 +20,20 @@ export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
     new TextDecoder().decode(readFrame()),
   );
   hide = secretHider(hidden);
-  spans = linesOf(new TextDecoder().decode(code));
+  const text = new TextDecoder().decode(code);
+  spans = linesOf(text);
   const type = spans ? "text/javascript" : "application/typescript";
   const blob = new Blob([code.slice()], { type });
   const module = await import(URL.createObjectURL(blob));
-  const loaded = module.default;
-  if (typeof loaded === "function") {
+  if (typeof module.default === "function") {
+    const loaded = withHints(module.default, text);
     if (secrets === undefined) return loaded;
     const added = { secrets: Object.freeze(secrets) };
     return (record, context) => loaded(record, Object.assign(context, added));
   }
   throw new TypeError(
     `the default export must be a function, as in "export default (record) => record", found ${
-      quote(loaded)
+      quote(module.default)
     }`,
   );
 }

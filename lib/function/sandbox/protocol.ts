@@ -13,6 +13,9 @@ export interface FunctionSecrets {
   readonly hidden?: readonly (readonly [reference: string, value: string])[];
 }
 
+/** A line of standard error with this start is a warning about the function's code. */
+export const hintStart = "\0hint ";
+
 /** The exit codes for the two limits. */
 export const LimitExit = { time: 90, memory: 91 } as const;
 

@@ -21,6 +21,7 @@ export const recordFields = {
   partition: "uint",
   sequence: "uint",
   payload: "dyn",
+  json: "dyn",
 } as const;
 
 export type RecordField = keyof typeof recordFields;
@@ -105,6 +106,11 @@ export class ExpressionRecord {
     if (this.#payload === undefined) return undefined;
     this.#checkCount("payload", this.#payload.count);
     return this.#payload.value;
+  }
+
+  /** The name that functions and options have for `payload`. */
+  get json(): JsonValue | undefined {
+    return this.payload;
   }
 
   /** Counts a failure. `isMismatch` is true if a text had the place of another value. */

@@ -57,11 +57,15 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
     if (field !== undefined) reads.add(field);
     else if (node.op === "id" && node.args === "record") {
       for (const each of Object.keys(recordFields)) {
-        reads.add(each as RecordField);
+        // A condition that reads `json` needs newer routers.
+        if (each !== "json" || /\.\s*json\b/.test(node.input)) {
+          reads.add(each as RecordField);
+        }
       }
     } else for (const child of childrenOf(node)) visit(child, depth);
   };
   visit(root, 0);
+  if (reads.has("json")) reads.add("payload");
   return { reads, metadataKeys, loops, hugeInteger, fault };
 }
 

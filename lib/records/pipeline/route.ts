@@ -2,6 +2,7 @@
  * Selects the next stages for the records of a batch. The result is a list of records for each
  * stage, not a list of stages for each record. If a stage has no conditions, no record is read.
  */
+import type { RecordField } from "./expression_record.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import { failureText } from "./expression.ts";
 import { always } from "./condition.ts";
@@ -200,4 +201,11 @@ export function targetsOf(routes: StageRoutes): readonly number[] {
     default:
       return routes satisfies never;
   }
+}
+
+/** True if a condition of the routes may read this field of a record. */
+export function readsField(routes: StageRoutes, field: RecordField): boolean {
+  if (routes.kind === "fixed") return false;
+  return (routes.kind === "edges" ? routes.edges : routes.rules)
+    .some(({ condition }) => condition.reads.has(field));
 }

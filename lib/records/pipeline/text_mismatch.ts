@@ -193,7 +193,7 @@ function wrap(node: ExpressionNode, around: (handle: Handle) => Handle): void {
 /** True for a field of the payload. Its type is not known before. */
 function isCell(node: ExpressionNode): boolean {
   return (node.op === "." || node.op === "[]") &&
-    sourceOf(node).startsWith("record.payload");
+    /^record\.(payload|json)/.test(sourceOf(node));
 }
 
 function booleanOperands(node: ExpressionNode): readonly ExpressionNode[] {

@@ -132,6 +132,8 @@ export interface FunctionSettings {
   readonly secrets?: Readonly<Record<string, string>> | undefined;
   /** Absent if the function has no `hosts`. */
   readonly network?: NetworkSettings;
+  /** True for the first function behind a source without `types`. */
+  readonly lacksTypes?: boolean;
   /** For a test: these answer the requests of the function, which then has no network. */
   readonly standIns?: readonly FetchStandIn[];
 }

@@ -7,6 +7,7 @@ import {
   StageType,
 } from "../../../proto/messages/router.ts";
 import { configCodec } from "../../fixtures/flow/pipelines.ts";
+import { generated, planFrom } from "../../fixtures/flow/plans.ts";
 
 function levelOf(config: MessageInit<PipelineConfig>): number {
   return pipelineLevel(
@@ -85,4 +86,17 @@ Deno.test("pipelineLevel() is 5 for a CSV target without columns", () => {
     5,
   );
   assertEquals(sink("file", { path: "a.csv", columns: ["a"] }), 2);
+});
+
+Deno.test("pipelineLevel() is 5 for a condition that reads record.json", () => {
+  const levelWith = (expression: string) =>
+    planFrom(
+      { in: generated, out: "connector: { log: {} }" },
+      `{ from_stage: in, to_stage: out, condition: { not: { condition: { expression: '${expression}' } } } }`,
+    ).level;
+  assertEquals(levelWith("record.json.a > 1"), 5);
+  assertEquals(levelWith("has(record.json)"), 5);
+  assertEquals(levelWith("[record].all(r, r.json.a)"), 5);
+  assertEquals(levelWith("[record].all(r, r.payload.a)"), 2);
+  assertEquals(levelWith("record.payload.json.a > 1"), 2);
 });

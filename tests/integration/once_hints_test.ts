@@ -1,0 +1,77 @@
+/** Goal: a run names the usual mistakes in a function once, and is silent when they are mended. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
+
+const read = (more: object = {}) => ({
+  connector: { file: { path: "in.csv", ...more } },
+});
+const fileAt = (path: string, more: object = {}) => ({
+  connector: { file: { path, ...more } },
+});
+const orders =
+  "zip,total,paid,phone\n01067,19.90,true,+49 1\n04109,2500,false,\n";
+
+Deno.test("the first function that gets numbers as text has a warning, until the source has types", async () => {
+  using folder = new OnceFolder().write("in.csv", orders);
+  const ship = {
+    function:
+      "export default ({ json: { phone, ...json } }) => ({ json: { ...json, due: json.total + 5 } });",
+  };
+  const same = { function: "export default (record) => record;" };
+  const run = async (path: string, more?: object) => {
+    folder.pipeline({ read: read(more), ship, same, out: fileAt(path) });
+    return (await folder.once())["warnings"] as string[];
+  };
+  assertMatch(
+    (await run("a.csv")).join("\n"),
+    /^Function gets .*"types: auto".*p\/ship.*=total, paid$/,
+  );
+  assertEquals(await run("b.csv", { types: { total: "numeric" } }), []);
+  assertEquals(await run("c.csv", { types: "auto" }), []);
+  assertEquals(folder.lines("c.csv"), [
+    "zip,total,paid,due",
+    "01067,19.90,true,24.9",
+    "04109,2500,false,2505",
+  ]);
+});
+
+Deno.test("a function that reads a record as a condition does gets a hint for each name", async () => {
+  using folder = new OnceFolder().write("in.csv", orders);
+  const mark = {
+    function: `export default (record) => {
+      const { total } = record.payload, other = new Uint8Array(1);
+      other.paid = record.payload.length + (other.zip ?? 0);
+      return { json: { big: total > 1000, type: record.type ?? other.paid > 0 } };
+    };`,
+  };
+  folder.pipeline({
+    read: read({ types: "infer" }),
+    mark,
+    out: fileAt("a.csv"),
+  });
+  assertMatch(
+    ((await folder.once())["warnings"] as string[]).join("\n"),
+    /^.*Write record\.json\.total .*\n.*Write record\.recordType .*$/,
+  );
+  assertEquals(folder.lines("a.csv"), ["big,type", "false,true", "false,true"]);
+});
+
+Deno.test("a condition reads record.json, and a CSV file counts the cells that it guards", async () => {
+  using folder = new OnceFolder().write("in.csv", orders);
+  const condition = { expression: "record.json.total < 1000" };
+  const run = async (path: string, more?: object) => {
+    folder.pipeline(
+      { read: read({ types: "infer" }), out: fileAt(path, more) },
+      {
+        edges: [{ from_stage: "read", to_stage: "out", condition }],
+      },
+    );
+    return (await folder.once())["warnings"] as string[];
+  };
+  assertMatch(
+    (await run("a.csv")).join("\n"),
+    /^.*"escape_formulas: false".*cells=1$/,
+  );
+  assertEquals(await run("b.csv", { escape_formulas: false }), []);
+  assertEquals(folder.lines("b.csv"), orders.split("\n").slice(0, 2));
+});
