@@ -4,6 +4,7 @@ import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
+import { isNullCell } from "../data/cell_marks.ts";
 import { fieldText, memberAt, rawJSON } from "../data/field.ts";
 import { readJson } from "../data/json_reader.ts";
 import { JsonFlag, type JsonParts } from "../data/json_scan.ts";
@@ -11,19 +12,26 @@ import type { WriteOptions } from "./format.ts";
 import { trimmedStart } from "./white_space.ts";
 
 interface Column {
+  readonly name: string;
   /** The index of the member with this name in the present record, or -1. */
   member: number;
   /** A name with dots is a path, unless a member has that name. */
   readonly path: readonly string[] | undefined;
 }
 
-/** A text that a spreadsheet would run. A signed number is harmless. */
-const formula =
-  /^(?! *[+-][.,]?\d[\d.,]*(e[+-]?\d+)?%? *$|-\d{1,3}([ '\u00a0\u202f]\d{3})+([.,]\d+)?$|-inf(inity)?$)(\s*[=+\-@]|[\t\r])/i;
+const formulaStart = /^(\s*[=+\-@]|[\t\r])/;
+/** Such as `-1.5e3`, `+5%`, `-$5.50` and `-1 234,50 €`. A phone number has other groups. */
+const signedNumber =
+  /^ *[+-](inf(inity)?|\p{Sc}?[.,]?\d([\d.,]|[ '\u00a0\u202f](?=\d{3}\b))*(e[+-]?\d+)?\s?[%\p{Sc}]?)$/iu;
+
+/** True for a text that a spreadsheet would run. */
+function isFormula(text: string): boolean {
+  return formulaStart.test(text) && !signedNumber.test(text);
+}
 
 /** The name that a cell of our own header stands for. */
 export function unguarded(cell: string): string {
-  return cell[0] === "'" && formula.test(cell.slice(1)) ? cell.slice(1) : cell;
+  return cell[0] === "'" && isFormula(cell.slice(1)) ? cell.slice(1) : cell;
 }
 
 /** What a byte of a JSON value asks for. */
@@ -36,6 +44,8 @@ export class CsvWriter {
   readonly delimiter: string;
   readonly #options: WriteOptions;
   readonly #special: RegExp;
+  /** True if an empty text is `""`, and so differs from NULL. Released pipelines have `columns`, and write both alike. */
+  readonly #quotesEmpty: boolean;
   readonly #byName: ReadonlyMap<string, Column>;
   readonly #columns: readonly Column[];
   readonly #needs: Uint8Array = new Uint8Array(256);
@@ -56,10 +66,12 @@ export class CsvWriter {
     this.#log = log;
     if (!options.refusesOthers) this.#unseen = new Set(options.columns);
     this.#options = options;
+    this.#quotesEmpty = format === "csv" && !!options.refusesOthers;
     this.delimiter = options.delimiter ?? (format === "csv" ? "," : "\t");
     // A spreadsheet may split CSV at another delimiter than ours, so all usual ones are quoted.
     this.#special = format === "csv" ? /[",;\t\r\n]/ : /["\t\r\n]/;
     this.#byName = new Map(options.columns!.map((name) => [name, {
+      name,
       member: -1,
       path: name.includes(".") ? name.split(".") : undefined,
     }]));
@@ -88,11 +100,15 @@ export class CsvWriter {
     this.#payload = undefined;
     let hasValue = this.#findMembers(batch, flags, members);
     for (let at = 0; at < this.#columns.length; at++) {
-      const { member, path } = this.#columns[at]!;
+      const { name, member, path } = this.#columns[at]!;
       if (at > 0) out.text(this.delimiter);
       if (member >= 0) {
         const start = members.valueStarts[member]!;
         const end = members.valueEnds[member]!;
+        const isEmpty = end - start === 2 && batch.bytes[start] === 0x22;
+        if (isEmpty && this.#quotesEmpty && !isNullCell(batch, i, name)) {
+          out.text('""');
+        }
         if (this.#copy(batch.view, start, end, out)) continue;
         out.text(this.#cell(readJson(batch, start, end, rawJSON)));
       } else if (path) {
@@ -201,7 +217,7 @@ export class CsvWriter {
 
   #cell(value: unknown): string {
     let text = fieldText(value) ?? "";
-    if (this.#options.escape_formulas && formula.test(text)) {
+    if (this.#options.escape_formulas && isFormula(text)) {
       text = `'${text}`;
       this.#guarded++;
     }

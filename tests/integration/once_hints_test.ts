@@ -56,6 +56,26 @@ Deno.test("a function that reads a record as a condition does gets a hint for ea
   assertEquals(folder.lines("a.csv"), ["big,type", "false,true", "false,true"]);
 });
 
+Deno.test("a copy of a CSV file keeps its digits, and the difference of an empty text and NULL", async () => {
+  const rows = [
+    "z,2026,text",
+    '19.90,12345678901234567890,""',
+    "-0.00000010,1,",
+    ",2,a",
+  ];
+  using folder = new OnceFolder().write("in.csv", `${rows.join("\n")}\n`);
+  for (
+    const [path, more] of Object.entries({
+      "a.csv": {},
+      "b.csv": { types: "infer" },
+      "c.csv": { types: "auto" },
+    })
+  ) {
+    await folder.pipeline({ read: read(more), out: fileAt(path) }).once();
+    assertEquals(folder.lines(path), rows);
+  }
+});
+
 Deno.test("a condition reads record.json, and a CSV file counts the cells that it guards", async () => {
   using folder = new OnceFolder().write("in.csv", orders);
   const condition = { expression: "record.json.total < 1000" };
