@@ -26,7 +26,7 @@ Deno.test("the first function that gets numbers as text has a warning, until the
     (await run("a.csv")).join("\n"),
     /^Function gets .*"types: auto".*p\/ship.*=total, paid$/,
   );
-  assertEquals(await run("b.csv", { types: { total: "numeric" } }), []);
+  assertEquals(await run("b.csv", { types: { total: "decimal" } }), []);
   assertEquals(await run("c.csv", { types: "auto" }), []);
   assertEquals(folder.lines("c.csv"), [
     "zip,total,paid,due",

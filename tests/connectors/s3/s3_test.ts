@@ -68,6 +68,32 @@ testOrSkip(pythonMissing, "s3", async ({ step }) => {
     return answers.map(({ body }) => textOf(body)).sort();
   };
 
+  await step(
+    "a batch that comes again with more columns is stored once",
+    async () => {
+      const options = optionsOf(s3Sink, {
+        ...shop,
+        prefix: "found/",
+        format: "csv",
+      });
+      const id = (n: number) => ({
+        sourceId: "in",
+        partition: 0,
+        sequenceNumber: BigInt(n),
+        idempotencyKey: Uint8Array.of(n),
+      });
+      const records = ['{"a":1.50}', '{"b":2}'].map((json, n) => ({
+        id: id(n),
+        payload: bytesOf(json),
+      }));
+      for (const count of [1, 2]) {
+        await using sink = await openSink(sinkDriver, options);
+        await sink.write(records.slice(0, count));
+      }
+      assertEquals(await contents("found/"), ["a\n1.50\n", "a,b\n,2\n"]);
+    },
+  );
+
   await step("the documented pipeline runs", async () => {
     await put("uploads/a.csv", bytesOf("n\n1\n2\n"));
     const env = {
