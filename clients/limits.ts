@@ -89,3 +89,6 @@ export const onceWaitMs = 60_000;
 
 /** Characters of a record that `peek` shows without `-o`. The rest is cut. */
 export const peekLineCharsMax = 1_000;
+
+/** Tables that `peek` lists, and columns that `copy` shows at its end. The rest is cut. */
+export const catalogRowsMax = 100_000;

@@ -155,12 +155,12 @@ Deno.test("architecture no values are imported in a circle", () => {
   assertEquals(sources.flatMap(({ path }) => visit(path, [])), []);
 });
 
-Deno.test("architecture only the list of connectors is imported from their folder", () => {
+Deno.test("architecture only the lists of connectors and addresses are imported from their folder", () => {
   assertEquals(
     faults(({ path, imports }) =>
       imports.filter(({ target }) =>
         target.startsWith(builtinFolder) && !path.startsWith(builtinFolder) &&
-        !generated.test(path) && target !== `${builtinFolder}connectors.ts`
+        !generated.test(path) && !/\/(connectors|addresses)\.ts$/.test(target)
       ).map(({ target }) => `imports ${target}`)
     ),
     [],

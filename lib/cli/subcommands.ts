@@ -135,7 +135,7 @@ function wordsOf(
     );
     const near = nearest(extra, siblings);
     throw notAccepted(
-      extra,
+      withoutLogin(extra),
       near === undefined
         ? `there are too many arguments; usage: ${usageOf(command)}`
         : `did you mean "${name} ${near}"?`,
@@ -168,6 +168,11 @@ export function usageOf({ name, words = [], flags = [] }: Subcommand): string {
   return [name, ...parts.flat()].join(" ");
 }
 
+/** The rest of a URL can have a password. */
+function withoutLogin(word: string): string {
+  return word.replace(/(:\/\/|:(?=.*@)|password\s*=).*/is, "$1…");
+}
+
 function unknownCommand(
   commands: readonly Subcommand[],
   said: readonly string[],
@@ -183,7 +188,7 @@ function unknownCommand(
     ? nearest(`${noun} ${verb}`, ofNoun)
     : nearest(noun, new Set(names.map((name) => name.split(" ")[0]!)));
   return notAccepted(
-    ofNoun.length > 0 ? `${noun} ${verb}` : noun,
+    ofNoun.length > 0 ? `${noun} ${withoutLogin(verb)}` : withoutLogin(noun),
     `unknown command${hint(near)}`,
   );
 }

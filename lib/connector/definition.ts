@@ -26,8 +26,6 @@ export interface Connector {
 }
 
 export interface Peek {
-  /** The options of the source for a path or a URL. Undefined if that is not of this connector. */
-  optionsAt?(place: string, table: string | undefined): object | undefined;
   /** The options of a stage that are left out, because they would change something or skip records. */
   readonly without?: readonly string[];
   /** A stage without this option cannot be read. */

@@ -3,6 +3,7 @@
  * Measures `conveyor once` from a CSV file into SQLite: 100 rows beside the start of an empty router, and
  * 5 million rows beside `.import` of the `sqlite3` shell. That start is measured beside a program that
  * only loads grpc-js. Then it measures the memory for 10 million rows from a pipe. It fails if a bar is missed.
+ * With `--copy`, `conveyor copy` loads the files.
  */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
@@ -11,7 +12,11 @@ import { inTime } from "../../lib/base/pause.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { cpuMsOf, rssOf } from "./process_usage.ts";
 
-const args = parseArgs(Deno.args, { string: ["rows", "piped", "rounds"] });
+const args = parseArgs(Deno.args, {
+  string: ["rows", "piped", "rounds"],
+  boolean: ["copy"],
+});
+const load = args.copy ? "copy in.csv out.db --table t" : "once p.yaml";
 const largeRows = Number(args.rows ?? 5_000_000);
 const pipedRows = Number(args.piped ?? 2 * largeRows);
 const rounds = Number(args.rounds ?? 3);
@@ -76,9 +81,7 @@ async function small(): Promise<boolean> {
       await msOf(async () => assertEquals((await loadGrpc.output()).code, 0)),
     );
     once.push(
-      await msOf(async () =>
-        assertEquals((await folder.run("once p.yaml")).code, 0)
-      ),
+      await msOf(async () => assertEquals((await folder.run(load)).code, 0)),
     );
     clear(folder, 100);
     const startMs = performance.now();
@@ -108,7 +111,7 @@ async function small(): Promise<boolean> {
 
 /** The CPU time of a run, and its peak memory in the first and in the second half. */
 async function measuredRun(folder: OnceFolder) {
-  await using run = folder.start("once p.yaml");
+  await using run = folder.start(load);
   const ended = run.ended(), mib: number[] = [];
   let cpuMs = 0;
   while (await inTime(50, ended) === undefined) {

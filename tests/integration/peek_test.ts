@@ -28,12 +28,14 @@ Deno.test("peek reads a sheet and a SQLite table, and says what it cannot read",
     const { stdout, stderr } = await folder.run(`peek ${words}`);
     assertEquals(stdout.split("\n")[0], '{"word":"yes"}', stderr);
   }
+  const listed = await folder.run("peek shop.db");
+  assertEquals(listed.stdout, "TABLE  COLUMNS\na.b    1\n");
   folder.pipeline({
     in: { connector: { postgres: { url: "${env:UNUSED}", tables: ["a"] } } },
     out: { connector: "log" },
   });
   const refusals = {
-    "shop.db": "needs --table",
+    "in.xlsx --table a": "only for a database",
     "absent.csv": "absent.csv",
     "ftp://ada:secret@127.0.0.1/a": '"ftp://…"',
     "p.yaml": 'has no "query"',

@@ -54,6 +54,7 @@ async function walkThrough(
 Deno.test("the first pipeline of the README works as written, from the command and from a program", () =>
   inFolder(async (cwd) => {
     const script = `curl() { cp "${csv}" .; }
+      ${await blockUnder("README.md", "Copy data")}
       ${await blockUnder("README.md", "Your first pipeline")}
       deno run -A --config "${root}deno.json" program.ts`;
     Deno.writeTextFileSync(
@@ -67,9 +68,12 @@ Deno.test("the first pipeline of the README works as written, from the command a
     }).output();
     const printed = new TextDecoder().decode(stderr);
     assertEquals(code, 0, printed);
-    const [counts] = /\d+ read.*refused/.exec(printed)!;
+    const counts = printed.match(/\d+ read.*refused/g)!.at(-1)!;
     assert(Deno.readTextFileSync(`${root}README.md`).includes(counts), printed);
-    assertEquals(JSON.parse(new TextDecoder().decode(stdout)).mm, 55.9);
+    assertEquals(
+      new TextDecoder().decode(stdout),
+      '{"wind":9.5}\n{"date":"2015-03-15","mm":55.9}\n',
+    );
     using database = new DatabaseSync(`${cwd}/weather.db`);
     const [found] = database
       .prepare("select count(*), max(precipitation) from rain").all();

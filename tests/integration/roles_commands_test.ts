@@ -63,7 +63,7 @@ const lines: Readonly<Record<string, readonly Role[]>> = {
 
 /** These call no router. */
 const local = [
-  ...["init", "connectors", "schema", "peek", "once", "run", "test"],
+  ...["init", "connectors", "schema", "copy", "peek", "once", "run", "test"],
   ...["letters export", "token create"],
 ];
 

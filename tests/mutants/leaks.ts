@@ -2,6 +2,14 @@
 import type { Mutant } from "./mutant.ts";
 
 export const leakMutants: readonly Mutant[] = [{
+  name: "copy prints the password of a URL",
+  job: "clients/ctl/copy/hidden_secrets",
+  edits: [{
+    file: "clients/ctl/copy/hidden_secrets.ts",
+    from: "urlWithSecret.test(text)",
+    to: "false",
+  }],
+}, {
   name: "access keeps the streams of a revoked token open",
   job: "lib/net/access/call_gate",
   edits: [{

@@ -2,7 +2,7 @@
 import { tailRecordsPerSecond } from "../../../lib/records/limits.ts";
 import { type Command, late } from "../command.ts";
 import {
-  formatFlags,
+  addressFlags,
   fromSource,
   inputFlags,
   jsonFlag,
@@ -12,15 +12,58 @@ import {
   wait,
 } from "./shared_flags.ts";
 
+const replay = {
+  name: "replay",
+  value: "FILE",
+  help: "send the refused records of an earlier run, and read no source",
+};
+
 export const recordCommands: readonly Command[] = [
+  {
+    name: "copy",
+    words: ["FROM", "TO"],
+    help: "copy between files, databases, buckets and pipes; needs no router",
+    flags: [
+      ...addressFlags,
+      {
+        name: "tables",
+        value: "A,B",
+        repeated: true,
+        help: "copy these tables, such as 'shop.*'",
+      },
+      {
+        name: "into",
+        value: "NAME",
+        help: "another name for the table, or a schema for --tables",
+      },
+      {
+        name: "key",
+        value: "A,B",
+        help: "the primary key; rows with a known key are updated",
+      },
+      { name: "replace", help: "replace the data of TO" },
+      { name: "append", help: "add to the data of TO" },
+      { name: "flatten", help: "make columns of nested objects" },
+      {
+        name: "write",
+        value: "YAML",
+        repeated: true,
+        help: "any option of the sink",
+      },
+      { name: "print", help: "print the pipeline, and copy nothing" },
+      replay,
+      wait,
+    ],
+    needsDeno: true,
+    run: late("./once/once", "copy"),
+  },
   {
     name: "peek",
     words: ["FILE_OR_URL"],
-    help: "show the first records and the types of a file, topic or table",
+    help: "show the first records and the types of a source, or its tables",
     flags: [
-      { name: "table", value: "NAME", help: "the table of a database" },
       { name: "limit", value: "N", help: "records to show (default: 5)" },
-      ...formatFlags,
+      ...addressFlags,
       pipelineFlag,
       sourceFlag,
     ],
@@ -34,11 +77,7 @@ export const recordCommands: readonly Command[] = [
     flags: [
       pipelineFlag,
       wait,
-      {
-        name: "replay",
-        value: "FILE",
-        help: "send the refused records of an earlier run, and read no source",
-      },
+      replay,
       fromSource,
     ],
     needsDeno: true,

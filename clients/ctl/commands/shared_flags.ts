@@ -28,6 +28,25 @@ export const formatFlags: readonly Flag[] = [
   { name: "sheet", value: "NAME", help: "sheet of a workbook; * for all" },
 ];
 
+/** For `copy` and `peek`. */
+export const addressFlags: readonly Flag[] = [
+  { name: "table", value: "NAME", help: "the table of a database" },
+  { name: "query", value: "SQL", help: "read the result of this select" },
+  ...formatFlags,
+  {
+    name: "types",
+    value: "YAML",
+    repeated: true,
+    help: "types of columns, such as 'zip: text' (default: auto)",
+  },
+  {
+    name: "read",
+    value: "YAML",
+    repeated: true,
+    help: "any option of the source, as 'NAME: VALUE'",
+  },
+];
+
 export const inputFlags: readonly Flag[] = [
   ...formatFlags,
   { name: "type", value: "TYPE", help: "type of the records" },

@@ -1,4 +1,4 @@
-/** The start of `once`. Its Workers load their modules on other cores while this thread loads the router. */
+/** The start of `once` and `copy`. Their Workers load their modules on other cores while this thread loads the router. */
 import { notAccepted } from "../../../lib/base/errors.ts";
 import { localWorkers } from "../../../lib/router/local/local_workers.ts";
 import type { Call } from "../command.ts";
@@ -23,6 +23,17 @@ export async function once(call: Call): Promise<void> {
     prepareWorkers(workers, pipeline.plan);
     const { onceCommand } = await load("./once/once_command");
     await onceCommand(call, pipeline, workers);
+  } finally {
+    workers.close();
+  }
+}
+
+export async function copy(call: Call): Promise<void> {
+  const workers = localWorkers();
+  try {
+    if (!call.flags.isSet("print")) workers.startSpares(usualWorkers);
+    const { copyCommand } = await load("./copy/copy_command");
+    await copyCommand(call, workers);
   } finally {
     workers.close();
   }

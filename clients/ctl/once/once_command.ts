@@ -3,13 +3,21 @@ import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_work
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { endSignal, waitOf } from "./local_job.ts";
-import { runJob } from "./once_job.ts";
-import { ProgressLine, reportRun } from "./once_report.ts";
+import { type Job, runJob } from "./once_job.ts";
+import { type Extras, ProgressLine, reportRun } from "./once_report.ts";
+
+/** What `copy` does differently. */
+export interface Manner
+  extends Pick<Job, "needsServers">, Pick<Extras, "replaySteps"> {
+  /** Reads the columns of the target, after a run that has written it. */
+  readonly columns?: () => Promise<Extras["columns"]>;
+}
 
 export async function onceCommand(
   call: Call,
   pipeline: FilePipeline,
   workers: ConnectorWorkers,
+  manner: Manner = {},
 ): Promise<void> {
   const { flags, note, session } = call;
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
@@ -23,6 +31,7 @@ export async function onceCommand(
     waitMs,
     workers,
     borrowed,
+    needsServers: manner.needsServers,
     storing: session.patient,
     signal: endSignal(call, stack, borrowed),
     progress: (...now) => line.show(...now),
@@ -32,5 +41,9 @@ export async function onceCommand(
     },
   }, stack);
   line.clear();
-  reportRun(call, outcome);
+  const { finished, written, replace = [] } = outcome.result;
+  const isWritten = finished && written > 0 &&
+    replace.every((each) => each.outcome === "replaced");
+  const columns = isWritten ? await manner.columns?.() : undefined;
+  reportRun(call, outcome, { ...manner, columns });
 }

@@ -15,6 +15,7 @@ import {
   OnceRun,
 } from "../../../lib/router/local/once_run.ts";
 import { ReplacedTables } from "../../../lib/router/local/replaced_tables.ts";
+import { uncheckedReason } from "../../../lib/router/placement/stage_checks.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import { AdminClient } from "../../admin_client.ts";
 import type { RunOnceOptions } from "../../run_once.ts";
@@ -40,6 +41,8 @@ export interface Job
   readonly onWarning: (warning: string) => void;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
+  /** True if the run fails at once when a server is away at its start. */
+  readonly needsServers?: boolean | undefined;
 }
 
 /** `stack` cleans up, so that the caller can report first. */
@@ -99,7 +102,11 @@ export async function runJob(
     borrowed.push(...places.names);
     stack.defer(async () => (await places.remove()).forEach(warnings.add));
   }
-  const plan = await store(router, { config, refusal }, storing, warnings.add);
+  const plan = await store(router, { config, refusal }, storing, (text) => {
+    const reason = options.needsServers && uncheckedReason(text);
+    if (reason) throw new ConveyorError(Code.Unavailable, reason);
+    warnings.add(text);
+  });
   const run = new OnceRun(router, plan.running.pipeline!, options);
   const letters = new LocalLetters(router.records, plan);
   const sinceMs = systemClock.nowMs();

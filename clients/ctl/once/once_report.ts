@@ -5,8 +5,10 @@ import { print } from "../../../lib/base/platform.ts";
 import type { OnceCounts } from "../../../lib/router/local/once_run.ts";
 import type { Trouble } from "../../../lib/router/local/stall.ts";
 import type { Call } from "../command.ts";
+import type { TargetColumn } from "../copy/target_columns.ts";
 import { letterFileName } from "../letters/letter_file.ts";
 import { lettersText } from "../letters/letter_reasons.ts";
+import { rowsOf, tableOf } from "../output.ts";
 import { gapSteps, letterSteps, surroundings } from "./next_steps.ts";
 import { type Outcome, tableText } from "./outcome.ts";
 
@@ -15,11 +17,21 @@ const rerunNote =
 const unreadableNote =
   "A replay does not read the input file again. If you correct that file, run the pipeline again, which can repeat its other rows";
 
+export interface Extras {
+  /** Replaces the advice for dead letters, which needs the file of a pipeline. */
+  readonly replaySteps?: (file: string) => readonly string[];
+  readonly columns?: readonly TargetColumn[] | undefined;
+}
+
 /**
  * Dead letters and gaps of earlier runs fail this run too. A killed run has no exit code, so otherwise
  * nobody would learn of them.
  */
-export function reportRun(call: Call, outcome: Outcome): void {
+export function reportRun(
+  call: Call,
+  outcome: Outcome,
+  { replaySteps, columns }: Extras,
+): void {
   const { flags, words: [path], note, show, fail } = call;
   const { plan, result, reasons, mayStartLate, readsAll, failure } = outcome;
   const { gaps, refused, refused_file: file, replace: tables = [] } = result;
@@ -32,7 +44,11 @@ export function reportRun(call: Call, outcome: Outcome): void {
   if ((flags.text("output") ?? "table") === "table") {
     // Standard output belongs to a `stdout` sink.
     note(`${countsText(result)} in ${result.seconds.toFixed(1)} s`);
-  } else show({ forms: { ...result }, table: () => [] });
+    if (columns?.length) note(columnsText(columns));
+  } else {show({
+      forms: { ...result, ...columns && { columns } },
+      table: () => [],
+    });}
   const earlier = hasDirectory ? reasons.count - refused : 0;
   const lines = reasons.count === 0 ? [] : [
     lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
@@ -40,7 +56,8 @@ export function reportRun(call: Call, outcome: Outcome): void {
     ...reasons.lines,
     ...replaces
       ? ["Correct the input or the pipeline, and run it again"]
-      : letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
+      : replaySteps?.(file!) ??
+        letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
     ...reasons.hasUnreadableFile && !replaces ? [unreadableNote] : [],
     ...readsAll && failure && !replaces ? [rerunNote] : [],
   ];
@@ -55,11 +72,21 @@ export function reportRun(call: Call, outcome: Outcome): void {
     );
   }
   if (gaps.length > 0 && hasDirectory) lines.push(...gapSteps(run));
-  if (reasons.count > 0 && !replaces || gaps.length > 0 && hasDirectory) {
+  if (
+    reasons.count > 0 && !replaces && !replaySteps ||
+    gaps.length > 0 && hasDirectory
+  ) {
     lines.push(surroundings(plan, process.cwd()));
   }
   if (lines.length > 0) fail(new ConveyorError(Code.Aborted, lines.join("\n")));
   if (failure !== undefined) fail(failure);
+}
+
+function columnsText(columns: readonly TargetColumn[]): string {
+  const heads = Object.keys(columns[0]!).map((name) =>
+    [name.toUpperCase(), name] as const
+  );
+  return tableOf(rowsOf(heads, columns)).trimEnd();
 }
 
 function countsText({ read, written, filtered, refused }: OnceCounts): string {

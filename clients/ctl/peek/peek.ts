@@ -2,32 +2,40 @@
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { unreadableType } from "../../../lib/base/unreadable_type.ts";
 import { peekRecordsMax } from "../../../lib/connector/limits.ts";
-import { fieldTypes } from "../../../lib/connector/sql/field_types.ts";
-import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
-import { peekLineCharsMax } from "../../limits.ts";
+import { catalogRowsMax, peekLineCharsMax } from "../../limits.ts";
 import type { Call } from "../command.ts";
+import { HiddenSecrets } from "../copy/hidden_secrets.ts";
+import { surroundings, withVariables } from "../copy/surroundings.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { rowsOf } from "../output.ts";
 import { peekedSource } from "./peeked_source.ts";
-import { Sample, viewOf } from "./sample.ts";
+import { Sample } from "./sample.ts";
 
 export async function peek(call: Call): Promise<void> {
   const { flags, session, say, show, note } = call;
   const limit = integerFlag(flags, "limit", 0, peekRecordsMax) ?? 5;
+  const around = surroundings(), secrets = new HiddenSecrets(around.variables);
+  const { connector, lists } = await peekedSource(call, around, secrets);
+  using _variables = withVariables(secrets);
   const sample = await Sample.of(
-    await peekedSource(call),
+    connector,
     session.patient.timeoutMs!,
-    (text) => note(`Warning: ${text}`),
+    note,
+    lists ? catalogRowsMax : peekRecordsMax,
   );
+  if (lists) {
+    const tables = sample.rows<{ table: string; columns: number }>();
+    const table = () =>
+      rowsOf([["TABLE", "table"], ["COLUMNS", "columns"]], tables);
+    return show({ forms: { tables }, table });
+  }
   const { readable = [], unreadable = [] } = Object.groupBy(
     sample.records,
     ({ recordType }) =>
       recordType === unreadableType ? "unreadable" : "readable",
   );
-  const batch = new BatchBuilder();
-  for (const record of readable) batch.add(record);
-  const fields = fieldTypes(viewOf(batch), sample.type);
+  const { fields } = sample;
   // A record stays text, so that no number is rounded.
   const records = readable.slice(0, limit).map(({ payload }) =>
     decodeUtf8(payload, 0, payload.length) ?? `base64:${payload.toBase64()}`

@@ -1,42 +1,53 @@
-/** Finds the connector for the argument of `peek`: a path, a URL, or the file of a pipeline. */
+/** Finds the connector for the argument of `peek`: an address as for `copy`, or the file of a pipeline. */
 import { Code, ConveyorError, notAccepted } from "../../../lib/base/errors.ts";
 import type { Flags } from "../../../lib/cli/flags.ts";
+import type { Address, Surroundings } from "../../../lib/connector/address.ts";
+import { addressOf } from "../../../lib/connector/builtin/addresses.ts";
 import {
   connectorNamed,
   connectors,
 } from "../../../lib/connector/builtin/connectors.ts";
 import { readOptions } from "../../../lib/connector/connector_options.ts";
 import type { NamedConnector } from "../../../lib/connector/defined_options.ts";
+import { peekRecordsMax } from "../../../lib/connector/limits.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";
-import { formatFlags } from "../commands/shared_flags.ts";
-import { integerFlag } from "../integer_flag.ts";
+import { readingOptions } from "../copy/given_options.ts";
+import type { HiddenSecrets } from "../copy/hidden_secrets.ts";
+import { partsOf } from "../copy/table_names.ts";
 
 interface Source {
   readonly name: string;
   readonly options: object;
 }
 
-export async function peekedSource(call: Call): Promise<NamedConnector> {
+/** `lists` is true if the records are the tables of a database. */
+export async function peekedSource(
+  call: Call,
+  around: Surroundings,
+  secrets: HiddenSecrets,
+): Promise<{ connector: NamedConnector; lists: boolean }> {
   const { flags } = call, place = call.words[0]!;
   const isPipeline = /\.ya?ml$/.test(place) && !place.includes("://");
-  for (const flag of isPipeline ? ["table"] : ["pipeline", "source"]) {
+  for (const flag of isPipeline ? ["table", "query"] : ["pipeline", "source"]) {
     if (flags.text(flag) === undefined) continue;
     throw notAccepted(
       `--${flag}`,
       `it is ${isPipeline ? "not" : "only"} for the file of a pipeline`,
     );
   }
-  const source = isPipeline ? await stageIn(call) : sourceAt(place, flags);
-  const options = JSON.stringify({
+  const address = isPipeline ? undefined : addressOf(place, around);
+  const source = address ? sourceAt(address, flags) : await stageIn(call);
+  const options = JSON.stringify(secrets.hide({
     ...source.options,
-    ...formatOptions(flags),
-  });
+    ...readingOptions(flags, address),
+  }, "FROM"));
+  const lists = !!address?.database && !["table", "query"].some(flags.text);
   const connector = { name: source.name, role: "source", options } as const;
   const faults = new Faults();
   readOptions(connector, "", faults);
-  if (faults.none) return connector;
+  if (faults.none) return { connector, lists };
   const reasons = faults.list().map(({ field, description }) =>
     `${field.slice(1)} ${description}`
   );
@@ -46,17 +57,25 @@ export async function peekedSource(call: Call): Promise<NamedConnector> {
   );
 }
 
-function sourceAt(place: string, flags: Flags): Source {
-  const [source] = connectors.flatMap(({ name, peek }) => {
-    const options = peek?.optionsAt?.(place, flags.text("table"));
-    return options ? [{ name, options }] : [];
-  });
-  if (source) return source;
-  // The rest of a URL can have a password.
-  throw notAccepted(
-    place.replace(/:\/\/.*/s, "://…"),
-    "it is neither the URL of a database nor SCHEME://HOST:PORT/TOPIC. For another source, or a topic with a login, name the file of a pipeline",
-  );
+/** A table is read by a query, which needs only the right `SELECT`. */
+function sourceAt(
+  { connector: name, source, database }: Address,
+  flags: Flags,
+): Source {
+  const table = flags.text("table"), given = flags.text("query");
+  if (!database) {
+    if (!table && !given) return { name, options: source };
+    throw notAccepted(
+      table ? "--table" : "--query",
+      "it is only for a database",
+    );
+  }
+  const from = table && partsOf(table, database).map(database.quoted).join(".");
+  const query = given ??
+    (from
+      ? `select * from ${from} limit ${peekRecordsMax}`
+      : database.tablesQuery);
+  return { name, options: { ...source, query } };
 }
 
 async function stageIn(call: Call): Promise<Source> {
@@ -88,16 +107,4 @@ async function stageIn(call: Call): Promise<Source> {
   }
   for (const name of peek.without ?? []) delete options[name];
   return { name: connector.name, options };
-}
-
-function formatOptions(flags: Flags): object {
-  return Object.fromEntries(formatFlags.flatMap(({ name }) => {
-    const text = flags.text(name);
-    const value = name === "skip-lines"
-      ? integerFlag(flags, name, 0)
-      : name === "columns"
-      ? text?.split(",")
-      : text;
-    return value === undefined ? [] : [[name.replace("-", "_"), value]];
-  }));
 }

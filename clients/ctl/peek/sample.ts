@@ -7,13 +7,15 @@ import {
 import type { Log } from "../../../lib/base/log.ts";
 import { inTime } from "../../../lib/base/pause.ts";
 import { secretHider } from "../../../lib/base/secret_hider.ts";
+import { unreadableType } from "../../../lib/base/unreadable_type.ts";
 import { specOf } from "../../../lib/connector/builtin/connectors.ts";
 import { resolvedOptions } from "../../../lib/connector/connector_options.ts";
 import type { PipelineTypes, Reader } from "../../../lib/connector/contract.ts";
 import type { NamedConnector } from "../../../lib/connector/defined_options.ts";
 import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
 import { peekBytesMax, peekRecordsMax } from "../../../lib/connector/limits.ts";
-import type { BatchBuilder } from "../../../lib/data/batch_builder.ts";
+import { fieldTypes } from "../../../lib/connector/sql/field_types.ts";
+import { BatchBuilder } from "../../../lib/data/batch_builder.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { Grants } from "../../../lib/router/hosted/grants.ts";
 import { resolveConnector } from "../../../lib/router/hosted/secrets.ts";
@@ -27,19 +29,25 @@ export class Sample implements PipelineTypes {
   readonly records: Record[] = [];
   /** What the source has announced. */
   type: DataType = unknownType;
+  readonly #recordsMax: number;
   #bytes = 0;
+
+  private constructor(recordsMax: number) {
+    this.#recordsMax = recordsMax;
+  }
 
   /** Messages have no secrets. */
   static async of(
     source: NamedConnector,
     timeoutMs: number,
-    warn: (text: string) => void,
+    note: (text: string) => void,
+    recordsMax: number = peekRecordsMax,
   ): Promise<Sample> {
     const { stage, secrets } = await resolveConnector(source, new Grants(true));
     const options = resolvedOptions(stage, secrets),
       hide = secretHider(secrets);
-    const sample = new Sample(), ending = new AbortController();
-    const log = logTo((text) => warn(hide(text)));
+    const sample = new Sample(recordsMax), ending = new AbortController();
+    const log = logTo((text) => note(hide(text)));
     const read = async (): Promise<Sample> => {
       const driver = await loadDriver(specOf(stage)!, {
         ...stage,
@@ -77,7 +85,25 @@ export class Sample implements PipelineTypes {
 
   /** True if the source may have more records. */
   get isFull(): boolean {
-    return this.records.length >= peekRecordsMax || this.#bytes >= peekBytesMax;
+    return this.records.length >= this.#recordsMax ||
+      this.#bytes >= peekBytesMax;
+  }
+
+  /** The types that a load would give the fields of the readable records. */
+  get fields(): { field: string; type: string }[] {
+    const batch = new BatchBuilder();
+    for (const record of this.records) {
+      if (record.recordType !== unreadableType) batch.add(record);
+    }
+    return fieldTypes(viewOf(batch), this.type);
+  }
+
+  /** The rows of a query on a catalog. */
+  rows<Row>(): Row[] {
+    const decoder = new TextDecoder();
+    return this.records.map(({ payload }) =>
+      JSON.parse(decoder.decode(payload))
+    );
   }
 
   announce(type: DataType): Promise<void> {
@@ -119,18 +145,20 @@ export class Sample implements PipelineTypes {
   }
 }
 
-export function viewOf(batch: BatchBuilder): BatchView {
+function viewOf(batch: BatchBuilder): BatchView {
   return new BatchView(
     batch.serialize({ sourceId: "peek", partition: 0, sequenceNumber: 1n }),
   );
 }
 
 function logTo(write: (text: string) => void): Log {
-  const warn: Log["warn"] = (message, fields = {}) =>
+  const as = (kind: string): Log["warn"] => (message, fields = {}) =>
     write(
-      [message, ...Object.entries(fields).map((each) => each.join("="))].join(
-        " ",
-      ),
+      [kind, message, ...Object.entries(fields).map((each) => each.join("="))]
+        .join(
+          " ",
+        ),
     );
-  return { debug: () => {}, info: () => {}, warn, error: warn };
+  const warn = as("Warning:");
+  return { debug: () => {}, info: as("Note:"), warn, error: warn };
 }

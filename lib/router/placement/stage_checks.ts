@@ -47,6 +47,11 @@ export function checkStages(
   );
 }
 
+/** Why a server did not answer the check, if a warning says that. */
+export function uncheckedReason(warning: string): string | undefined {
+  return /^Stage "[^"]*": not checked\. (.*)/s.exec(warning)?.[1];
+}
+
 /** The tables of a mirror's source. The check of that source reports why it does not answer. */
 export async function tablesFor(
   plan: Plan,

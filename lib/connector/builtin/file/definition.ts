@@ -273,11 +273,7 @@ export const file: Connector = {
   summary: "Follows files or reads them once, and writes files.",
   source: fileSource,
   sink: fileSink,
-  peek: {
-    optionsAt: (path, table) =>
-      table || path.includes("://") ? undefined : { path },
-    without: ["when_done", "start"],
-  },
+  peek: { without: ["when_done", "start"] },
 };
 
 /** Files have no server. */

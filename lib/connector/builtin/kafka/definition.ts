@@ -342,15 +342,7 @@ export const kafka: Connector = {
   summary: "Reads and writes Kafka topics.",
   source: kafkaSource,
   sink: kafkaSink,
-  peek: {
-    optionsAt: (url, table) => {
-      const [, brokers, topic] = /^kafka:\/\/([^/@]+)\/(.+)$/.exec(url) ?? [];
-      return brokers && !table
-        ? { brokers: brokers.split(","), topic }
-        : undefined;
-    },
-    without: ["group"],
-  },
+  peek: { without: ["group"] },
 };
 
 function uses(options: TopicOptions & SchemaOptions): Uses {

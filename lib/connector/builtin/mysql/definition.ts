@@ -20,7 +20,6 @@ import {
   queryWords,
   selectOption,
 } from "../../sql/query/options.ts";
-import { tablePeek } from "../../sql/query/peek.ts";
 import {
   replaceConflict,
   replaceFacts,
@@ -135,9 +134,5 @@ export const mysql: Connector = {
   source: mysqlSource,
   sink: mysqlSink,
   lookup: mysqlLookup,
-  peek: tablePeek(
-    "url",
-    (url) => /^(jdbc:)?(mysql|mariadb)[\w+]*:\/\//.test(url),
-    "`",
-  ),
+  peek: { needs: "query" },
 };

@@ -37,7 +37,6 @@ import {
   type QueryOptions,
   queryWords,
 } from "../../sql/query/options.ts";
-import { tablePeek } from "../../sql/query/peek.ts";
 import {
   replaceConflict,
   replaceFacts,
@@ -309,7 +308,7 @@ export const postgres: Connector = {
   source: postgresSource,
   sink: postgresSink,
   lookup: postgresLookup,
-  peek: tablePeek("url", (url) => /^(jdbc:)?postgres[\w+]*:\/\//.test(url)),
+  peek: { needs: "query" },
 };
 
 export function hasQuery<T extends { readonly query: string | undefined }>(

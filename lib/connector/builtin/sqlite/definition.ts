@@ -21,7 +21,6 @@ import {
   queryWords,
   selectOption,
 } from "../../sql/query/options.ts";
-import { tablePeek } from "../../sql/query/peek.ts";
 import {
   replaceConflict,
   replaceFacts,
@@ -102,11 +101,7 @@ export const sqlite: Connector = {
   source: sqliteSource,
   sink: sqliteSink,
   lookup: sqliteLookup,
-  peek: tablePeek(
-    "path",
-    (path, table) =>
-      !path.includes("://") && (!!table || /\.(db|sqlite3?)$/.test(path)),
-  ),
+  peek: { needs: "query" },
 };
 
 /** SQLite keeps its journal beside the file. */

@@ -1,0 +1,97 @@
+/** `copy`: builds a pipeline from two addresses, and prints it or runs it as `once` does. Only Deno can import this file. */
+import { stringify } from "yaml";
+import {
+  asConveyorError,
+  ConveyorError,
+  messageOf,
+} from "../../../lib/base/errors.ts";
+import { OutputClosed } from "../../../lib/base/exit_codes.ts";
+import { configureLog } from "../../../lib/base/log.ts";
+import { addressOf } from "../../../lib/connector/builtin/addresses.ts";
+import { specOf } from "../../../lib/connector/builtin/connectors.ts";
+import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_workers.ts";
+import { prepareWorkers } from "../../../lib/router/local/prepare_workers.ts";
+import type { Pipeline } from "../../forms/pipeline.ts";
+import type { Call } from "../command.ts";
+import { load } from "../load.ts";
+import { flagWords } from "../once/next_steps.ts";
+import { loadGiven } from "../pipeline_file/pipeline_file.ts";
+import { type Copy, copyOf, pipelineOf } from "./copy_pipeline.ts";
+import { inFlags } from "./flag_advice.ts";
+import { HiddenSecrets } from "./hidden_secrets.ts";
+import { surroundings, withVariables } from "./surroundings.ts";
+
+export async function copyCommand(
+  given: Call,
+  workers: ConnectorWorkers,
+): Promise<void> {
+  const around = surroundings(), secrets = new HiddenSecrets(around.variables);
+  const [from, to] = given.words.map((word) => addressOf(word!, around));
+  const { source, sink, ...rest } = copyOf(from!, to!, given.flags);
+  const copy = {
+    ...rest,
+    source: { ...source, options: secrets.hide(source.options, "FROM") },
+    sink: { ...sink, options: secrets.hide(sink.options, "TO") },
+  };
+  const call = withFlagAdvice(given, copy), { flags, note } = call;
+  // JSON leaves out the options without a value.
+  const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));
+  try {
+    const pipeline = await loadGiven(form);
+    if (flags.isSet("print")) {
+      const notes = secrets.added.keys().map((name) =>
+        `# Set the variable ${name}, which has a secret.\n`
+      );
+      const text = stringify(form, { lineWidth: 0 });
+      return void call.print("stdout", [...notes, text].join(""));
+    }
+    prepareWorkers(workers, pipeline.plan);
+    using _variables = withVariables(secrets);
+    using _log = logAsNotes(note);
+    const { onceCommand } = await load("./once/once_command");
+    await onceCommand(call, pipeline, workers, {
+      needsServers: flags.text("wait") === undefined,
+      replaySteps: (file) => [
+        `To load them, correct their "payload_text" or the flags, and repeat the command with ${
+          flagWords("replay", file).join(" ")
+        }`,
+      ],
+      columns: async () => {
+        const { targetColumns } = await load("./copy/target_columns");
+        return await targetColumns(to!, copy, call.session.patient.timeoutMs!)
+          .catch((
+            error,
+          ) => (note(`The columns are not shown. ${messageOf(error)}`), []));
+      },
+    });
+  } catch (error) {
+    call.fail(error);
+  }
+}
+
+function withFlagAdvice(call: Call, { source, sink }: Copy): Call {
+  const namesOf = (name: string, role: "source" | "sink") =>
+    Object.keys(specOf({ name, role })!.options.type.fields);
+  const names = {
+    read: namesOf(source.name, "source"),
+    write: namesOf(sink.name, "sink"),
+  };
+  return {
+    ...call,
+    note: (text) => call.note(inFlags(text, names)),
+    fail: (error) => {
+      if (error instanceof OutputClosed) return call.fail(error);
+      const { code, message } = asConveyorError(error);
+      call.fail(new ConveyorError(code, inFlags(message, names)));
+    },
+  };
+}
+
+/** A person reads this log, so its lines need no time. */
+function logAsNotes(note: Call["note"]): Disposable {
+  configureLog({
+    write: (line, level) =>
+      note(line.replace(/^\S+ \w+ /, level === "INFO" ? "" : "Warning: ")),
+  });
+  return { [Symbol.dispose]: () => configureLog() };
+}

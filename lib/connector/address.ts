@@ -1,0 +1,56 @@
+/** What the commands `copy` and `peek` know about an argument such as a path or the URL of a database. */
+
+export interface Address {
+  readonly connector: string;
+  /** Set if another connector writes it. */
+  readonly sinkConnector?: string;
+  /** It has no login, and is equal for two addresses of one place. A place inside of it continues it with "/". */
+  readonly place: string;
+  /** The options that read it. Those of a database lack the table. */
+  readonly source: object;
+  /** The options that write it, or the reason why it is no target. */
+  readonly sink: object | string;
+  /** For a folder: the options that give each table a file or a folder of its own. */
+  readonly sinkOfTables?: (table: string, format: string) => object;
+  /** The name of its file, folder or topic. */
+  readonly name?: string | undefined;
+  /** True if the options for reading files apply. */
+  readonly hasFiles?: boolean;
+  /** True if, as a target, its name has no format. */
+  readonly lacksFormat?: boolean;
+  readonly database?: Database;
+}
+
+export interface Database {
+  /** With `kept`, the schemas of a source become schemas here. With `none`, a dot is a part of a table's name. */
+  readonly schemas: "kept" | "named" | "none";
+  /** Quotes a name in a statement. */
+  readonly quoted: (name: string) => string;
+  /** A query for the `table` and the number of `columns` of each table and view. */
+  readonly tablesQuery: string;
+  /**
+   * A query for the columns of the tables with this name, or of all tables. Its rows are `CatalogColumn`s, in the
+   * order of each table.
+   */
+  readonly columnsQuery: (table?: string) => string;
+}
+
+export interface CatalogColumn {
+  readonly schema: string;
+  /** True if a name without a schema finds the table. */
+  readonly visible: boolean | number;
+  readonly table: string;
+  readonly column: string;
+  readonly type: string;
+}
+
+/** What an address depends on. */
+export interface Surroundings {
+  readonly variables: Readonly<Record<string, string>>;
+  /** `real` is absolute, and has no links. `start` has the first bytes of a plain file. */
+  readonly fileAt: (path: string) => {
+    readonly real: string;
+    readonly kind: "folder" | "file" | undefined;
+    readonly start: string;
+  };
+}

@@ -1,0 +1,147 @@
+/** Goal: `copy` with servers gives what its printed pipeline gives. Method: its own process, on real servers. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
+import { minioMissing, MinioServer } from "../servers/minio.ts";
+import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+
+const orders = "id,total\n1,9.9\n2,55.9\n";
+const lines = '{"id":1,"total":9.9}\n{"id":2,"total":55.9}\n';
+
+testOrSkip(
+  postgresMissing,
+  "copy loads PostgreSQL by a key, reads a query and a table, and reports a failed login",
+  async () => {
+    await using server = await PostgresServer.start();
+    using folder = new CopyFolder({ PG_URL: server.url })
+      .write("orders.csv", orders);
+    const load =
+      'conveyor copy orders.csv "$PG_URL" --table raw.orders --key id';
+    const rows = async () => [
+      ...await server
+        .sql`select id::int, total::text from raw.orders order by 1`.values(),
+    ];
+    const { found, stderr } = await folder.both(load, async () => {
+      const found = await rows();
+      await server.sql`drop schema raw cascade`;
+      return found;
+    });
+    assertEquals(found, [[1, "9.9"], [2, "55.9"]]);
+    assertMatch(stderr, /raw.orders +id +bigint\nraw.orders +total +numeric/);
+    assertMatch(folder.lines("printed.yaml").join(), /url: \$\{env:PG_URL\}/);
+    await folder.sh(`${load}\necho 2,60 >> orders.csv\n${load}`);
+    assertEquals(await rows(), [[1, "9.9"], [2, "60"]]);
+
+    const query = await folder.both(
+      'conveyor copy "$PG_URL" orders.parquet --query "select id from raw.orders order by 1" --replace',
+      async () => (await folder.sh("conveyor copy orders.parquet -")).stdout,
+    );
+    assertEquals(query.found, '{"id":1}\n{"id":2}\n');
+    await folder.sh('conveyor copy "$PG_URL" shop.db --table raw.orders');
+    assertEquals(
+      folder.rows(
+        "shop.db",
+        "select name from pragma_table_info('orders') where pk",
+      ),
+      [["id"]],
+    );
+    const listed = await folder.sh('conveyor peek "$PG_URL"');
+    assertEquals(listed.stdout, "TABLE       COLUMNS\nraw.orders  2\n");
+
+    const wrong = server.url.replace(/:\/\/[^@]*@/, "://nobody:hunter2@");
+    const failed = await folder.sh(
+      `conveyor copy ${wrong} shop.db --table raw.orders --replace`,
+      78,
+      /nobody/,
+    );
+    assert(!failed.stderr.includes("hunter2"), failed.stderr);
+    assertEquals(folder.rows("shop.db", "select count(*) from orders"), [[2]]);
+  },
+);
+
+testOrSkip(
+  postgresMissing ?? mysqlMissing("mariadb"),
+  "copy takes the tables of MySQL to PostgreSQL with only SELECT, and loads MySQL",
+  async () => {
+    await using mysql = await MySqlServer.start("mariadb");
+    await using server = await PostgresServer.start();
+    await mysql.query(
+      "create table orders (id int primary key, total decimal(9, 2))",
+      "insert into orders values (1, 1.5)",
+      "create table `No Rows` (day date primary key)",
+      "create user looker identified by 'hunter2'",
+      "grant select on shop.* to looker",
+    );
+    using folder = new CopyFolder({
+      MYSQL_URL: `mysql://looker:hunter2@127.0.0.1:${mysql.port}/shop`,
+      PG_URL: server.url,
+    });
+    const { found, stderr } = await folder.both(
+      `conveyor copy "$MYSQL_URL" "$PG_URL" --tables 'shop.*'`,
+      async () => {
+        const [found] = await server.sql`
+          select (select total::text from shop.orders), (select count(*)::int from shop."No Rows"),
+            (select count(*)::int from pg_constraint where contype = 'p' and connamespace = 'shop'::regnamespace)`
+          .values();
+        await server.sql`drop schema shop cascade`;
+        return found;
+      },
+    );
+    assertEquals(found, ["1.50", 0, 2]);
+    assertMatch(
+      stderr,
+      /shop.No Rows +day +date\n.*\nshop.orders +total +numeric\(9,2\)/,
+    );
+    const listed = await folder.sh('conveyor peek "$MYSQL_URL"');
+    assertMatch(listed.stdout, /shop.No Rows +1\nshop.orders +2\n$/);
+    folder.write("Sales 2026.csv", orders);
+    await folder.sh(
+      `conveyor copy Sales*.csv ${mysql.url}`,
+      0,
+      /sales_2026 +id +bigint/,
+    );
+    assertEquals(await mysql.count("sales_2026"), 2);
+  },
+);
+
+testOrSkip(
+  minioMissing,
+  "copy writes and reads one object, and a prefix",
+  async () => {
+    await using minio = await MinioServer.start();
+    await minio.ask("PUT", "lake");
+    using folder = new CopyFolder({
+      AWS_ENDPOINT_URL: minio.url,
+      AWS_ACCESS_KEY_ID: minio.keys.access_key_id,
+      AWS_SECRET_ACCESS_KEY: minio.keys.secret_access_key,
+    }).write("orders.csv", orders);
+    for (const target of ["s3://lake/orders.parquet", "s3://lake/orders"]) {
+      await folder.sh(`conveyor copy orders.csv ${target}`, 0, /id +bigint/);
+      await folder.sh(`conveyor copy orders.csv ${target}`, 78, /--replace/);
+      const { found } = await folder.both(
+        `conveyor copy ${target} -`,
+        ({ stdout }) => stdout,
+      );
+      assertEquals(found, lines);
+    }
+  },
+);
+
+testOrSkip(
+  kafkaMissing,
+  "copy reads a topic into the table of its name",
+  async () => {
+    await using kafka = await KafkaServer.start();
+    await kafka.createTopic("shop.orders", 2);
+    await kafka.produce("shop.orders", lines.trim().split("\n"));
+    using folder = new CopyFolder();
+    await folder.sh(
+      `conveyor copy kafka://${kafka.address}/shop.orders shop.db`,
+    );
+    assertEquals(folder.rows("shop.db", "select sum(id) from shop_orders"), [[
+      3,
+    ]]);
+  },
+);

@@ -1,0 +1,127 @@
+/** Goal: `copy` between local files, pipes and SQLite, as a user types it. Method: its own process, in a shell. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
+import { CopyFolder } from "../fixtures/process/copy_folder.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+
+const orders = "id,zip,total\n1,01067,9.9\n2,10115,NA\n3,80331,55.9\n";
+
+function taken(folder: CopyFolder, file: string, query: string) {
+  return () => {
+    const rows = folder.rows(file, query);
+    Deno.removeSync(`${folder.path}/${file}`);
+    return rows;
+  };
+}
+
+Deno.test("copy names a table after its workbook, and ends with the columns", async () => {
+  using folder = new CopyFolder();
+  const sheets = { a: rowsXml(["town"], ["Oslo"]) };
+  Deno.writeFileSync(`${folder.path}/sales.xlsx`, workbookOf(sheets));
+  const { found, stderr } = await folder.both(
+    "conveyor copy sales.xlsx shop.db",
+    taken(folder, "shop.db", "select * from sales"),
+  );
+  assertEquals(found, [["Oslo"]]);
+  assertMatch(stderr, /TABLE +COLUMN +TYPE\nsales +town +TEXT\n$/);
+});
+
+Deno.test("copy flattens JSON from a pipe, and merges no two fields", async () => {
+  using folder = new CopyFolder();
+  folder.write(
+    "events",
+    '{"id":9007199254740993,"user":{"id":7,"home":{"zip":"007"}},"user_id":8,"tags":[1.10]}\n',
+  );
+  const { found } = await folder.both(
+    "cat events | conveyor copy - events.db --table events --flatten",
+    taken(
+      folder,
+      "events.db",
+      "select id || '', user__id, user__home__zip, user_id, tags from events",
+    ),
+  );
+  assertEquals(found, [["9007199254740993", 7, "007", 8, "[1.10]"]]);
+  await folder.sh(
+    `echo '{"a":{"b":1},"a__b":2}' | conveyor copy - - --flatten`,
+    1,
+    /two fields become "a__b"/,
+  );
+});
+
+Deno.test("copy writes exactly one file, and prints it as JSON lines or CSV", async () => {
+  using folder = new CopyFolder().write("orders.csv", orders);
+  await folder.sh("conveyor copy orders.csv orders.parquet", 0, /id +bigint/);
+  assertEquals(folder.names(), ["orders.csv", "orders.parquet"]);
+  const { found } = await folder.both(
+    "conveyor copy orders.parquet -",
+    ({ stdout }) => stdout.trim().split("\n").map((line) => JSON.parse(line)),
+  );
+  assertEquals(found[1], { id: 2, zip: "10115", total: null });
+  const { stdout } = await folder.sh(
+    "conveyor copy orders.parquet - --format csv",
+  );
+  assertEquals(stdout, orders.replace("NA", ""));
+});
+
+Deno.test("copy leaves a target that has data, until a flag says what to do", async () => {
+  using folder = new CopyFolder().write("orders.csv", orders);
+  const counts = {
+    "shop.db": () => folder.rows("shop.db", "select * from orders").length,
+    "out.jsonl": () => folder.lines("out.jsonl").length,
+  };
+  for (const [target, count] of Object.entries(counts)) {
+    const line = `conveyor copy orders.csv ${target}`;
+    await folder.sh(line);
+    const { stderr } = await folder.sh(line, 78, /--replace(,| or) --append/);
+    assert(!stderr.includes("require_empty"), stderr);
+    assertEquals(count(), 3);
+    await folder.sh(`${line} --append`);
+    assertEquals(count(), 6);
+    await folder.sh(`${line} --replace`);
+    assertEquals(count(), 3);
+  }
+  await folder.sh("ln -s orders.csv link.csv");
+  await folder.sh("conveyor copy orders.csv link.csv --replace", 64, /same as/);
+});
+
+Deno.test("the advice of copy works as flags: for types, for an option, and for refused rows", async () => {
+  using folder = new CopyFolder().write("in.csv", "day,n\n01/02/2024,=1\n");
+  const flagIn = ({ stderr }: { stderr: string }, flag: string) =>
+    new RegExp(`As a flag: .*?(--${flag} '.*?')`).exec(stderr)?.[1];
+  const first = await folder.sh("conveyor copy in.csv - --format csv");
+  const { stdout } = await folder.sh(
+    `conveyor copy in.csv - --format csv ${flagIn(first, "types")} ${
+      flagIn(first, "write")
+    }`,
+  );
+  assertMatch(stdout, /^day,n\n2024-0[12]-0[12],=1\n$/);
+
+  folder.write("n.csv", "n\n1\ntwo\n");
+  const line = "conveyor copy n.csv shop.db --types 'n: integer'";
+  const { stderr } = await folder.sh(`${line} --append`, 1);
+  const [, file] = /repeat the command with --replay (\S+)/.exec(stderr)!;
+  folder.edit(file!, /("payload_text":".*?)two/, "$12");
+  await folder.sh(`${line} --append --replay ${file}`);
+  assertEquals(folder.rows("shop.db", "select n from n"), [[1], [2]]);
+});
+
+Deno.test("a wrong address fails at once, shows no password, and replaces nothing", async () => {
+  using folder = new CopyFolder().write("out.csv", orders);
+  const login = `ada:hunter2@127.0.0.1:${freePorts(1)[0]}`;
+  const codes = {
+    [`postgres://${login}/shop out.csv --query 'select 1' --replace`]: 69,
+    [`out.csv mysql://${login}/shop`]: 69,
+    [`http://${login}/a.csv?sig=hunter2 out.csv --replace`]: 78,
+    [`postgres:/${login}/shop out.csv --replace`]: 64,
+    [`ftp://${login}/a.csv out.csv --replace`]: 64,
+    [`a.csv b.csv postgres://${login}/shop`]: 64,
+    [`out.csv postgres://${login}/shop --print`]: 0,
+    "absent.csv out.csv --replace": 78,
+  };
+  for (const [words, code] of Object.entries(codes)) {
+    const { stdout, stderr } = await folder.sh(`conveyor copy ${words}`, code);
+    assert(!/hunter2|waited for 60/.test(stdout + stderr), stdout + stderr);
+  }
+  assertEquals(folder.names(), ["out.csv"]);
+  assertEquals(`${folder.lines("out.csv").join("\n")}\n`, orders);
+});
