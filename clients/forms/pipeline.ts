@@ -1109,7 +1109,7 @@ export type PipelineConnector = {
     max_connections?: number | `\${${string}}` | undefined;
     /** The tables whose changes are read. `*` stands for any text. A name without a database is in that of the URL. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Tables that `tables` does not stand for. */
+    /** Tables that `tables` or `snapshot` does not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
     /** What to do with tables that a [foreign key changes](#cascades). Default: by the target. */
     cascades?: "copy" | "ignore" | undefined;
@@ -1121,6 +1121,8 @@ export type PipelineConnector = {
     include_columns?: ReadonlyArray<string> | undefined;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
+    /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
+    snapshot?: ReadonlyArray<string> | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
     /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
@@ -1147,7 +1149,7 @@ export type PipelineConnector = {
     max_connections?: number | `\${${string}}` | undefined;
     /** The table, or `database.table`. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. */
     table: string;
-    /** Creates a missing table, and adds a column for each new field. @default false */
+    /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
@@ -1383,7 +1385,7 @@ export type PipelineConnector = {
     max_connections?: number | `\${${string}}` | undefined;
     /** The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Tables that the patterns in `tables` do not stand for. */
+    /** Tables that the patterns in `tables` or `snapshot` do not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
     /** Also copies the rows that the tables have, for a [mirror](../mirror.md). @default false */
     existing_rows?: boolean | undefined;
@@ -1403,6 +1405,8 @@ export type PipelineConnector = {
     slot?: string | undefined;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
+    /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
+    snapshot?: ReadonlyArray<string> | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
     /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
@@ -1437,7 +1441,7 @@ export type PipelineConnector = {
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
     dropped_rules?: "drop" | "keep" | undefined;
-    /** Creates a missing table, and adds a column for each new field. @default false */
+    /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
@@ -1854,7 +1858,9 @@ export type PipelineConnector = {
     /** The file of the database. */
     path: string;
     /** A `select`. Each row of its result becomes a record. */
-    query: string;
+    query?: string | undefined;
+    /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
+    snapshot?: ReadonlyArray<string> | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
     /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
@@ -1863,6 +1869,8 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
+    /** Tables that `snapshot` does not stand for. */
+    exclude?: ReadonlyArray<string> | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
@@ -1876,7 +1884,7 @@ export type PipelineConnector = {
     replace_rows?: boolean | undefined;
     /** Lets a mirror create columns of text for `numeric`, which keep the zeros of `1.50`. @default false */
     keep_text?: boolean | undefined;
-    /** Creates a missing table, and adds a column for each new field. @default false */
+    /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;

@@ -244,6 +244,8 @@ export interface Draft {
   readonly isNew?: boolean;
   /** For MySQL: the version of the table, if the draft has chosen its types anew. */
   readonly madeFrom?: string | undefined;
+  /** For an SQL sink: the draft of each of its tables. `rows` is their sum. */
+  readonly parts?: readonly Draft[];
 }
 
 export interface WriteCall extends Pick<StageContext, "pulse"> {

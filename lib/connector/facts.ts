@@ -75,6 +75,8 @@ interface SourceFacts {
   readonly endless?: string | undefined;
   /** How a run without state reads only a part of its data: `has "start: end"`. `replace` is then refused. */
   readonly readsPart?: string | undefined;
+  /** Set if it announces the type of its rows even if it has none. With `tables`, it reads a snapshot. */
+  readonly describes?: "result" | "tables" | undefined;
   /** True if it sends a row again when that row, or a row near it, has changed. */
   readonly sendsRowsAgain?: boolean;
   /** True if a second read from a cursor can give the newer record of a key in place of the first one. */

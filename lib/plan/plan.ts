@@ -21,6 +21,7 @@ import { type PlannedStage, type Reading, readingOf } from "./reading.ts";
 import { replaceFaults } from "./replace_checks.ts";
 import { withoutRoleFaults } from "./role_checks.ts";
 import { secretFaults, secretWarnings } from "./secret_checks.ts";
+import { snapshotFaults } from "./snapshot_checks.ts";
 
 /** The plan of a pipeline as a user wrote it. */
 export function planOf(written: PipelineConfig): Plan {
@@ -101,6 +102,7 @@ export class Plan {
       ...withoutRoleFaults(this, [...distinct.values()]),
       ...edgeFaults(this),
       ...replaceFaults(this),
+      ...snapshotFaults(this),
       ...letterSinkFaults(this),
       ...secretFaults(this),
     ];

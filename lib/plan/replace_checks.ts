@@ -1,9 +1,11 @@
 /** Finds the tables that a run of `once` replaces, and the reasons why it could replace one by a part. */
 import { StageType, UnavailablePolicy } from "../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../base/errors.ts";
+import { hasPlaceholder, isByTable } from "../connector/names/template.ts";
 import { stagesBehind } from "./edge_checks.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
+import { readsSnapshot } from "./snapshot_checks.ts";
 
 /** The sinks with `replace`. */
 export function replacingSinks({ stages }: Plan): readonly PlannedStage[] {
@@ -23,9 +25,17 @@ export function sourcesOf(
 
 export function replaceFaults(plan: Plan): readonly FieldViolation[] {
   return replacingSinks(plan).flatMap((sink) => {
-    const reason = twinReason(plan, sink) ?? partReason(plan, sink);
+    const reason = twinReason(plan, sink) ?? partReason(plan, sink) ??
+      templateReason(plan, sink);
     return reason ? [faultAt(sink, `but ${reason}`)] : [];
   });
+}
+
+function templateReason(plan: Plan, sink: PlannedStage): string | undefined {
+  const { name, kind } = sink.facts.table!;
+  return kind || !hasPlaceholder(name) || readsSnapshot(plan) && isByTable(name)
+    ? undefined
+    : 'a table that no record names would keep its old rows. Give it a "table" without placeholders, or a source with "snapshot"';
 }
 
 function twinReason({ stages }: Plan, sink: PlannedStage): string | undefined {

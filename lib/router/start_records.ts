@@ -11,6 +11,8 @@ import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import type { Mend } from "../records/dead_letters/letter_replay.ts";
 import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.ts";
+import { readsSnapshot } from "../plan/snapshot_checks.ts";
+import { storedPlan } from "../plan/stored_plan.ts";
 import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
 import { Flow } from "../records/flow/flow.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
@@ -39,6 +41,7 @@ import { ReplicatedMemory } from "./hosted/replicated_memory.ts";
 import { functionSecrets } from "./hosted/secrets.ts";
 import { DisabledSources } from "./hosted/disabled_sources.ts";
 import { SourceLags } from "./hosted/source_lags.ts";
+import { SnapshotMemory } from "./hosted/snapshot_memory.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
 import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
@@ -74,6 +77,7 @@ export interface StartedRecords {
   /** For a router without ports, whose caller reads the sources. */
   readonly sources: () => Iterable<LocalSource>;
   readonly finishSinks: (waitMs: number) => Promise<void>;
+  readonly createTarget: HostedStages["createTarget"];
   readonly sink: HostedStages["sink"];
   /** By pipeline id. That caller can change each dead letter for its replay. */
   readonly menders: Map<string, Mend>;
@@ -197,6 +201,7 @@ export async function startRecords(
     placement,
     sources: () => targets.hosted.sources(),
     finishSinks: (waitMs) => targets.hosted.finish(waitMs),
+    createTarget: (stage) => targets.hosted.createTarget(stage),
     sink: (stageId) => targets.hosted.sink(stageId),
     menders: new Map(),
     host: targets.host,
@@ -238,6 +243,10 @@ async function openTargets(
   );
   const values = new ValueCounts();
   const peers = new Peers(node, dial);
+  const snapshot = new SnapshotMemory(() => {
+    const read = local?.reads && replicated.state.pipelines.get(local.reads);
+    return !!read && readsSnapshot(storedPlan(read));
+  });
   const host = {
     values,
     local,
@@ -252,7 +261,7 @@ async function openTargets(
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
     memoryOf: (stage: StageName) =>
-      new ReplicatedMemory(replicated, nodeId, stage),
+      snapshot.around(new ReplicatedMemory(replicated, nodeId, stage)),
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
     sinksBehind: (stage: StageName) =>

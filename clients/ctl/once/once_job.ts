@@ -7,6 +7,7 @@ import {
   cursorFaults,
   replayFaults,
 } from "../../../lib/plan/replace_checks.ts";
+import { creatingSinks } from "../../../lib/plan/snapshot_checks.ts";
 import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_workers.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
@@ -125,7 +126,8 @@ export async function runJob(
         replay(fromSource, router, config.id, sinceMs, warnings)
       ),
     )
-    : run.read(sources);
+    : run.read(sources)
+      .then(() => run.createTargets(creatingSinks(plan, run.counts.read)));
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
   const failure = await working

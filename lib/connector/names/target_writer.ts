@@ -20,6 +20,7 @@ import type {
   Writer,
 } from "../contract.ts";
 import { encodingFault, failureAt } from "../sink/write_encoded.ts";
+import type { SnapshotTable } from "../snapshot.ts";
 import {
   openTargetsMax,
   sharingTargetsMax,
@@ -40,8 +41,8 @@ export interface Targets<Options> {
   readonly naming: Naming;
   /** The option that names the target. */
   template(options: Options): string;
-  /** The options of a sink that has only this target. */
-  optionsFor(options: Options, name: string): Options;
+  /** The options of a sink that has only this target. It may be that of a table of a snapshot. */
+  optionsFor(options: Options, name: string, table?: SnapshotTable): Options;
   /** Throws if no target could be written. It is all that `apply` can check. */
   checkServer(options: Options, stage: StageContext): Promise<unknown>;
   /** The targets with work that a crash has left. No later record may name them, so they are opened at the start. */
@@ -143,7 +144,7 @@ class TargetRefusal extends ConveyorError {}
 
 export function targetWrite(
   nameOf: NameOf,
-  writers: OpenTargets,
+  writers: Pick<OpenTargets, "openFirst" | "use">,
   together?: TargetDriver<unknown>["together"],
 ): Writer["write"] {
   return async (batch, call) => {

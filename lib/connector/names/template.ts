@@ -21,6 +21,13 @@ export function hasPlaceholder(text: string): boolean {
   return text.search(placeholder) >= 0;
 }
 
+/** True if all rows of a table of a snapshot get the same name. They have no time of their own. */
+export function isByTable(text: string): boolean {
+  return templateOf(text).names.every((name) =>
+    /^(metadata\.(schema|table)|date|hour|year|month|day)$/.test(name)
+  );
+}
+
 /** Replaces each placeholder that has a value. A value is not searched again. */
 export function filledIn(
   text: string,

@@ -1,8 +1,10 @@
 /** Finds the columns that `create: true` adds for a batch: their names, and then their types. */
 import type { BatchView } from "../../data/batch_view.ts";
+import { viewOfRecords } from "../../data/record_view.ts";
 import { fieldJson, fieldNamed } from "../../data/field.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
 import { quote } from "../../base/errors.ts";
+import { type DataType, unknownType } from "../../table/data_type.ts";
 import { type NameRules, newColumnName } from "./column_names.ts";
 import { createdColumnsMax } from "./limits.ts";
 import type { TableOptions } from "./options.ts";
@@ -17,18 +19,22 @@ import {
 /** The field of each new column, by the name of the column. */
 export type NewNames = ReadonlyMap<string, string>;
 
-/** The columns of a new table. Empty if no record has a field. */
+/** The columns of a new table. Empty if no record has a field. An empty batch has the fields of `atSource`. */
 export function firstNames(
   batch: BatchView,
   options: TableOptions,
   rules: NameRules,
+  atSource: DataType = unknownType,
 ): NewNames {
   const named = namedColumns(options), names = new Map<string, string>();
   if (options.columns) {
-    const hasRow = hasValue(batch, options.columns);
+    const hasRow = batch.count === 0 || hasValue(batch, options.columns);
     return new Map(hasRow ? named.map((name) => [name, name]) : []);
   }
-  const { fields, rivals } = fieldsOf(batch), seen = new Set<string>();
+  const seen = new Set<string>();
+  const { fields, rivals } = fieldsOf(
+    batch.count > 0 ? batch : sampleOf(atSource),
+  );
   for (const field of fields) {
     // A field that differs from an earlier name only in case goes to that column.
     const folded = field.toLowerCase(), hasRival = rivals.has(folded);
@@ -106,7 +112,11 @@ export function primaryKeyOf(options: TableOptions): readonly string[] {
   }
   throw tableMisfit(
     options,
-    `it does not exist, and on_conflict: ${on_conflict} needs a unique key. Name its columns in "key"`,
+    `it does not exist, and on_conflict: ${on_conflict} needs a unique key. ${
+      options.sourceKey
+        ? 'Its source has no primary key: name it in "exclude", or use "replace"'
+        : 'Name its columns in "key"'
+    }`,
   );
 }
 
@@ -137,6 +147,12 @@ function fieldsOf(
     }
   }
   return { fields, rivals };
+}
+
+function sampleOf(type: DataType): BatchView {
+  const names = type.kind === "object" ? type.fields.map(([name]) => name) : [];
+  const members = names.map((name) => `${JSON.stringify(name)}:null`);
+  return viewOfRecords([{ payload: new TextEncoder().encode(`{${members}}`) }]);
 }
 
 function hasValue(

@@ -21,6 +21,17 @@ export interface TableOptions extends RowOptions {
   readonly table: string;
   /** For a draft: why each of these columns keeps the type of an earlier run. The first batch empties it. */
   readonly keptTypes?: Map<string, string>;
+  /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
+  readonly sourceKey?: readonly string[] | undefined;
+}
+
+/** The options for one of the tables of a sink. */
+export function optionsForTable<Options extends TableOptions>(
+  options: Options,
+  table: string,
+  { key }: { readonly key?: readonly string[] } = {},
+): Options {
+  return { ...options, table, sourceKey: options.columns ? undefined : key };
 }
 
 export const rowFields: {
@@ -28,7 +39,7 @@ export const rowFields: {
 } = {
   create: optional(
     flag,
-    "Creates a missing table, and adds a column for each new field.",
+    "Creates a missing table and its schema, and adds a column for each new field.",
     { default: false, since: 3 },
   ),
   ...inferenceFields,

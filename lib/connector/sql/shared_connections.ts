@@ -29,6 +29,7 @@ export interface Tables<Options, Connection, C extends StoredColumn> {
     connection: Connection,
     options: Options,
     warnings: FieldWarnings,
+    stage: StageContext,
   ): TableWrites<C>;
   /** For a server that can write several tables in one transaction. */
   readonly transaction?: {
@@ -79,7 +80,7 @@ export function sharedConnections<
       sessionOn: (each) =>
         sessions.getOrInsertComputed(
           each,
-          () => session(each, options, warnings),
+          () => session(each, options, warnings, stage),
         ),
     });
   };

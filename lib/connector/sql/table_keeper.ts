@@ -51,6 +51,8 @@ export class TableChanged extends Error {
 
 export class TableKeeper<C extends StoredColumn> {
   readonly #options: TableOptions;
+  /** The same for a table that is missing. */
+  readonly #forNew: TableOptions;
   readonly #store: TableStore<C>;
   readonly #stage: StageContext;
   readonly #binaries: BinaryValues;
@@ -74,6 +76,8 @@ export class TableKeeper<C extends StoredColumn> {
       key: options.key?.map(usable),
       version: options.version && usable(options.version),
     };
+    const key = this.#options.key ?? options.sourceKey?.map(usable);
+    this.#forNew = { ...this.#options, key: key?.length ? key : undefined };
     this.#binaries = new BinaryValues(stage.types);
     this.#store = store;
     this.#stage = stage;
@@ -83,7 +87,7 @@ export class TableKeeper<C extends StoredColumn> {
   async check(): Promise<Table<C> | undefined> {
     const options = this.#options, catalog = await this.#read();
     const added = this.#lacking(catalog);
-    if (!catalog) return void primaryKeyOf(options);
+    if (!catalog) return void primaryKeyOf(this.#forNew);
     if (added.size === 0) this.#table = this.#tableOf(catalog);
     const columns = options.columns &&
       new Map([...options.columns].filter(([name]) => !added.has(name)));
@@ -138,7 +142,9 @@ export class TableKeeper<C extends StoredColumn> {
       const catalog = await this.#read();
       let rows: Rows<C> | undefined, names = this.#lacking(catalog);
       if (!catalog) {
-        names = firstNames(batch, this.#options, this.#store.names);
+        const known = batch.count === 0 && await this.#stage.types?.load();
+        const type = known ? known.atSource : unknownType;
+        names = firstNames(batch, this.#forNew, this.#store.names, type);
         if (names.size === 0) return undefined;
       } else if (names.size === 0) {
         rows = new Rows(batch, this.#table = this.#tableOf(catalog));
@@ -239,7 +245,7 @@ export class TableKeeper<C extends StoredColumn> {
     names: NewNames,
   ): Promise<void> {
     const options = this.#options;
-    const key = catalog ? undefined : primaryKeyOf(options);
+    const key = catalog ? undefined : primaryKeyOf(this.#forNew);
     const isTyped = options.infer_types &&
       (catalog?.isTyped ?? await this.#mayCreateTyped());
     const draft = this.#tableOf(draftOf(catalog, names, key ?? []));

@@ -104,6 +104,14 @@ export class HostedStages {
     }
   }
 
+  /** Gives a sink an empty batch, for which it creates the targets that have got no record. `finish` must follow. */
+  async createTarget(stage: CalledStage): Promise<void> {
+    const { signal } = new AbortController();
+    const limits = { timeoutMs: undefined, records: 0, signal };
+    await this.callHere(stage, new Uint8Array(0), limits);
+    this.#called.get(keyOf(stage.selector))!.worksBetweenWrites = true;
+  }
+
   /** Waits for the work that sinks do between their writes. A server may stay away for `waitMs`. */
   async finish(waitMs: number): Promise<void> {
     for (const { work, worksBetweenWrites } of this.#called.values()) {

@@ -79,6 +79,16 @@ export class OnceRun {
     return counts;
   }
 
+  /** Lets these sinks create the targets that have got no record. */
+  async createTargets(stageIds: readonly string[]): Promise<void> {
+    const { id: pipelineId, stages } = this.#pipeline;
+    for (const { id: stageId, selector } of stages) {
+      if (!stageIds.includes(stageId)) continue;
+      const stage = { pipelineId, stageId, selector };
+      await this.watch(this.#router.records.createTarget(stage));
+    }
+  }
+
   /** Reads what the sources have now. Rejects as `watch` does. */
   async read(own: readonly IterableSource[] = []): Promise<void> {
     const { records } = this.#router, { id } = this.#pipeline;

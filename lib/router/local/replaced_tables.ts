@@ -5,6 +5,7 @@ import { pause } from "../../base/pause.ts";
 import type { Draft } from "../../connector/contract.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { replacingSinks, sourcesOf } from "../../plan/replace_checks.ts";
+import { creatingSinks } from "../../plan/snapshot_checks.ts";
 import type { HostedSink } from "../hosted/hosted_sink.ts";
 import { lastingTroubleMs } from "../limits.ts";
 import type { StartedRecords } from "../start_records.ts";
@@ -32,8 +33,8 @@ interface Swap {
 }
 
 export class ReplacedTables {
-  /** One for each sink with `replace`. */
-  readonly results: readonly ReplacedTable[];
+  /** One for each sink with `replace`. A sink that has replaced several tables has one for each. */
+  readonly results: ReplacedTable[];
   readonly #plan: Plan;
 
   constructor(plan: Plan) {
@@ -57,12 +58,16 @@ export class ReplacedTables {
       const result = this.results[n]!, written = countAt(stage.id);
       const { database } = stage.facts.table!, sink = records.sink(stage.id)!;
       // The rows of the other sources would be a part of the table.
-      const empty = sourcesOf(this.#plan, stage)
-        .find(({ id }) => countAt(id) === 0);
+      const sources = sourcesOf(this.#plan, stage);
+      const empty = sources.find(({ id }) => countAt(id) === 0);
+      const read = sources.reduce((sum, { id }) => sum + countAt(id), 0);
+      const mayBeEmpty = creatingSinks(this.#plan, read).includes(stage.id);
       if (empty && written > 0) result.source = empty.id;
-      const draft = !empty && written > 0 && await sink.draft(written);
-      if (!draft || draft.rows === 0) result.outcome = "no input";
-      else swaps.push({ result, database, sink, draft });
+      const draft = (mayBeEmpty || !empty && written > 0) &&
+        await sink.draft(written);
+      if (!draft || draft.rows === 0 && !mayBeEmpty) {
+        result.outcome = "no input";
+      } else swaps.push({ result, database, sink, draft });
     }
     for (const own of Map.groupBy(swaps, (each) => each.database).values()) {
       try {
@@ -75,6 +80,12 @@ export class ReplacedTables {
       for (const { result, draft } of own) {
         result.outcome = "replaced";
         result.rows = draft.rows;
+        if (!draft.parts) continue;
+        this.results.splice(
+          this.results.indexOf(result),
+          1,
+          ...draft.parts.map(({ table, rows }) => ({ ...result, table, rows })),
+        );
       }
     }
   }
@@ -85,7 +96,7 @@ async function swapWhenFree(
   swaps: readonly Swap[],
   { waitMs, signal }: OnceOptions,
 ): Promise<void> {
-  const drafts = swaps.map(({ draft }) => draft);
+  const drafts = swaps.flatMap(({ draft }) => draft.parts ?? draft);
   const endMs = systemClock.monotonicMs() + waitMs;
   while (!signal.aborted) {
     if (await swaps[0]!.sink.swap(drafts)) return;

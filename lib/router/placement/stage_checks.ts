@@ -16,6 +16,7 @@ import {
   hostedStages,
 } from "../../plan/hosted_stages.ts";
 import { mirrorSource, sinksBehind } from "../../plan/mirror_paths.ts";
+import { readsSnapshot } from "../../plan/snapshot_checks.ts";
 import { isNamedFor, placingOf, Presence } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
@@ -31,6 +32,9 @@ const refusals: ReadonlySet<Code> = new Set([
   Code.PermissionDenied,
   Code.Unauthenticated,
 ]);
+
+const onlyOnce =
+  '"snapshot" reads its tables only once. Run the pipeline with "conveyor once", or use a mirror to follow their changes';
 
 /** `before` is the version that the plan replaces. Stages that name only other routers are left out. */
 export function checkStages(
@@ -79,6 +83,12 @@ async function checkStage(
     if (stage.kind === "function") {
       await checkFunction(stage, host);
       return check;
+    }
+    if (readsSnapshot(plan)) {
+      const { facts } = plan.stages.find(({ id }) => id === stageId) ?? {};
+      if (facts?.describes && !host.local) return { ...check, fault: onlyOnce };
+      // An SQL sink checks each table when the source has described it.
+      if (facts?.table && !facts.table.kind) return check;
     }
     const warnings = await runStep(host, stage, "check", {
       source: await tablesFor(plan, stage, host),

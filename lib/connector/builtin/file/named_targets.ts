@@ -2,6 +2,8 @@
 import { messageOf } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../contract.ts";
 import { pathNaming } from "../../files/path_names.ts";
+import { withSnapshot } from "../../names/snapshot_writer.ts";
+import { openTargetSet } from "../../names/target_set.ts";
 import { type Targets, withTargets } from "../../names/target_writer.ts";
 import { filledIn } from "../../names/template.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
@@ -33,13 +35,18 @@ const targets: Targets<FileSinkOptions> = {
 export function namedTargets(
   opened?: (name: string) => void,
 ): SinkDriver<FileSinkOptions> {
-  const driver = withTargets<FileSinkOptions>({
+  const one: SinkDriver<FileSinkOptions> = {
     ...oneTarget,
     open(options, stage) {
       opened?.(template(options));
       return oneTarget.open(options, stage);
     },
-  }, targets);
+  };
+  const driver = withSnapshot(
+    withTargets(one, targets),
+    targets,
+    (setups) => openTargetSet(one, setups),
+  );
   return {
     ...driver,
     async check(options, stage, ...rest) {

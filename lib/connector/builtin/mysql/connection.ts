@@ -121,7 +121,8 @@ export class Connection {
   }
 
   async #logIn(plan: LoginPlan): Promise<void> {
-    const { host, user, password, database, mode } = plan;
+    const { host, user, password, mode } = plan;
+    const database = this.#options.usesDatabase !== false && plan.database;
     const ssl = mode !== "disabled" && await tlsOf(plan, this.#options);
     const keepAlive = { keepAliveMs: mysqlKeepAliveMs };
     const { signal } = this.#closed;

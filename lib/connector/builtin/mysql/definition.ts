@@ -14,11 +14,11 @@ import {
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
-  queryConflict,
+  excludeField,
   queryFacts,
   queryFields,
   queryWords,
-  selectOption,
+  selectConflict,
 } from "../../sql/query/options.ts";
 import {
   replaceConflict,
@@ -65,8 +65,8 @@ const sinkOptions: typeof tableOptions = {
 const queryOptions = group({
   ...serverFields,
   ...queryFields,
-  query: required(selectOption, queryFields.query.help),
-}, queryConflict);
+  exclude: excludeField,
+}, selectConflict);
 
 const lookupOptions = group({ ...serverFields, query: queryField });
 
@@ -88,7 +88,7 @@ export const mysqlSink: Spec<SinkOptions> = {
   }),
 };
 
-/** With a `query` the source reads its result, and else changes. */
+/** With `query` or `snapshot` the source reads rows, and else changes. */
 const sourceOptions: Group<SourceOptions> = {
   type: {
     ...changeSource.options.type,
@@ -102,11 +102,13 @@ const sourceOptions: Group<SourceOptions> = {
     },
   },
   read: (value, path, faults) =>
-    ("query" in Object(value) ? queryOptions : changeSource.options).read(
-      value,
-      path,
-      faults,
-    ),
+    ("query" in Object(value) || "snapshot" in Object(value)
+      ? queryOptions
+      : changeSource.options).read(
+        value,
+        path,
+        faults,
+      ),
 };
 
 export const mysqlSource: Spec<SourceOptions> = {

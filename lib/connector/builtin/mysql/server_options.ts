@@ -39,7 +39,9 @@ export const serverFields = {
 
 export type ServerOptions =
   & Pick<ValuesOf<typeof serverFields>, "url">
-  & Partial<ValuesOf<typeof serverFields>>;
+  & Partial<ValuesOf<typeof serverFields>>
+  /** No option: with false, the login leaves out the database of the URL. */
+  & { readonly usesDatabase?: boolean };
 
 export function serverFacts({ url, max_connections }: ServerOptions): Facts {
   const plan = planOf(url);

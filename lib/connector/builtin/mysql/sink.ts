@@ -1,14 +1,13 @@
 /** The driver of the sink, for one table or for each table that the records name. */
 import { Code } from "../../../base/errors.ts";
-import type { SinkDriver, StageContext } from "../../contract.ts";
-import { withTargets } from "../../names/target_writer.ts";
-import { withReplace } from "../../sql/replace/draft_writer.ts";
+import type { SinkDriver } from "../../contract.ts";
 import {
   openOneTable,
   sharedConnections,
   type SharedDriver,
 } from "../../sql/shared_connections.ts";
 import { keyWarnings } from "../../sql/table.ts";
+import { tableDriver } from "../../sql/table_driver.ts";
 import type { TableKeeper } from "../../sql/table_keeper.ts";
 import { type Connection, quoted, withConnection } from "./connection.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -16,6 +15,7 @@ import { isServerError } from "./faults.ts";
 import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
 import { checkKeyless } from "./sink/created_table.ts";
+import { withDatabases } from "./sink/databases.ts";
 import { drafts } from "./sink/drafts.ts";
 import { stringOf } from "./sink/literals.ts";
 import { commit, TableSession } from "./sink/session.ts";
@@ -25,39 +25,33 @@ import { tableNaming } from "./sink/table_names.ts";
 
 const oneTable: SinkDriver<SinkOptions> = {
   async check(options, stage) {
-    const tables = share(options, stage);
+    const tables = share(options);
     try {
       return await tables.check(options, stage);
     } finally {
       await tables.close();
     }
   },
-  open: (options, stage) => openOneTable(share(options, stage), options, stage),
+  open: (options, stage) => openOneTable(share(options), options, stage),
 };
 
-export const driver: SinkDriver<SinkOptions> = withTargets(
-  withReplace(oneTable, drafts),
-  {
+export const driver: SinkDriver<SinkOptions> = withDatabases(
+  tableDriver(oneTable, drafts, {
     naming: tableNaming,
-    template: ({ table }) => table,
-    optionsFor: (options, table) => ({ ...options, table }),
     checkServer: (options) =>
       withConnection(options, (each) => each.query("do 1")),
     share,
-  },
+  }),
 );
 
-function share(
-  options: SinkOptions,
-  stage: StageContext,
-): SharedDriver<SinkOptions> {
+function share(options: SinkOptions): SharedDriver<SinkOptions> {
   return sharedConnections({
     connections: joinDatabase(options),
     lateCode: Code.DeadlineExceeded,
     checkMs: mysqlSetupTimeoutMs,
     check: (connection, own, { keeper }) =>
       checkTable(connection, own, keeper, own.table === options.table),
-    session: (connection, own, warnings) =>
+    session: (connection, own, warnings, stage) =>
       new TableSession(connection, own, stage, warnings),
     transaction: { commit, isRefusal: isServerError },
   });

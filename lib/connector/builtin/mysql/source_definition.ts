@@ -29,7 +29,10 @@ const sourceOptions = group({
     patterns,
     "The tables whose changes are read. `*` stands for any text. A name without a database is in that of the URL.",
   ),
-  exclude: optional(patterns, "Tables that `tables` does not stand for."),
+  exclude: optional(
+    patterns,
+    "Tables that `tables` or `snapshot` does not stand for.",
+  ),
   cascades: optional(
     choice("copy", "ignore"),
     "What to do with tables that a [foreign key changes](#cascades).",

@@ -34,8 +34,8 @@ import {
   queryConflict,
   queryFacts,
   queryFields,
-  type QueryOptions,
   queryWords,
+  selects,
 } from "../../sql/query/options.ts";
 import {
   replaceConflict,
@@ -165,7 +165,7 @@ const sourceOptions = group(
           (name) => hasParts(name, 1, 2),
         ),
       ),
-      "Tables that the patterns in `tables` do not stand for.",
+      "Tables that the patterns in `tables` or `snapshot` do not stand for.",
       { since: 3 },
     ),
     existing_rows: optional(
@@ -205,16 +205,18 @@ const sourceOptions = group(
     const ofChanges = Object.entries({
       tables,
       publication,
-      exclude,
+      exclude: !options.snapshot && exclude,
       exclude_columns,
       existing_rows,
       slot,
     }).find(([, value]) => value)?.[0];
     return unmetNeed(options, migrationFields, "existing_rows") ??
       queryConflict(options) ??
-      (hasQuery(options)
+      (selects(options)
         ? ofChanges &&
-          `has "query" and "${ofChanges}", but a source reads either a query or changes`
+          `has "${
+            options.snapshot ? "snapshot" : "query"
+          }" and "${ofChanges}", but a source reads either a query or changes`
         : (tables === undefined) === (publication === undefined)
         ? `must have either "tables" or "publication"${
           tables ? "" : ', or a "query"'
@@ -261,7 +263,7 @@ export const postgresSource: Spec<SourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
-    hasQuery(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
+    selects(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
       ...serverFacts(options),
       creates: `replication slot "${slotOf(options, stage)}"`,
       ifUnused: unusedSlotAdvice(slotOf(options, stage)),
@@ -310,12 +312,6 @@ export const postgres: Connector = {
   lookup: postgresLookup,
   peek: { needs: "query" },
 };
-
-export function hasQuery<T extends { readonly query: string | undefined }>(
-  options: T,
-): options is T & Pick<QueryOptions, "query"> {
-  return options.query !== undefined;
-}
 
 /** The name of the slot. The checksum separates ids that differ only in case or punctuation. */
 export function slotOf(

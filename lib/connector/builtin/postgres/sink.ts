@@ -1,8 +1,7 @@
 /** The driver of the sink: the writer of one table, for a draft or for each table that the records name. */
 import type { SinkDriver, StageContext } from "../../contract.ts";
-import { withTargets } from "../../names/target_writer.ts";
 import { filledIn } from "../../names/template.ts";
-import { withReplace } from "../../sql/replace/draft_writer.ts";
+import { tableDriver } from "../../sql/table_driver.ts";
 import { withDatabase } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { drafts } from "./replace/drafts.ts";
@@ -10,16 +9,11 @@ import { requirePrimary } from "./sink/rights.ts";
 import { driver as oneTable, share } from "./sink/writer.ts";
 import { tableNaming } from "./sink/table_names.ts";
 
-export const driver: SinkDriver<SinkOptions> = withTargets(
-  withReplace(oneTable, drafts),
-  {
-    naming: tableNaming,
-    template: ({ table }) => table,
-    optionsFor: (options, table) => ({ ...options, table }),
-    checkServer,
-    share,
-  },
-);
+export const driver: SinkDriver<SinkOptions> = tableDriver(oneTable, drafts, {
+  naming: tableNaming,
+  checkServer,
+  share,
+});
 
 /** With `create`, a name that stands for all shows if the options and the rights allow a new table. */
 function checkServer(

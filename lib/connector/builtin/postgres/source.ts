@@ -24,8 +24,8 @@ import type {
 } from "../../contract.ts";
 import type { LagMeter } from "../../lag.ts";
 import { whileHeld } from "../../source/held.ts";
-import { checkQuery } from "../../sql/query/check.ts";
-import { QueryReader } from "../../sql/query/reader.ts";
+import { selectDriver } from "../../sql/query/driver.ts";
+import { selects } from "../../sql/query/options.ts";
 import { ChangeRecords } from "./changes/change_records.ts";
 import { changeType } from "./changes/change_type.ts";
 import { forkGap, stateAtStart } from "./copy/copy_start.ts";
@@ -46,7 +46,7 @@ import {
   type Sql,
   withDatabase,
 } from "./database.ts";
-import { hasQuery, slotOf, type SourceOptions } from "./definition.ts";
+import { slotOf, type SourceOptions } from "./definition.ts";
 import { awaitKept, publishNewTables } from "./changes/kept_changes.ts";
 import { slotLag } from "./changes/lag.ts";
 import {
@@ -85,11 +85,13 @@ import {
 } from "./changes/settings.ts";
 import { WalStream } from "./wire/wal_stream.ts";
 
+const selecting = selectDriver<SourceOptions>((options, { log }) =>
+  postgresDialect(options, log)
+);
+
 export const driver: SourceDriver<SourceOptions> = {
   check: async (options, stage) => {
-    if (hasQuery(options)) {
-      return checkQuery(postgresDialect(options, stage.log), options);
-    }
+    if (selects(options)) return selecting.check(options, stage);
     const warnings = await withDatabase(
       options,
       (sql) => checkSource(sql, options, stage),
@@ -98,8 +100,8 @@ export const driver: SourceDriver<SourceOptions> = {
     return warnings;
   },
   open: (options, stage) =>
-    hasQuery(options)
-      ? new QueryReader(postgresDialect(options, stage.log), options, stage)
+    selects(options)
+      ? selecting.open(options, stage)
       : new SlotReader(options, stage),
   update: publishNewTables,
   kept: awaitKept,

@@ -90,7 +90,7 @@ interface Table {
   readonly merger: FileMerger | undefined;
 }
 
-const prefixNaming: Naming = {
+export const prefixNaming: Naming = {
   ...pathNaming,
   noun: "prefix",
   brokenRule: (prefix, start) =>

@@ -1,12 +1,20 @@
 /** The driver of the sink. It writes objects at once, or drafts of them on the local disk. */
 import type { SinkDriver } from "../../contract.ts";
+import { withSnapshot } from "../../names/snapshot_writer.ts";
+import { openTargetSet } from "../../names/target_set.ts";
 import { draftOption } from "../file/drafts/options.ts";
 import type { FileSinkOptions } from "../file/definition.ts";
 import { hasData } from "../file/drafts/destination.ts";
 import { checkDrafts, draftWriter } from "../file/drafts/draft_writer.ts";
 import { BucketDestination } from "./bucket_destination.ts";
 import { objectFormat, type S3SinkOptions } from "./definition.ts";
-import { driver as direct } from "./sink.ts";
+import { driver as objects, prefixNaming } from "./sink.ts";
+
+const direct = withSnapshot(objects, {
+  naming: prefixNaming,
+  template: ({ prefix }) => prefix,
+  optionsFor: (options, prefix) => ({ ...options, prefix }),
+}, (setups) => openTargetSet({ open: objects.open }, setups));
 
 export const driver: SinkDriver<S3SinkOptions> = {
   async check(options, stage) {

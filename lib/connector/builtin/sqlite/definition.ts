@@ -15,11 +15,11 @@ import {
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
-  queryConflict,
+  excludeField,
   queryFacts,
   queryFields,
   queryWords,
-  selectOption,
+  selectConflict,
 } from "../../sql/query/options.ts";
 import {
   replaceConflict,
@@ -54,8 +54,8 @@ const sinkOptions = group({
 const sourceOptions = group({
   path,
   ...queryFields,
-  query: required(selectOption, queryFields.query.help),
-}, queryConflict);
+  exclude: excludeField,
+}, selectConflict);
 
 const lookupOptions = group({ path, query: queryField });
 

@@ -1,8 +1,8 @@
 /** The driver of the sink: the writer of one table, for a draft or for each table that the records name. */
 import { ownSessions } from "../../connection/pool.ts";
 import type { SinkDriver, StageContext } from "../../contract.ts";
-import { type TargetDriver, withTargets } from "../../names/target_writer.ts";
-import { withReplace } from "../../sql/replace/draft_writer.ts";
+import type { TargetDriver } from "../../names/target_writer.ts";
+import { tableDriver } from "../../sql/table_driver.ts";
 import { sharedConnections } from "../../sql/shared_connections.ts";
 import { Database, labelOf } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -17,16 +17,11 @@ import {
 import { tableNaming } from "./table_names.ts";
 import { tryWrite } from "./write_trial.ts";
 
-export const driver: SinkDriver<SinkOptions> = withTargets(
-  withReplace(oneTable, drafts),
-  {
-    naming: tableNaming,
-    template: ({ table }) => table,
-    optionsFor: (options, table) => ({ ...options, table }),
-    checkServer,
-    share,
-  },
-);
+export const driver: SinkDriver<SinkOptions> = tableDriver(oneTable, drafts, {
+  naming: tableNaming,
+  checkServer,
+  share,
+});
 
 async function checkServer(
   options: SinkOptions,
@@ -51,7 +46,7 @@ function share(
     ),
     checkMs: 10 * sqliteLockWaitMs,
     check: (database, own) => checkTable(database, own, stage),
-    session: (database, own, warnings) =>
+    session: (database, own, warnings, stage) =>
       new TableSession(database, own, stage, warnings),
   });
 }

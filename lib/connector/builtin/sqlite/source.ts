@@ -1,13 +1,9 @@
-/** Reads the result of a query from a SQLite file, which it opens read-only. */
+/** Reads the result of a query, or whole tables, from a SQLite file, which it opens read-only. */
 import type { SourceDriver } from "../../contract.ts";
-import { checkQuery } from "../../sql/query/check.ts";
-import { QueryReader } from "../../sql/query/reader.ts";
+import { selectDriver } from "../../sql/query/driver.ts";
 import type { SourceOptions } from "./definition.ts";
 import { SqliteDialect } from "./query/session.ts";
 
-export const driver: SourceDriver<SourceOptions> = {
-  check: (options, stage) =>
-    checkQuery(new SqliteDialect(options, stage), options),
-  open: (options, stage) =>
-    new QueryReader(new SqliteDialect(options, stage), options, stage),
-};
+export const driver: SourceDriver<SourceOptions> = selectDriver<SourceOptions>(
+  (options, stage) => new SqliteDialect(options, stage),
+);

@@ -5,8 +5,12 @@
 import type { BatchBuilder } from "../../../data/batch_builder.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
+import type { TableName } from "../../contract.ts";
+import type { LetterCase } from "../../names/table_patterns.ts";
 
 export interface Dialect {
+  /** How patterns match the names of tables. */
+  readonly letters: LetterCase;
   /** Names the server or the file in errors. */
   readonly server: string;
   /** Waits until the server has room for the session of a pass. */
@@ -19,7 +23,13 @@ export interface Dialect {
 
 /** A connection that cannot write. It gets one call at a time, and throws ConveyorErrors. */
 export interface QuerySession {
-  /** The first call of each session. It reads no row. */
+  /** The first call of a session for a snapshot. */
+  tables(): Promise<readonly ListedTable[]>;
+  /** Takes one snapshot of some of these tables, and returns the type of the rows of each. */
+  beginSnapshot(tables: readonly ListedTable[]): Promise<readonly DataType[]>;
+  /** Starts the rows of the next of them, which has the index `n`. */
+  selectTable(n: number): Promise<unknown>;
+  /** The first call of any other session. It reads no row. */
   describe(): Promise<Described>;
   /** Quotes the name of a column of `q`. */
   column(name: string): string;
@@ -54,6 +64,21 @@ export interface Holdings {
   areAwaited(): Promise<boolean>;
   /** Ends the session. Its calls get the rows that have arrived, and then an error with this reason. */
   release(reason: string): void;
+}
+
+export interface ListedTable extends TableName {
+  readonly key: readonly string[];
+  /** True if a statement finds it without its schema. */
+  readonly isVisible: boolean;
+  /** True if no pattern with `*` stands for it, as for a view. */
+  readonly needsName: boolean;
+  /** The tables of which it is a partition. */
+  readonly parents?: readonly TableName[];
+  /** The tables to which its foreign keys refer. */
+  readonly refersTo: readonly TableName[];
+  /** Why the user cannot read all its rows. */
+  readonly obstacle?: string | undefined;
+  readonly lacksSnapshot?: boolean;
 }
 
 export interface Described {

@@ -2,6 +2,7 @@
 import { Faults } from "../../../records/pipeline/faults.ts";
 import { plural, wordsBy } from "../../cursor/words.ts";
 import type { Facts } from "../../facts.ts";
+import { hasParts } from "../../names/table_patterns.ts";
 import {
   duration,
   type Field,
@@ -26,14 +27,35 @@ export interface QueryOptions {
 
 export type Overlap = { readonly ms: number } | { readonly rows: number };
 
-/** A source can have another mode, so `query` may be missing. */
+export interface SnapshotOptions {
+  readonly snapshot: readonly string[];
+  readonly exclude: readonly string[] | undefined;
+}
+
+/** A source can have another mode, so `query` and `snapshot` may be missing. */
+export type SelectOptions = GivenOptions & Pick<SnapshotOptions, "exclude">;
+
 type GivenOptions = Omit<QueryOptions, "query"> & {
   readonly query: string | undefined;
+  readonly snapshot: readonly string[] | undefined;
 };
 
 const dayMs = 86_400_000;
 
-export const selectOption: Option<string> = since(
+const patterns = list(
+  text(
+    'must be a table, or a pattern such as "shop.*". A name with a space needs double quotes, as in SQL',
+    (name) => hasParts(name, 1, 2, "exact"),
+  ),
+);
+
+export const excludeField: Field<SnapshotOptions["exclude"]> = optional(
+  patterns,
+  "Tables that `snapshot` does not stand for.",
+  { since: 5 },
+);
+
+const selectOption: Option<string> = since(
   4,
   text(
     'must be one "select" without parameters; $1 belongs to a stage with "lookup"',
@@ -61,6 +83,11 @@ export const queryFields: {
   query: optional(
     selectOption,
     "A `select`. Each row of its result becomes a record.",
+  ),
+  snapshot: optional(
+    patterns,
+    "The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text.",
+    { since: 5 },
   ),
   cursor: optional(
     text(),
@@ -97,10 +124,12 @@ export function queryConflict(
   options: GivenOptions,
 ): string | undefined {
   const { query, cursor, key, overlap } = options;
-  const given = Object.keys(queryFields)
-    .find((name) => options[name as keyof GivenOptions] !== undefined);
+  const given = (["cursor", "key", "every", "overlap"] as const)
+    .find((name) => options[name] !== undefined);
   return query === undefined
     ? given && `has "${given}", which needs "query"`
+    : options.snapshot
+    ? 'must have either "query" or "snapshot"'
     : cursor && !key
     ? 'has "cursor", which needs the columns that identify a row, such as key: [id]'
     : overlap && !cursor
@@ -108,9 +137,26 @@ export function queryConflict(
     : undefined;
 }
 
-export function queryFacts({ cursor, every }: GivenOptions): Facts {
+/** The same for a source that has no other mode. */
+export function selectConflict(options: SelectOptions): string | undefined {
+  return !selects(options)
+    ? 'must have either "query" or "snapshot"'
+    : options.exclude && !options.snapshot
+    ? 'has "exclude", which needs "snapshot"'
+    : queryConflict(options);
+}
+
+/** False for a source of changes. */
+export function selects(options: object): boolean {
+  const { query, snapshot }: Partial<SelectOptions> = options;
+  return (query ?? snapshot) !== undefined;
+}
+
+export function queryFacts({ cursor, every, snapshot }: GivenOptions): Facts {
+  if (snapshot) return { gives: "data", describes: "tables" };
   const sendsRowsAgain = (cursor ?? every) !== undefined;
-  return { gives: "data", sendsRowsAgain, readsLatest: true };
+  const describes = cursor ? undefined : "result";
+  return { gives: "data", sendsRowsAgain, readsLatest: true, describes };
 }
 
 const rowsOf = (count: string): string => plural(Number(count), "row");

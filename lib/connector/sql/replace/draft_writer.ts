@@ -12,20 +12,41 @@ import type {
   Writer,
 } from "../../contract.ts";
 import { digest } from "../../digest.ts";
+import {
+  openTargetSet,
+  type TargetSet,
+  type TargetSetup,
+} from "../../names/target_set.ts";
 import { hasPlaceholder } from "../../names/template.ts";
 import { draftOption, type ReplaceOptions } from "./options.ts";
 import { notEmpty } from "./swap_steps.ts";
 
+/** The tables of one call are those of one stage, and share a connection. */
 export interface Drafts<Options> {
-  /** False for a missing table. */
-  hasRows(options: Options, stage: StageContext): Promise<boolean>;
-  /** Throws FailedPrecondition if the table could not be replaced. */
-  check(options: Options, stage: StageContext): Promise<void>;
+  /** The first table that has rows. */
+  withRows(
+    tables: readonly Options[],
+    stage: StageContext,
+  ): Promise<Options | undefined>;
+  /** Throws FailedPrecondition if a table could not be replaced. */
+  check(tables: readonly Options[], stage: StageContext): Promise<void>;
   /**
-   * Takes the right to replace the table, drops the drafts of killed runs, and makes a new one. If the table
-   * is missing, the writer makes the draft. Throws Unavailable while another run has that right.
+   * Takes the right to replace the tables, drops the drafts of killed runs, and makes new ones. If a table
+   * is missing, the writer makes its draft. Throws Unavailable while another run has that right.
    */
-  open(options: Options, stage: StageContext): Promise<OpenDraft>;
+  open(tables: readonly Options[], stage: StageContext): Promise<OpenDrafts>;
+}
+
+export interface OpenDrafts {
+  /** One for each table. */
+  readonly drafts: readonly OpenDraft[];
+  /** Throws Unavailable if the run has lost its right, and perhaps rows of a draft. */
+  requireHeld(): void;
+  /** Counts the rows of each draft, and then asks if the run still has its right. */
+  count(): Promise<readonly number[]>;
+  readonly swap: NonNullable<Writer["swap"]>;
+  /** Drops the drafts that are still there. */
+  close(): Promise<void>;
 }
 
 export interface OpenDraft {
@@ -36,13 +57,6 @@ export interface OpenDraft {
   /** The columns of the sink that must keep their type, each with the reason. */
   readonly keptTypes: Map<string, string>;
   readonly madeFrom?: Draft["madeFrom"];
-  /** Throws Unavailable if the run has lost its right, and perhaps rows of the draft. */
-  requireHeld(): void;
-  /** Counts the rows, and then asks if the run still has its right. */
-  count(): Promise<number>;
-  readonly swap: NonNullable<Writer["swap"]>;
-  /** Drops the draft if it is still there. */
-  close(): Promise<void>;
 }
 
 /** The start of the names of a table's drafts. */
@@ -78,66 +92,98 @@ export function withReplace<Options extends ReplaceOptions>(
     hasData: async (options, stage) =>
       hasPlaceholder(options.table)
         ? undefined
-        : await drafts.hasRows(options, stage),
+        : !!await drafts.withRows([options], stage),
     async check(options, stage, ...rest) {
-      if (options.require_empty && await drafts.hasRows(options, stage)) {
-        throw notEmpty(quote(options.table));
-      }
-      if (draftOption(options)) await drafts.check(options, stage);
+      if (draftOption(options)) await checkDrafts(drafts, [options], stage);
       return await driver.check!(options, stage, ...rest);
     },
     async open(options, stage) {
       if (!draftOption(options)) return await driver.open(options, stage);
-      // A new driver would know nothing of the records that the last one has acknowledged.
-      if (await stage.memory?.load(memoryName)) {
-        throw lostDraft("the sink has restarted");
-      }
-      await using opened = new AsyncDisposableStack();
-      const draft = await drafts.open(options, stage);
-      opened.defer(() => draft.close());
-      const words = new TableWords(draft.name, options.table);
-      const writer = await driver.open(
-        { ...options, table: draft.name, keptTypes: draft.keptTypes },
-        { ...stage, log: words.log(stage.log) },
+      const { writes: [write], ...rest } = await openDrafts(
+        drafts,
+        [{ options, stage }],
+        (setups) => openTargetSet({ open: driver.open }, setups),
       );
-      opened.defer(async () => await writer.close?.());
-      await stage.memory?.save(memoryName, draft.name);
-      const parts = opened.move();
-      return {
-        async write(batch, call) {
-          draft.requireHeld();
-          const failures = await writer.write(batch, call)
-            .catch((error) => Promise.reject(words.error(error)));
-          return failures.map(({ error, ...range }) =>
-            error ? { ...range, error: words.error(error) } : range
-          );
-        },
-        draft: (written) => finished(draft, options, written),
-        swap: draft.swap,
-        close: () => parts.disposeAsync(),
-      };
+      return { ...rest, write: write! };
     },
+  };
+}
+
+export async function checkDrafts<Options extends ReplaceOptions>(
+  drafts: Drafts<Options>,
+  tables: readonly Options[],
+  stage: StageContext,
+): Promise<void> {
+  const full = tables[0]!.require_empty && await drafts.withRows(tables, stage);
+  if (full) throw notEmpty(quote(full.table));
+  await drafts.check(tables, stage);
+}
+
+/** `openSet` opens the writers of the drafts. */
+export async function openDrafts<Options extends ReplaceOptions>(
+  drafts: Drafts<Options>,
+  setups: readonly TargetSetup<Options>[],
+  openSet: (setups: readonly TargetSetup<Options>[]) => Promise<TargetSet>,
+): Promise<TargetSet> {
+  const { stage } = setups[0]!, { memory } = stage;
+  // A new driver would know nothing of the records that the last one has acknowledged.
+  if (await memory?.load(memoryName)) throw lostDraft("the sink has restarted");
+  await using opened = new AsyncDisposableStack();
+  const tables = setups.map(({ options }) => options);
+  const open = await drafts.open(tables, stage);
+  opened.defer(() => open.close());
+  const words = open.drafts.map(({ name }, n) =>
+    new TableWords(name, tables[n]!.table)
+  );
+  const set = await openSet(setups.map(({ options, stage }, n) => {
+    const { name: table, keptTypes } = open.drafts[n]!;
+    return {
+      options: { ...options, table, keptTypes },
+      stage: { ...stage, log: words[n]!.log(stage.log) },
+    };
+  })).catch((error) => {
+    throw words.reduce((error, each) => each.error(error), error);
+  });
+  opened.defer(async () => await set.close?.());
+  await memory?.save(memoryName, open.drafts[0]!.name);
+  const parts = opened.move();
+  return {
+    writes: set.writes.map((write, n) => async (batch, call) => {
+      open.requireHeld();
+      const failures = await write(batch, call)
+        .catch((error) => Promise.reject(words[n]!.error(error)));
+      return failures.map(({ error, ...range }) =>
+        error ? { ...range, error: words[n]!.error(error) } : range
+      );
+    }),
+    draft: (written) => finished(open, tables, written),
+    swap: open.swap,
+    close: () => parts.disposeAsync(),
   };
 }
 
 const memoryName = "draft";
 
 async function finished(
-  draft: OpenDraft,
-  { table, create, on_conflict, require_empty: isNew = false }: ReplaceOptions,
+  open: OpenDrafts,
+  tables: readonly ReplaceOptions[],
   written: number,
 ): Promise<Draft> {
-  const rows = await draft.count();
+  const { create, on_conflict, require_empty: isNew = false } = tables[0]!;
+  const counts = await open.count();
+  const rows = counts.reduce((sum, each) => sum + each);
+  const keepsEachRow = on_conflict === "error" &&
+    open.drafts.every((draft) => draft.keepsEachRow);
   // If the answer to a commit is lost, its batch is written again.
-  if (
-    rows > written ||
-    rows < written && on_conflict === "error" && draft.keepsEachRow
-  ) {
+  if (rows > written || rows < written && keepsEachRow) {
     throw lostDraft(`${written} records have become ${rows} rows`);
   }
   const skipsConflicts = on_conflict === "nothing";
-  const { name, madeFrom } = draft;
-  return { table, name, rows, create, skipsConflicts, isNew, madeFrom };
+  const parts = open.drafts.map(({ name, madeFrom }, n) => ({
+    ...{ table: tables[n]!.table, name, rows: counts[n]! },
+    ...{ create, skipsConflicts, isNew, madeFrom },
+  }));
+  return { ...parts[0]!, rows, parts };
 }
 
 /** Users know their table, so messages about the draft name that table. */

@@ -1,7 +1,6 @@
 /** The options `replace` and `require_empty` of the sinks that write an SQL table. */
 import type { MirrorOptions } from "../../../mirror/options.ts";
 import type { Facts } from "../../facts.ts";
-import { hasPlaceholder } from "../../names/template.ts";
 import { type Field, flag, optional } from "../../option.ts";
 import type { TableOptions } from "../options.ts";
 
@@ -33,14 +32,11 @@ export function draftOption(
 export function replaceConflict(
   options: ReplaceOptions & MirrorOptions,
 ): string | undefined {
-  const { replace, require_empty, mirror, table } = options;
+  const { replace, require_empty, mirror } = options;
   if (!replace && !require_empty) return undefined;
   const has = `has "${draftOption(options)}"`;
   if (replace && require_empty) return `${has} and "require_empty": remove one`;
-  if (mirror) return `${has}, which a mirror does not use: remove it`;
-  return hasPlaceholder(table)
-    ? `${has}, which needs a "table" without placeholders, because a table that no record names would keep its old rows`
-    : undefined;
+  return mirror ? `${has}, which a mirror does not use: remove it` : undefined;
 }
 
 /** `database` is the same for sinks that can share a transaction. */

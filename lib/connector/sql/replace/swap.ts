@@ -72,7 +72,7 @@ export async function watchValues(
       (table, columns) =>
         `select ${
           columns.map((it, n) =>
-            `not exists (select 1 from ${table} where ${it} is not null) as c${n}`
+            `exists (select 1 from ${table}) and not exists (select 1 from ${table} where ${it} is not null) as c${n}`
           )
         }`,
     );

@@ -77,6 +77,7 @@ export function swapSteps(
   const removals = (late: boolean): Step[] =>
     merged.toReversed().filter((table) => isLate(table) === late)
       .flatMap(removalSteps);
+  const inserts = ordered.flatMap((table) => insertsOf(table, override));
   return [
     ...emptied.map(({ name, isNew }) =>
       isNew
@@ -85,7 +86,7 @@ export function swapSteps(
     ),
     ...ordered.flatMap(({ changes }) => changes.map((sql) => ({ sql }))),
     ...removals(false),
-    ...ordered.flatMap((table) => insertsOf(table, override)),
+    ...override && hasCycle(ordered) ? together(inserts) : inserts,
     ...removals(true),
   ];
 }
@@ -114,6 +115,23 @@ function parentsFirst(tables: readonly SwappedTable[]): SwappedTable[] {
   };
   tables.forEach(add);
   return ordered;
+}
+
+function hasCycle(ordered: readonly SwappedTable[]): boolean {
+  const names = ordered.map(({ name }) => name);
+  return ordered.some(({ references }, n) =>
+    references.some(({ table }) => names.slice(0, n).includes(table))
+  );
+}
+
+/** PostgreSQL checks foreign keys at the end of a statement. SQLite waits for the commit. */
+function together(steps: readonly Step[]): readonly Step[] {
+  const parts = steps.filter(({ input }) => !input)
+    .map(({ sql }, n) => `_conveyor_${n} as (${sql})`);
+  const copies = steps.filter(({ input }) => input);
+  return parts.length > 0
+    ? [{ sql: `with ${parts} select` }, ...copies]
+    : steps;
 }
 
 /** The key that matches an old row with a new one. A key that others refer to comes first. */

@@ -9,12 +9,14 @@ import type {
   Described,
   Dialect,
   Holdings,
+  ListedTable,
   QuerySession,
   RowWriter,
 } from "../../../sql/query/dialect.ts";
+import type { QueryOptions } from "../../../sql/query/options.ts";
 import { zeroDateWarning } from "../changed_values.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
-import type { QuerySourceOptions as Options } from "../definition.ts";
+import type { QuerySourceOptions } from "../definition.ts";
 import { misfit, serverFault, serverOf } from "../faults.ts";
 import { mysqlQueryHeldMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
@@ -28,12 +30,16 @@ import {
   type ResultColumn,
   textLiteral,
 } from "./result_columns.ts";
+import { listTables, openTables } from "./tables.ts";
+
+type Options = QuerySourceOptions & QueryOptions;
 
 export function dialectOf(options: Options, log: Log): Dialect {
   const max = options.max_connections ?? loginPlanOf(options.url).poolSize ??
     poolConnectionsMax;
   const warnOnce = warningOnce(log);
   return {
+    letters: "exact",
     server: serverOf(options),
     turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
     open: () => new Session(options, warnOnce),
@@ -44,7 +50,8 @@ const lockWaitTimeout = 1205;
 
 class Session implements QuerySession {
   readonly #connection: Connection;
-  readonly #query: string;
+  #query: string;
+  #tables: readonly { query: string; columns: readonly ResultColumn[] }[] = [];
   #columns: readonly ResultColumn[] = [];
   #cursor: ResultColumn | undefined;
   /** The rows that have arrived, and the end of their result. */
@@ -80,8 +87,25 @@ class Session implements QuerySession {
     release: (reason) => this.close(reason),
   };
 
-  async describe(): Promise<Described> {
-    const connection = this.#connection, { url, cursor } = this.options;
+  async tables(): Promise<readonly ListedTable[]> {
+    await this.#logIn();
+    return await this.#orFault(listTables(this.#connection));
+  }
+
+  async beginSnapshot(
+    tables: readonly ListedTable[],
+  ): Promise<readonly DataType[]> {
+    this.#tables = await this.#orFault(openTables(this.#connection, tables));
+    return this.#tables.map(({ columns }) => rowType(columns));
+  }
+
+  selectTable(n: number): Promise<unknown> {
+    ({ query: this.#query, columns: this.#columns } = this.#tables[n]!);
+    return this.select("");
+  }
+
+  async #logIn(): Promise<void> {
+    const connection = this.#connection;
     await this.#orFault(connection.ready());
     await this.#orFault(
       connection.query(
@@ -91,6 +115,11 @@ class Session implements QuerySession {
       ),
     );
     await this.#orFault(connection.query("set session transaction read only"));
+  }
+
+  async describe(): Promise<Described> {
+    const connection = this.#connection, { url, cursor } = this.options;
+    await this.#logIn();
     this.#columns = await this.#orFault(columnsOf(connection, this.#query));
     this.#cursor = this.#columns.find(({ name }) => name === cursor);
     if (this.#cursor?.canBeCursor === false) {
@@ -148,8 +177,7 @@ class Session implements QuerySession {
       this.#end = end;
       this.#wakeReader();
     });
-    const fields = columns.map(({ name, type }) => [name, type] as const);
-    return Promise.resolve({ kind: "object", name: "query", fields });
+    return Promise.resolve(rowType(columns));
   }
 
   async fetch(out: RowWriter): Promise<boolean> {
@@ -236,4 +264,9 @@ class Session implements QuerySession {
       Promise.reject(serverFault(this.options, error))
     );
   }
+}
+
+function rowType(columns: readonly ResultColumn[]): DataType {
+  const fields = columns.map(({ name, type }) => [name, type] as const);
+  return { kind: "object", name: "query", fields };
 }

@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { digest } from "../../../digest.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
 import { primaryKeyOf } from "../../../sql/new_columns.ts";
+import type { TableOptions } from "../../../sql/options.ts";
 import {
   booleanWords,
   floatScale,
@@ -194,9 +195,9 @@ export class CreatedTable implements TableStore<MySqlColumn> {
 /** Throws FailedPrecondition if a setting, as some providers make it, refuses a new table without a primary key. */
 export async function checkKeyless(
   connection: Connection,
-  options: SinkOptions,
+  options: TableOptions & SinkOptions,
 ): Promise<void> {
-  if (primaryKeyOf(options).length > 0) return;
+  if (options.sourceKey?.length || primaryKeyOf(options).length > 0) return;
   const on = (await connection.lists<[string]>(
     "show variables where variable_name like '%_primary_key' and value = 'ON'",
   )).join();

@@ -14,6 +14,7 @@ import {
   lostDraft,
   newDraftName,
   type OpenDraft,
+  type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
 import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
@@ -38,17 +39,33 @@ import { nameOf, readCatalog } from "./table.ts";
 import { partsOf } from "./table_names.ts";
 
 export const drafts: Drafts<SinkOptions> = {
-  hasRows: (options) =>
-    withConnection(options, (each) => hasRows(each, options), {}, true),
-  check: (options) =>
-    withConnection(options, (each) => checkDraft(each, options), {}, true),
-  async open(options, { log }) {
-    const draft = new MySqlDraft(options, log);
-    await draft.open().catch(async (error) => {
-      await draft.close();
-      throw serverFault(options, error);
+  withRows: (tables) =>
+    withConnection(
+      tables[0]!,
+      async (connection) => {
+        for (const each of tables) {
+          if (await hasRows(connection, each)) return each;
+        }
+      },
+      {},
+      true,
+    ),
+  check: (tables) =>
+    withConnection(
+      tables[0]!,
+      async (connection) => {
+        for (const each of tables) await checkDraft(connection, each, tables);
+      },
+      {},
+      true,
+    ),
+  async open(tables, { log }) {
+    const drafts = new MySqlDrafts(tables[0]!, log);
+    await drafts.open(tables).catch(async (error) => {
+      await drafts.close();
+      throw serverFault(tables[0]!, error);
     });
-    return draft;
+    return drafts;
   },
 };
 
@@ -73,6 +90,7 @@ async function hasRows(
 async function checkDraft(
   connection: Connection,
   options: SinkOptions,
+  all: readonly SinkOptions[],
 ): Promise<void> {
   const trial = `create table ${
     quoted(databaseOf(options), newDraftName(""))
@@ -81,7 +99,11 @@ async function checkDraft(
   const catalog = await readCatalog(connection, options);
   if (!catalog || !options.replace) return;
   await connection.query(`delete from ${catalog.name} where false`);
-  const other = await referringTable(connection, placeOf(options));
+  const other = await referringTable(
+    connection,
+    placeOf(options),
+    all.length > 1 ? all.map(placeOf) : [],
+  );
   if (!other) return;
   throw tableMisfit(
     options,
@@ -100,35 +122,34 @@ function placeOf(options: SinkOptions): TablePlace {
   };
 }
 
-class MySqlDraft implements OpenDraft {
-  readonly name: string;
-  readonly keepsEachRow = true;
-  readonly keptTypes: Map<string, string> = new Map();
-  madeFrom: string | undefined;
+class MySqlDrafts implements OpenDrafts {
+  readonly drafts: OpenDraft[] = [];
   readonly #connection: Connection;
   readonly #beating = new AbortController();
-  /** The table with its database. */
-  readonly #table: string;
+  /** The drafts that may exist. */
+  readonly #names: string[] = [];
   #lost: ConveyorError | undefined;
 
   constructor(readonly options: SinkOptions, readonly log: Log) {
-    const database = databaseOf(options);
-    this.#table = quoted(database, partsOf(options.table).at(-1)!);
-    this.name = `${quoted(database)}.${newDraftName(this.#table)}`;
     this.#connection = new Connection(options, {
       ...strictSettings,
       wait_timeout: mysqlDraftIdleMs / 1_000,
     }, true);
   }
 
-  async open(): Promise<void> {
-    const connection = this.#connection, { options } = this;
-    const prefix = draftPrefix(this.#table), database = databaseOf(options);
-    await connection.ready();
+  async open(tables: readonly SinkOptions[]): Promise<void> {
+    await this.#connection.ready();
+    void this.#beat();
+    for (const options of tables) this.drafts.push(await this.#make(options));
+  }
+
+  async #make(options: SinkOptions): Promise<OpenDraft> {
+    const connection = this.#connection,
+      { database, name: bare } = placeOf(options);
+    const table = quoted(database, bare), prefix = draftPrefix(table);
     if (
       Number(await connection.lists(`select get_lock('${prefix}', 0)`)) !== 1
     ) throw otherRun(options.table);
-    void this.#beat();
     for (
       const [name] of await connection.lists<string[]>(
         `show tables from ${quoted(database)} like '${prefix}%'`,
@@ -136,22 +157,26 @@ class MySqlDraft implements OpenDraft {
     ) {
       await connection.query(`drop table if exists ${quoted(database, name!)}`);
     }
+    const name = `${quoted(database)}.${newDraftName(table)}`;
+    const draft = { name, keepsEachRow: true, keptTypes: new Map() };
+    this.#names.push(name);
     const catalog = await readCatalog(connection, options);
-    if (!catalog) return;
-    await connection.query(`create table ${this.name} like ${this.#table}`);
-    if (options.infer_types) await this.#untype(catalog);
+    if (!catalog) return draft;
+    await connection.query(`create table ${name} like ${table}`);
+    if (!options.infer_types) return draft;
+    return { ...draft, madeFrom: await this.#untype(options, draft, catalog) };
   }
 
   requireHeld(): void {
     if (this.#lost) throw this.#lost;
   }
 
-  async count(): Promise<number> {
-    const rows = await this.#connection.lists(
-      `select count(*) from ${this.name}`,
+  async count(): Promise<readonly number[]> {
+    const [counts] = await this.#connection.lists<string[]>(
+      `select ${this.#names.map((name) => `(select count(*) from ${name})`)}`,
     )
       .catch((error) => Promise.reject(this.#fault(error)));
-    return Number(rows);
+    return counts!.map(Number);
   }
 
   readonly swap = async (all: readonly Draft[]): Promise<boolean> => {
@@ -199,13 +224,21 @@ class MySqlDraft implements OpenDraft {
     await withConnection(
       this.options,
       (each) =>
-        each.query(`drop table if exists ${this.name}, ${this.name}_old`),
+        each.query(
+          `drop table if exists ${
+            this.#names.map((name) => `${name}, ${name}_old`)
+          }`,
+        ),
     ).catch(() => {});
   }
 
-  /** A column keeps its type if the draft, which has the table's indexes, cannot lose it. */
-  async #untype({ version, columns }: Catalog): Promise<void> {
-    const connection = this.#connection, { options } = this;
+  /** A column keeps its type if the draft, which has the table's indexes, cannot lose it. Returns `madeFrom`. */
+  async #untype(
+    options: SinkOptions,
+    { name: table, keptTypes }: OpenDraft,
+    { version, columns }: Catalog,
+  ): Promise<string | undefined> {
+    const connection = this.#connection;
     const own = columns.flatMap(({ name, chosen: from }) =>
       from ? [{ name, from, type: unknownType }] : []
     );
@@ -216,13 +249,9 @@ class MySqlDraft implements OpenDraft {
       version,
     );
     if (obstacle) {
-      return own.forEach(({ name }) => this.keptTypes.set(name, obstacle));
+      return void own.forEach(({ name }) => keptTypes.set(name, obstacle));
     }
-    this.madeFrom = version;
-    const store = new CreatedTable(connection, {
-      ...options,
-      table: this.name,
-    });
+    const store = new CreatedTable(connection, { ...options, table });
     const change = async (widened: typeof own): Promise<void> => {
       try {
         await store.change({ isTyped: true, added: [], widened });
@@ -230,13 +259,14 @@ class MySqlDraft implements OpenDraft {
         if (!(error instanceof FixedColumn)) throw error;
         if (widened.length > 1) {
           for (const each of widened) await change([each]);
-        } else {this.keptTypes.set(
+        } else {keptTypes.set(
             widened[0]!.name,
             `an index or a default needs its type: ${error.message}`,
           );}
       }
     };
     await change(own);
+    return version;
   }
 
   /** Gives a table the columns of its draft, unless the draft will take its name. */
@@ -317,9 +347,11 @@ class MySqlDraft implements OpenDraft {
     // The check sees only some foreign keys. Another one must not cascade into its table.
     const removal = isNew
       ? ""
-      : `set foreign_key_checks = 0; delete from ${target}; set foreign_key_checks = 1;`;
+      : `set foreign_key_checks = 0; delete from ${target};`;
+    // The server checks each row at once, so the tables of a snapshot could not refer to each other.
+    const checks = Number(this.drafts.length === 1);
     const script =
-      `${removal} insert into ${target} (${names}) select ${values} from ${name}`;
+      `${removal} set foreign_key_checks = ${checks}; insert into ${target} (${names}) select ${values} from ${name}`;
     return { target, oldColumns, script };
   }
 

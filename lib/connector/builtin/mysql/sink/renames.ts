@@ -55,11 +55,15 @@ export async function renameObstacle(
 export async function referringTable(
   connection: Connection,
   { database, name }: TablePlace,
+  except: readonly TablePlace[] = [],
 ): Promise<string | undefined> {
-  const [other] = await connection.lists<[string]>(
-    `select table_name from information_schema.referential_constraints
+  const others = await connection.lists<[string, string]>(
+    `select constraint_schema, table_name from information_schema.referential_constraints
       where unique_constraint_schema = ? and referenced_table_name = ?`,
     [database, name],
   );
-  return other && quoted(other[0]);
+  const other = others.find(([database, name]) =>
+    !except.some((each) => each.database === database && each.name === name)
+  );
+  return other && quoted(other[1]);
 }

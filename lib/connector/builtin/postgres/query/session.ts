@@ -9,12 +9,14 @@ import { ByteWriter } from "../../../../data/byte_writer.ts";
 import type { DataType } from "../../../../table/data_type.ts";
 import { typeNamed } from "../../../../table/postgres_types.ts";
 import { takeTurn } from "../../../connection/dial_turns.ts";
+import { labelOf } from "../../../snapshot.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../sql/lookup_query.ts";
 import type {
   Described,
   Dialect,
   Holdings,
+  ListedTable,
   QuerySession,
   RowWriter,
   Writers,
@@ -27,25 +29,32 @@ import { poolSizeOf } from "../pool.ts";
 import { writeCell } from "../changes/row_json.ts";
 import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
+import { tablesSql } from "./tables.ts";
 import { isAwaited, watchSilence } from "./watch.ts";
 
+interface PostgresTable extends ListedTable {
+  readonly from: string;
+  readonly canLock: boolean;
+}
+
 type Options = ServerOptions & QueryOptions;
+type OnNull = (column: string, table?: ListedTable) => void;
 
 export function postgresDialect(options: Options, log: Log): Dialect {
   const warned = new Set<string>();
-  const onNull = (name: string): void => {
-    if (warned.has(name)) return;
-    warned.add(name);
+  const onNull: OnNull = (name, table) => {
+    const column = quote(name) + (table ? ` of ${labelOf(table)}` : "");
+    if (warned.has(column)) return;
+    warned.add(column);
     log.warn(
-      `The column ${
-        quote(name)
-      } has a null of JSON, which a sink stores as NULL. To keep them apart, select ${
+      `The column ${column} has a null of JSON, which a sink stores as NULL. To keep them apart, select ${
         identifier(name)
       }::text`,
     );
   };
   const max = poolSizeOf(options);
   return {
+    letters: "lower",
     server: serverOf(options),
     turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
     open: () => new Session(options, onNull),
@@ -90,7 +99,7 @@ const decoder = new TextDecoder();
 
 class Session implements QuerySession {
   readonly #options: Options;
-  readonly #onNull: (column: string) => void;
+  readonly #onNull: OnNull;
   readonly #from: string;
   readonly #stream: ResultStream;
   #columns: readonly ResultColumn[] = [];
@@ -98,8 +107,9 @@ class Session implements QuerySession {
   #pid = "0";
   #types: readonly DataType[] = [];
   #rows: ResultRows | undefined;
+  #tables: readonly ResultRows[] = [];
 
-  constructor(options: Options, onNull: (column: string) => void) {
+  constructor(options: Options, onNull: OnNull) {
     this.#options = options;
     this.#onNull = onNull;
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
@@ -135,6 +145,57 @@ class Session implements QuerySession {
       return answer === "true";
     },
   };
+
+  async tables(): Promise<readonly PostgresTable[]> {
+    return JSON.parse((await this.#row(tablesSql))[0]!);
+  }
+
+  /**
+   * A table that is truncated or rewritten after a snapshot looks empty in it. So the locks that each SELECT
+   * takes come first. The number of round trips does not depend on the number of tables.
+   */
+  async beginSnapshot(
+    tables: readonly PostgresTable[],
+  ): Promise<readonly DataType[]> {
+    const locked = tables.filter((it) => it.canLock).map((it) => it.from);
+    const opening = [
+      "begin isolation level repeatable read, read only",
+      "set local row_security = off",
+      ...locked.length > 0 ? [`lock ${locked} in access share mode`] : [],
+    ];
+    await this.#send(
+      ...opening,
+      setUp,
+      ...tables.map(({ from }) => `select * from ${from} limit 0`),
+    );
+    for (const _ of opening) await this.#next();
+    this.#pid = (await this.#next())[0]!;
+    const columns: (readonly ResultColumn[])[] = [];
+    for (const _ of tables) {
+      await this.#next();
+      columns.push(this.#stream.columns);
+    }
+    const [names] = await this.#row(typeNamesOf(columns.flat()));
+    const types = JSON.parse(names!).map(typeNamed);
+    const all = this.#tables = columns.map((own, n) =>
+      new ResultRows(
+        own,
+        types.splice(0, own.length),
+        this.#options,
+        (column) => this.#onNull(column, tables[n]),
+      )
+    );
+    await this.#send(
+      ...tables.map(({ from }, n) =>
+        `select ${all[n]!.selected(this.column)} from ${from} as q`
+      ),
+    );
+    return all.map(({ type }) => type);
+  }
+
+  selectTable(n: number): Promise<unknown> {
+    return Promise.resolve(this.#rows = this.#tables[n]);
+  }
 
   async describe(): Promise<Described> {
     await this.#send(

@@ -7,7 +7,6 @@ export interface Relation {
   readonly name: string;
   /** True for a plain or a partitioned table. */
   readonly isTable: boolean;
-  readonly isLogged: boolean;
   readonly isOwned: boolean;
   readonly mayDelete: boolean;
   readonly hasRowSecurity: boolean;
@@ -54,7 +53,7 @@ const relationSql = `
   before_insert as (
     select from pg_trigger where tgrelid in (table tree) and tgtype & 7 = 7)
   select c.oid::regclass::text as name, relkind in ('r', 'p') as "isTable",
-    relpersistence = 'p' as "isLogged", pg_has_role(relowner, 'usage') as "isOwned",
+    pg_has_role(relowner, 'usage') as "isOwned",
     has_table_privilege(c.oid, 'delete') as "mayDelete",
     row_security_active(c.oid) as "hasRowSecurity",
     exists(table before_insert) as "hasTrigger",
@@ -113,37 +112,56 @@ export async function readRelation(
   return (await sql.unsafe<Relation[]>(relationSql, parameters))[0];
 }
 
-export async function hasRows(sql: Sql, table: string): Promise<boolean> {
-  const [found] = await sql`select to_regclass(${
-    textParameter(sql, table)
-  })::text as name`;
-  return !!found!.name &&
-    (await sql.unsafe(`select from ${found!.name} limit 1`)).length > 0;
-}
-
 export interface Location {
   /** Null if the table is missing, and the search path has no schema. */
   readonly schema: string | null;
   readonly name: string;
+  /** Quoted for SQL. Null if the table is missing. */
+  readonly found: string | null;
+  readonly isLogged: boolean;
+  readonly hasSchema: boolean;
+  /** True if the user may create the table, and its schema if that is missing. */
   readonly mayCreate: boolean;
 }
 
-/** Where the table is, or will be. All ways to write its name give the same. */
-export async function locate(sql: Sql, table: string): Promise<Location> {
+/** Where each table is, or will be. All ways to write its name give the same. */
+export function locate(
+  sql: Pick<Sql, "unsafe" | "typed">,
+  tables: readonly string[],
+): Promise<readonly Location[]> {
   const query = `
-    select schema, parts[cardinality(parts)]::name as name,
-      coalesce(has_schema_privilege(schema, 'create'), false) as "mayCreate"
-    from parse_ident($1) as parts, coalesce(
-      (select nspname from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = to_regclass($1)),
-      parts[cardinality(parts) - 1], current_schema()) as schema`;
-  return (await sql.unsafe<Location[]>(query, [textParameter(sql, table)]))[0]!;
+    select schema, parts[cardinality(parts)]::name as name, c.oid::regclass::text as found,
+      c.relpersistence = 'p' as "isLogged", s.oid is not null as "hasSchema",
+      coalesce(has_schema_privilege(s.oid, 'create'),
+        schema is not null and has_database_privilege(current_database(), 'create')) as "mayCreate"
+    from json_array_elements_text($1::json) with ordinality as given (text, place)
+      left join pg_class c on c.oid = to_regclass(text)
+      cross join parse_ident(text) as parts
+      cross join coalesce((select nspname from pg_namespace where oid = c.relnamespace),
+        parts[cardinality(parts) - 1], current_schema()) as schema
+      left join pg_namespace s on s.nspname = schema
+    order by place`;
+  return sql.unsafe<Location[]>(query, [
+    textParameter(sql, JSON.stringify(tables)),
+  ]);
 }
 
-/** The SQL that gives a draft the name of its table. Its constraints get their usual names, if those are free. */
+/** The drafts of the user in these schemas, of this run and of others. */
+export function draftsIn(
+  sql: Sql,
+  schemas: readonly string[],
+): Promise<readonly { schema: string; name: string; found: string }[]> {
+  return sql`
+    select nspname as schema, relname as name, c.oid::regclass::text as found
+    from pg_class c join pg_namespace s on s.oid = relnamespace
+    where ${textParameter(sql, JSON.stringify(schemas))}::jsonb ? nspname
+      and starts_with(relname, '_conveyor_draft_') and relkind = 'r' and pg_has_role(relowner, 'usage')`;
+}
+
+/** The statements that give drafts the names of their tables. Their constraints get their usual names, if those are free. */
 export async function renameStatements(
   sql: Pick<Sql, "unsafe" | "typed">,
-  draft: string,
-  table: string,
+  drafts: readonly { readonly name: string; readonly table: string }[],
 ): Promise<string> {
   const query = `
     select array_to_string(array(
@@ -152,8 +170,9 @@ export async function renameStatements(
       where conrelid = c.oid and wanted <> conname and octet_length(wanted) < 64
         and to_regclass(format('%s.%I', relnamespace::regnamespace, wanted)) is null
     ) || format('alter table %s rename to %I', c.oid::regclass, name), ';') as text
-    from pg_class c, parse_ident($2) as parts, coalesce(parts[cardinality(parts)]) as name
-    where c.oid = to_regclass($1)`;
-  const names = [draft, table].map((name) => textParameter(sql, name));
-  return (await sql.unsafe(query, names))[0]!.text;
+    from json_array_elements($1::json) as draft, pg_class c,
+      parse_ident(draft ->> 'table') as parts, coalesce(parts[cardinality(parts)]) as name
+    where c.oid = to_regclass(draft ->> 'name')`;
+  const list = textParameter(sql, JSON.stringify(drafts));
+  return (await sql.unsafe(query, [list])).map(({ text }) => text).join(";");
 }

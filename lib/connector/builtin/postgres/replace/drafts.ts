@@ -9,23 +9,18 @@ import type { Log } from "../../../../base/log.ts";
 import { pause } from "../../../../base/pause.ts";
 import { answerOf } from "../../../connection/session_writer.ts";
 import type { Draft } from "../../../contract.ts";
-import { identifier } from "../../../sql/clauses.ts";
 import {
-  draftPrefix,
   type Drafts,
   lostDraft,
-  newDraftName,
-  type OpenDraft,
+  type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
-import { draftOption } from "../../../sql/replace/options.ts";
 import {
   reportEmptied,
   swapRows,
   type TableColumns,
 } from "../../../sql/replace/swap.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
-import { tableMisfit } from "../../../sql/table.ts";
 import { printSettings } from "../sink/column_types.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import {
@@ -34,7 +29,6 @@ import {
   serverFault,
   serverOf,
   type Sql,
-  textParameter,
   withDatabase,
   wordsOf,
 } from "../database.ts";
@@ -45,48 +39,37 @@ import {
   postgresLockTimeoutMs,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
+import { readRelation, type Relation } from "./catalog.ts";
 import {
-  hasRows,
-  locate,
-  readRelation,
-  type Relation,
-  renameStatements,
-} from "./catalog.ts";
-import { draftedTable, draftStatements, ownColumns } from "./statements.ts";
+  checkTables,
+  firstTaken,
+  firstWithRows,
+  makeDrafts,
+  planDrafts,
+  type PlannedDraft,
+  renameForMissing,
+} from "./draft_tables.ts";
+import { draftedTable } from "./statements.ts";
 
 export const drafts: Drafts<SinkOptions> = {
-  hasRows: (options) =>
-    withDatabase(options, (sql) => hasRows(sql, options.table)),
-  check: (options) => withDatabase(options, (sql) => check(sql, options)),
-  async open(options, { log }) {
-    const { schema, name } = await withDatabase(
+  withRows: (tables) =>
+    withDatabase(tables[0]!, (sql) => firstWithRows(sql, tables)),
+  check: (tables) =>
+    withDatabase(tables[0]!, (sql) => checkTables(sql, tables)),
+  async open(tables, { log }) {
+    const options = tables[0]!;
+    const planned = await withDatabase(
       options,
-      (sql) => locate(sql, options.table),
+      (sql) => planDrafts(sql, tables),
     );
-    const draft = new PostgresDraft(options, schema!, name, log);
-    await draft.open().catch(async (error) => {
-      await draft.close();
+    const drafts = new PostgresDrafts(options, planned, log);
+    await drafts.open().catch(async (error) => {
+      await drafts.close();
       throw serverFault(options, error);
     });
-    return draft;
+    return drafts;
   },
 };
-
-async function check(sql: Sql, options: SinkOptions): Promise<void> {
-  const table = await readRelation(sql, options.table);
-  const { schema, mayCreate } = await locate(sql, options.table);
-  const need = table && !table.isTable
-    ? "a table, and this is a view or a foreign table"
-    : table && !table.mayDelete && options.replace
-    ? "the DELETE privilege"
-    : table?.hasRowSecurity
-    ? "all rows, and row security hides some from the user"
-    : !mayCreate &&
-      `the CREATE privilege on the schema ${quote(schema)}, for the draft`;
-  if (need) {
-    throw tableMisfit(options, `"${draftOption(options)}" needs ${need}`);
-  }
-}
 
 /** The server's own timeouts would end a long load. `transaction_timeout` is new in version 17. */
 const lockSql = `begin isolation level read committed;
@@ -103,15 +86,10 @@ const swapSql = `savepoint swap;
 
 const readSql = [lockSql, swapSql, ...printSettings].join(";");
 
-class PostgresDraft implements OpenDraft {
-  readonly name: string;
-  readonly keepsEachRow = true;
-  readonly keptTypes: Map<string, string> = new Map();
+class PostgresDrafts implements OpenDrafts {
+  readonly drafts: readonly PlannedDraft[];
   readonly #log: Log;
   readonly #options: SinkOptions;
-  readonly #schema: string;
-  readonly #table: string;
-  readonly #bareName: string;
   readonly #client: Sql;
   readonly #beating = new AbortController();
   /** A client that is not reserved could reconnect, and then go on without the lock. */
@@ -121,71 +99,52 @@ class PostgresDraft implements OpenDraft {
   #isBusy = false;
   #mayExist = false;
 
-  constructor(options: SinkOptions, schema: string, table: string, log: Log) {
+  constructor(options: SinkOptions, drafts: readonly PlannedDraft[], log: Log) {
     this.#log = log;
     this.#options = options;
-    this.#schema = schema;
-    this.#table = table;
-    this.#bareName = newDraftName(table);
-    this.name = `${identifier(schema)}.${this.#bareName}`;
+    this.drafts = drafts;
     this.#client = connect(options);
   }
 
   async open(): Promise<void> {
-    const options = this.#options, schema = identifier(this.#schema);
-    const prefix = draftPrefix(this.#table);
+    const options = this.#options;
     await answerOf(
       serverOf(options),
       postgresSetupTimeoutMs,
       this.#lock(),
     );
     void this.#beat();
-    await withDatabase(options, async (sql) => {
-      const left = await sql`
-        select oid::regclass::text as name from pg_class
-        where relnamespace = ${textParameter(sql, schema)}::regnamespace
-          and starts_with(relname, ${textParameter(sql, prefix)})
-          and relkind = 'r' and pg_has_role(relowner, 'usage')`;
-      const table = await readRelation(sql, options.table);
-      const untyped: string[] = [];
-      for (
-        const [name, reason] of table && options.infer_types
-          ? ownColumns(table)
-          : []
-      ) {
-        if (reason) this.keptTypes.set(name, reason);
-        else untyped.push(name);
-      }
-      this.#mayExist = true;
-      await sql.unsafe([
-        `set local lock_timeout = ${postgresLockTimeoutMs}`,
-        ...left.map(({ name }) => `drop table if exists ${name} cascade`),
-        ...table ? draftStatements(table, schema, this.#bareName, untyped) : [],
-      ].join(";")).simple();
-    }).catch((error) => {
-      if (!isTimeout(error)) throw error;
-      throw new ConveyorError(
-        error.code,
-        `${error.message}. A pooler needs one more connection for each sink with "replace"`,
-      );
-    });
+    this.#mayExist = true;
+    await withDatabase(options, (sql) => makeDrafts(sql, this.drafts)).catch(
+      (error) => {
+        if (!isTimeout(error)) throw error;
+        throw new ConveyorError(
+          error.code,
+          `${error.message}. A pooler needs one more connection for each sink with "replace"`,
+        );
+      },
+    );
   }
 
   requireHeld(): void {
     if (this.#lost) throw this.#lost;
   }
 
-  async count(): Promise<number> {
+  async count(): Promise<readonly number[]> {
     this.requireHeld();
     this.#isBusy = true;
     const sql = this.#held;
     try {
       await sql`savepoint count`;
-      const [found] = await sql.unsafe(`select count(*) from ${this.name}`);
+      const [found] = await sql.unsafe(
+        `select to_json(array[${
+          this.drafts.map(({ name }) => `(select count(*) from ${name})`)
+        }]) as counts`,
+      );
       // The lock of the draft must end, because the swap may run in the transaction of another sink.
       await sql.unsafe("rollback to count").simple();
       this.#isBusy = false;
-      return Number(found!.count);
+      return found!.counts;
     } catch (error) {
       throw this.#fault(error);
     }
@@ -199,8 +158,7 @@ class PostgresDraft implements OpenDraft {
     try {
       await sql.unsafe(swapSql).simple();
       const tables: DraftedTable[] = [];
-      for (const draft of all) {
-        if (await this.#becameTable(draft)) continue;
+      for (const draft of await renameForMissing(sql, all)) {
         tables.push(await this.#lockedTable(draft));
       }
       emptied = await swapRows(
@@ -250,24 +208,18 @@ class PostgresDraft implements OpenDraft {
     // If this fails, the next run drops the draft.
     await withDatabase(
       this.#options,
-      (sql) => sql.unsafe(`drop table if exists ${this.name} cascade`),
+      (sql) =>
+        sql.unsafe(
+          `drop table if exists ${this.drafts.map(({ name }) => name)} cascade`,
+        ),
     ).catch(() => {});
   }
 
   async #lock(): Promise<void> {
     const sql = this.#held = await this.#client.reserve();
     await sql.unsafe(lockSql).simple();
-    if (!await this.#tryLock(sql)) throw otherRun(this.#options.table);
-  }
-
-  async #tryLock(sql: Sql | postgres.ReservedSql): Promise<boolean> {
-    const key = textParameter(
-      sql,
-      `${this.#schema}.${draftPrefix(this.#table)}`,
-    );
-    const [found] =
-      await sql`select pg_try_advisory_xact_lock(hashtextextended(${key}, 0)) as held`;
-    return found!.held;
+    const taken = await firstTaken(sql, this.drafts);
+    if (taken) throw otherRun(taken.options.table);
   }
 
   /** Each side learns if the other has gone silent. A simple query also ends the last snapshot. */
@@ -278,7 +230,7 @@ class PostgresDraft implements OpenDraft {
         if (this.#isBusy) {
           const isFree = await withDatabase(
             options,
-            (sql) => this.#tryLock(sql),
+            async (sql) => !await firstTaken(sql, this.drafts.slice(0, 1)),
           )
             .catch((error) => isTimeout(error) && Promise.reject(error));
           if (isFree) throw new Error("the server has ended its transaction");
@@ -292,15 +244,6 @@ class PostgresDraft implements OpenDraft {
       this.#lost = this.#broken(error);
       await disconnect(this.#client);
     }
-  }
-
-  /** The writer has made the draft of a missing table, so it needs only the name. */
-  async #becameTable({ name, table }: Draft): Promise<boolean> {
-    const sql = this.#held;
-    if (await readRelation(sql, table)) return false;
-    if (!(await this.#relation(name)).isLogged) return false;
-    await sql.unsafe(await renameStatements(sql, name, table)).simple();
-    return true;
   }
 
   /** Other writers wait from here on, and readers do not. */

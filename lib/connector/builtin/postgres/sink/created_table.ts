@@ -29,6 +29,7 @@ import {
   postgresNameBytesMax,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
+import { locate, type Location } from "../replace/catalog.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
 
 const reserved = ["", "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"];
@@ -69,16 +70,15 @@ export async function requireCreate(
   sql: Sql,
   options: SinkOptions,
 ): Promise<void> {
-  const [found] = await sql`
-    select name, has_schema_privilege(name, 'create') as "mayCreate"
-    from parse_ident(${textParameter(sql, options.table)}) as parts,
-      coalesce(parts[cardinality(parts) - 1], current_schema()::text) as name`;
-  if (found!.mayCreate) return;
+  const [{ schema, hasSchema, mayCreate }] = await locate(sql, [
+    options.table,
+  ]) as [Location];
+  if (mayCreate) return;
   throw tableMisfit(
     options,
-    `it does not exist, and the user lacks the CREATE privilege on the schema ${
-      quote(found!.name ?? "")
-    }`,
+    `it does not exist, and the user lacks the CREATE privilege on the ${
+      hasSchema ? "schema" : "database, for the new schema"
+    } ${quote(schema ?? "")}`,
   );
 }
 
@@ -91,11 +91,13 @@ async function makeChange(
   try {
     const answers = await sql.batch([
       ...lockSql.map((text) => sql.unsafe(text, [], { simple: false })),
-      sql`select to_json(parse_ident(${
-        textParameter(sql, options.table)
-      })) as parts`,
+      sql`select to_json(parts) as parts, (
+          select part from unnest(parts[cardinality(parts) - 1:cardinality(parts) - 1]) as part
+          where to_regnamespace(quote_ident(part)) is null) as "newSchema"
+        from parse_ident(${textParameter(sql, options.table)}) as parts`,
     ]);
-    const table = answers.at(-1)![0]!.parts.map(identifier).join(".");
+    const { parts, newSchema } = answers.at(-1)![0]!;
+    const table = parts.map(identifier).join(".");
     const catalog = await readCatalog(sql, options);
     if (!isStillDue(wanted, catalog, names)) return void await sql`rollback`;
     const widened = [];
@@ -105,7 +107,11 @@ async function makeChange(
     const stored = catalog?.columns.map(({ type }) => type) ?? [];
     const change = withinRow({ ...wanted, widened }, stored);
     // The server ends a long rewrite even if the sink no longer waits.
-    await sql.unsafe([...statementsOf(table, change), "commit"].join(";"))
+    await sql.unsafe([
+      ...newSchema ? [`create schema ${identifier(newSchema)}`] : [],
+      ...statementsOf(table, change),
+      "commit",
+    ].join(";"))
       .simple();
     return change;
   } catch (error) {

@@ -41,19 +41,16 @@ import { commit, queriesOf, versionOf } from "./transaction.ts";
 export const driver: SinkDriver<SinkOptions> = {
   check: (options, stage) =>
     withDatabase(options, (sql) => checkSink(sql, options, stage)),
-  open: (options, stage) => openOneTable(share(options, stage), options, stage),
+  open: (options, stage) => openOneTable(share(options), options, stage),
 };
 
-export function share(
-  options: SinkOptions,
-  stage: StageContext,
-): SharedDriver<SinkOptions> {
+export function share(options: SinkOptions): SharedDriver<SinkOptions> {
   return sharedConnections<SinkOptions, PooledClient, PostgresColumn>({
     connections: joinDatabase(options),
     lateCode: Code.DeadlineExceeded,
     checkMs: postgresSetupTimeoutMs,
     check: ({ sql }, own, { keeper }) => checkTable(sql, own, keeper),
-    session: ({ sql }, own, warnings) =>
+    session: ({ sql }, own, warnings, stage) =>
       new TableSession(sql, own, stage, warnings),
     transaction: {
       commit: ({ sql }, parts, call) => commit(sql, parts, call),

@@ -49,11 +49,16 @@ export type Answer = { readonly value: unknown } | {
 /** Fails when the thread must end. A copy calls it now and then, so that even an endless query stops. */
 const pulseFunction = "conveyor_pulse";
 
+type Columns = ReturnType<typeof resultColumns>;
+
+const copyName = (n: number): string => `temp.conveyor_result_${n}`;
+
 /** All methods but `open` need an open result. */
 export class Result {
   #setup!: Setup;
   #database!: Database;
-  #columns: ReturnType<typeof resultColumns> = [];
+  #columns: Columns = [];
+  #copied: readonly Columns[] = [];
   /** The statements that measure and read the copied rows after one row id, up to another. */
   #page = { size: "", lines: "" };
   #fetched = 0;
@@ -82,29 +87,55 @@ export class Result {
   }
 
   async select(clauses: string): Promise<DataType> {
-    const database = this.#database, columns = this.#columns;
-    const copies = columns.map((_, n) => `c${n}`);
-    await this.#read(() =>
-      // Columns without a type keep each value as it is.
-      database.exec(`drop table if exists temp.conveyor_result;
-        create temp table conveyor_result (${copies}, pulse);
-        insert into temp.conveyor_result
-          select *, iif(random() & 1023, null, ${pulseFunction}(random() & 1)) ${this.#setup.from} ${clauses};
-        commit`)
-    );
-    const [found] = database.all<Record<string, string | null>>(
-      `select ${
-        copies.map((name) =>
-          `group_concat(distinct typeof(${name})) as ${name}`
-        )
-      } from temp.conveyor_result`,
-    );
-    this.#page = this.#pageStatements();
+    const from = `${this.#setup.from} ${clauses}`;
+    const [type] = await this.#copy([from], () => this.#columns);
+    this.start(0);
+    return type!;
+  }
+
+  /** Copies the rows of each FROM clause from one state of the file. */
+  copyAll(froms: readonly string[]): Promise<readonly DataType[]> {
+    return this.#copy(froms, (from) => resultColumns(this.#database, from));
+  }
+
+  /** Chooses the copy that `fetch` reads. */
+  start(n: number): void {
+    this.#page = this.#pageStatements(n);
     this.#fetched = 0;
-    const fields = columns.map(({ name, declared }, n) =>
-      [name, typeOf(declared, found![`c${n}`]?.split(",") ?? [])] as const
-    );
-    return { kind: "object", name: "query", fields };
+  }
+
+  async #copy(
+    froms: readonly string[],
+    columnsOf: (from: string) => Columns,
+  ): Promise<readonly DataType[]> {
+    const database = this.#database;
+    const copiesOf = (columns: Columns) => columns.map((_, n) => `c${n}`);
+    this.#copied = await this.#read(() => {
+      const copied = froms.map((from, n) => {
+        const columns = columnsOf(from), table = copyName(n);
+        // Columns without a type keep each value as it is.
+        database.exec(`drop table if exists ${table};
+          create table ${table} (${copiesOf(columns)}, pulse);
+          insert into ${table}
+            select *, iif(random() & 1023, null, ${pulseFunction}(random() & 1)) ${from}`);
+        return columns;
+      });
+      database.exec("commit");
+      return copied;
+    });
+    return this.#copied.map((columns, n) => {
+      const [found] = database.all<Record<string, string | null>>(
+        `select ${
+          copiesOf(columns).map((name) =>
+            `group_concat(distinct typeof(${name})) as ${name}`
+          )
+        } from ${copyName(n)}`,
+      );
+      const fields = columns.map(({ name, declared }, n) =>
+        [name, typeOf(declared, found![`c${n}`]?.split(",") ?? [])] as const
+      );
+      return { kind: "object", name: "query", fields };
+    });
   }
 
   /** Three lines for each of the next rows: payload, key and cursor value. Empty at the end. */
@@ -141,12 +172,12 @@ export class Result {
   }
 
   /** As a blob, a text that is not UTF-8 keeps its bytes. */
-  #pageStatements(): { size: string; lines: string } {
+  #pageStatements(n: number): { size: string; lines: string } {
     const database = this.#database, { key, cursor } = this.#setup;
-    const names = this.#columns.map(({ name }) => name);
+    const columns = this.#copied[n]!, names = columns.map(({ name }) => name);
     const copyOf = (name: string) => `c${names.indexOf(name)}`;
     const cells = new Map(
-      this.#columns.map((
+      columns.map((
         { name, declared },
       ) => [name, cellOf(copyOf(name), declared)]),
     );
@@ -161,7 +192,7 @@ export class Result {
       "pragma encoding",
     );
     const sizes = names.map((name) => `total(octet_length(${copyOf(name)}))`);
-    const rows = "from temp.conveyor_result where rowid > ? and rowid <= ?";
+    const rows = `from ${copyName(n)} where rowid > ? and rowid <= ?`;
     return {
       size: `select ${chain(sizes, "+")} as v ${rows}`,
       lines: `select cast(group_concat(${line}, '') as ${

@@ -4,26 +4,33 @@ import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { viewOf } from "../../../../data/byte_writer.ts";
 import type { DataType } from "../../../../table/data_type.ts";
 import type { StageContext } from "../../../contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../sql/lookup_query.ts";
 import type {
   Described,
   Dialect,
+  ListedTable,
   QuerySession,
   RowWriter,
 } from "../../../sql/query/dialect.ts";
+import type { QueryOptions } from "../../../sql/query/options.ts";
 import { labelOf } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { ResultThread } from "./result_thread.ts";
+import { tablesSql } from "./tables.ts";
 import { columnOf, literalOf } from "./value_sql.ts";
 
+type Options = SourceOptions & QueryOptions;
+
 export class SqliteDialect implements Dialect {
+  readonly letters = "any";
   readonly server: string;
-  readonly #options: SourceOptions;
+  readonly #options: Options;
   readonly #stage: StageContext;
   /** Undefined after `close`. */
   #idle: ResultThread[] | undefined = [];
 
-  constructor(options: SourceOptions, stage: StageContext) {
+  constructor(options: Options, stage: StageContext) {
     this.server = labelOf(options.path);
     this.#options = options;
     this.#stage = stage;
@@ -49,7 +56,7 @@ export class SqliteDialect implements Dialect {
 class Session implements QuerySession {
   readonly column = columnOf;
   readonly literal = literalOf;
-  readonly #options: SourceOptions;
+  readonly #options: Options;
   readonly #dirs: StageContext["dirs"];
   readonly #from: string;
   readonly #thread: ResultThread;
@@ -57,7 +64,7 @@ class Session implements QuerySession {
   #closed: Promise<void> | undefined;
 
   constructor(
-    options: SourceOptions,
+    options: Options,
     { dirs }: StageContext,
     thread: ResultThread,
     release: () => Promise<void>,
@@ -67,6 +74,20 @@ class Session implements QuerySession {
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
     this.#thread = thread;
     this.#release = release;
+  }
+
+  async tables(): Promise<readonly ListedTable[]> {
+    await this.describe();
+    return JSON.parse(JSON.parse((await this.#own.call("value", tablesSql))!));
+  }
+
+  beginSnapshot(tables: readonly ListedTable[]): Promise<readonly DataType[]> {
+    const froms = tables.map(({ name }) => `from main.${identifier(name)}`);
+    return this.#own.call("copyAll", froms);
+  }
+
+  selectTable(n: number): Promise<unknown> {
+    return this.#own.call("start", n);
   }
 
   async describe(): Promise<Described> {

@@ -12,6 +12,7 @@ import {
   type Drafts,
   newDraftName,
   type OpenDraft,
+  type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
 import { draftOption } from "../../../sql/replace/options.ts";
@@ -31,88 +32,105 @@ import {
 } from "./tables.ts";
 
 export const drafts: Drafts<SinkOptions> = {
-  async hasRows({ path, table }, stage) {
-    using database = new Database(path, stage, "write");
-    return database.exists &&
-      await database.read(() =>
+  withRows: (tables, stage) =>
+    firstOf(
+      tables,
+      stage,
+      (database, table) =>
         !!schemaEntry(database, table) &&
-        database.all(`select 1 from ${identifier(table)} limit 1`).length > 0
-      ).catch((error) => Promise.reject(database.fault(error)));
-  },
-  async check(options, stage) {
-    using database = new Database(options.path, stage, "write");
-    const entry = database.exists &&
-      await database.read(() => schemaEntry(database, options.table))
-        .catch((error) => Promise.reject(database.fault(error)));
-    if (!entry || /^create table/i.test(entry.sql)) return;
+        database.all(`select 1 from ${identifier(table)} limit 1`).length > 0,
+    ),
+  async check(tables, stage) {
+    const view = await firstOf(tables, stage, (database, table) => {
+      const entry = schemaEntry(database, table);
+      return !!entry && !/^create table/i.test(entry.sql);
+    });
+    if (!view) return;
     throw tableMisfit(
-      options,
+      view,
       `"${
-        draftOption(options)
+        draftOption(view)
       }" needs a table, and this is a view or a virtual table`,
     );
   },
-  async open(options, stage) {
-    const draft = new SqliteDraft(options, stage);
-    await draft.open();
-    return draft;
+  async open(tables, stage) {
+    const drafts = new SqliteDrafts(tables[0]!, stage);
+    await drafts.open(tables);
+    return drafts;
   },
 };
 
-class SqliteDraft implements OpenDraft {
-  readonly name: string;
-  keepsEachRow = true;
-  keptTypes: Map<string, string> = new Map();
+async function firstOf(
+  tables: readonly SinkOptions[],
+  stage: StageContext,
+  test: (database: Database, table: string) => boolean,
+): Promise<SinkOptions | undefined> {
+  using database = new Database(tables[0]!.path, stage, "write");
+  if (!database.exists) return undefined;
+  return await database
+    .read(() => tables.find(({ table }) => test(database, table)))
+    .catch((error) => Promise.reject(database.fault(error)));
+}
+
+class SqliteDrafts implements OpenDrafts {
+  drafts: readonly OpenDraft[] = [];
   readonly #options: SinkOptions;
   readonly #stage: StageContext;
   readonly #database: Database;
-  readonly #prefix: string;
-  #unlock: (() => void) | undefined;
+  readonly #locks = new DisposableStack();
 
   constructor(options: SinkOptions, stage: StageContext) {
-    const table = tableNaming.identity!(options.table);
-    this.name = newDraftName(table);
-    this.#prefix = draftPrefix(table);
     this.#options = options;
     this.#stage = stage;
     this.#database = connect(options, stage);
   }
 
-  async open(): Promise<void> {
-    const database = this.#database, { table, infer_types } = this.#options;
+  async open(tables: readonly SinkOptions[]): Promise<void> {
+    const database = this.#database;
     try {
-      this.#unlock = this.#lock();
-      await database.write(() => {
-        const left = database.all<{ name: string }>(
-          "select name from sqlite_schema where type = 'table' and name glob ?",
-          `${this.#prefix}*`,
-        );
-        for (const { name } of left) {
-          database.exec(`drop table ${identifier(name)}`);
-        }
-        const entry = schemaEntry(database, table);
-        this.keptTypes = new Map(
-          entry && makeDraft(database, entry, this.name, infer_types),
-        );
-        this.keepsEachRow = !resolvesConflicts(entry?.sql ?? "");
-      });
+      for (const { table } of tables) this.#locks.defer(this.#lock(table));
+      this.drafts = await database.write(() =>
+        tables.map((options) => this.#make(options))
+      );
     } catch (error) {
       database.close();
-      this.#unlock?.();
+      this.#locks.dispose();
       throw database.fault(error);
     }
   }
 
+  #make({ table, infer_types }: SinkOptions): OpenDraft {
+    const database = this.#database, id = tableNaming.identity!(table);
+    const left = database.all<{ name: string }>(
+      "select name from sqlite_schema where type = 'table' and name glob ?",
+      `${draftPrefix(id)}*`,
+    );
+    for (const { name } of left) {
+      database.exec(`drop table ${identifier(name)}`);
+    }
+    const entry = schemaEntry(database, table), name = newDraftName(id);
+    return {
+      name,
+      keptTypes: new Map(
+        entry && makeDraft(database, entry, name, infer_types),
+      ),
+      keepsEachRow: !resolvesConflicts(entry?.sql ?? ""),
+    };
+  }
+
   requireHeld(): void {}
 
-  async count(): Promise<number> {
+  count(): Promise<readonly number[]> {
     const database = this.#database;
-    const [found] = await database.read(() =>
-      database.all<{ rows: bigint }>(
-        `select count(*) as rows from ${this.name}`,
+    return database.read(() =>
+      this.drafts.map(({ name }) =>
+        Number(
+          database.all<{ rows: bigint }>(
+            `select count(*) as rows from ${name}`,
+          )[0]!.rows,
+        )
       )
     ).catch((error) => Promise.reject(database.fault(error)));
-    return Number(found!.rows);
   }
 
   readonly swap = async (all: readonly Draft[]): Promise<boolean> => {
@@ -148,17 +166,19 @@ class SqliteDraft implements OpenDraft {
     const database = this.#database;
     // If this fails, the next run drops the draft.
     await database.write(() =>
-      database.exec(`drop table if exists ${this.name}`)
+      this.drafts.forEach(({ name }) =>
+        database.exec(`drop table if exists ${name}`)
+      )
     ).catch(() => {});
     database.close();
-    this.#unlock?.();
+    this.#locks.dispose();
   }
 
   /** Returns the function that ends the lock. */
-  #lock(): () => void {
-    const { path: file, table } = this.#options;
+  #lock(table: string): () => void {
+    const prefix = draftPrefix(tableNaming.identity!(table));
     const path = grantedPath(
-      `${realPath(file)}${this.#prefix}lock`,
+      `${realPath(this.#options.path)}${prefix}lock`,
       this.#stage,
     );
     Deno.mkdirSync(dirname(path), { recursive: true });

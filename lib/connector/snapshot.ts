@@ -1,0 +1,29 @@
+/**
+ * The tables that a source with `snapshot` reads. The source saves them before its first record, and each sink of
+ * the run loads them. Only `once` has them, and it keeps them in memory.
+ */
+import type { DataType } from "../table/data_type.ts";
+import type { StageContext, TableName } from "./contract.ts";
+
+/** Each of its records has the metadata `schema` and `table`. */
+export interface SnapshotTable extends TableName {
+  /** The columns of the primary key. It can be empty. */
+  readonly key: readonly string[];
+  readonly type: DataType;
+}
+
+/** Their name in the memory of each stage. */
+export const snapshotName = "snapshot";
+
+/** Undefined if the pipeline reads no snapshot. Throws Unavailable until the source has saved its tables. */
+export async function snapshotOf(
+  { memory }: StageContext,
+): Promise<readonly SnapshotTable[] | undefined> {
+  const text = await memory?.load(snapshotName);
+  return text === undefined ? text : JSON.parse(text);
+}
+
+/** The name of a table in messages. */
+export function labelOf({ schema, name }: TableName): string {
+  return JSON.stringify(`${schema}.${name}`);
+}

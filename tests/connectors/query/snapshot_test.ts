@@ -1,0 +1,278 @@
+/** Copies many tables from one snapshot with `once`, as a user who may only select, and asks the target. */
+import { DatabaseSync } from "node:sqlite";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Code } from "../../../lib/base/errors.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { assertTrips } from "../../fixtures/net/link.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { pgbouncerMissing } from "../servers/pgbouncer.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { range, Runs } from "./runs.ts";
+import { copy, eachTable } from "./snapshots.ts";
+
+const shop = (schema: string) =>
+  `create schema ${schema}; set search_path = ${schema};
+  create table staff (id int primary key, store int not null, boss int references staff);
+  create table stores (id int primary key, head int not null references staff);
+  alter table staff add foreign key (store) references stores;
+  create table "Order Lines" (n int, store int references stores, price numeric(6, 2), primary key (store, n));
+  create table notes (note text, at timestamptz);
+  create table unused (id uuid primary key, tags text[], "Day" date);
+  create table events (id bigint primary key) partition by range (id);
+  create table events_low partition of events for values from (0) to (10);
+  create table events_high partition of events default;
+  create view shown as select id from staff; reset search_path;`;
+
+const rows = `set search_path = shop;
+  with s as (insert into stores values (1, 1)) insert into staff values (1, 1, 2), (2, 1, null);
+  insert into "Order Lines" values (1, 1, 19.90), (2, 1, null);
+  insert into notes values ('007', '2026-01-31 12:00+00'), ('007', '2026-01-31 12:00+00');
+  insert into events values (1), (11); reset search_path`;
+
+const names = ["Order Lines", "events", "notes", "staff", "stores", "unused"];
+
+type Situation = (
+  server: PostgresServer,
+  folder: OnceFolder,
+  from: (options?: object) => object,
+) => Promise<void>;
+
+const into = ({ url }: PostgresServer, schema: string, more: object = {}) => ({
+  postgres: { url, table: `${schema}."${eachTable}"`, create: true, ...more },
+});
+
+async function tablesIn({ sql }: PostgresServer, schema: string) {
+  const found = await sql`select tablename from pg_tables
+    where schemaname = ${schema} order by tablename collate "C"`;
+  return found.map(({ tablename }) => tablename);
+}
+
+async function assertCopied({ sql }: PostgresServer, schema: string) {
+  for (const name of names) {
+    const rowsOf = async (schema: string) => [
+      ...await sql.unsafe(
+        `select t::text from ${schema}."${name}" t order by 1`,
+      ),
+    ];
+    assertEquals(await rowsOf(schema), await rowsOf("shop"), name);
+  }
+}
+
+const situations: Record<string, Situation> = {
+  async "a new schema gets the types and keys, and a second run is refused"(
+    server,
+    folder,
+    from,
+  ) {
+    await copy(folder, from(), into(server, "a", { require_empty: true }));
+    assertEquals(await tablesIn(server, "a"), names);
+    await assertCopied(server, "a");
+    const shapeOf = async (schema: string) => [
+      ...await server.sql`select relname, array(
+          select attname || ' ' || format_type(atttypid, atttypmod) from pg_attribute
+          where attrelid = c.oid and attnum > 0 order by attnum) as columns,
+        (select conname || pg_get_constraintdef(oid) from pg_constraint where conrelid = c.oid and contype = 'p')
+        from pg_class c where relnamespace = ${schema}::regnamespace and relname in ${
+        server.sql(names)
+      } order by 1`,
+    ];
+    assertEquals(await shapeOf("a"), await shapeOf("shop"));
+    const { error } = await folder.once("", 78);
+    assertMatch(JSON.stringify(error), /has rows already/);
+    await server.sql`insert into a.unused (id) values (gen_random_uuid())`;
+    await copy(folder, from(), into(server, "a", { replace: true }));
+    await assertCopied(server, "a");
+    assertEquals(await tablesIn(server, "a"), names);
+  },
+
+  async "foreign keys of the target may form a cycle"(server, folder, from) {
+    await server.sql.begin((sql) => sql.unsafe(shop("b")));
+    for (const option of ["require_empty", "replace"]) {
+      await copy(folder, from(), into(server, "b", { [option]: true }));
+      await assertCopied(server, "b");
+    }
+  },
+
+  async "rows are appended, or updated by each table's key"(
+    server,
+    folder,
+    from,
+  ) {
+    const update = into(server, "c", { on_conflict: "update" });
+    assertMatch(
+      await copy(folder, from(), update, 78),
+      /notes.*needs a unique key/,
+    );
+    assertEquals(await tablesIn(server, "c"), []);
+    await copy(folder, from(), into(server, "c"));
+    await server.sql`update c."Order Lines" set price = 0`;
+    await copy(folder, from({ exclude: ["notes"] }), update);
+    await assertCopied(server, "c");
+  },
+
+  async "an appended table comes after those that it refers to"(
+    server,
+    folder,
+    from,
+  ) {
+    await server.sql.unsafe(
+      `create schema d; create table d.stores (id int primary key, head int);
+      create table d."Order Lines" (n int, store int references d.stores, price numeric)`,
+    );
+    await copy(folder, from(), into(server, "d"));
+    assertEquals(await server.count("d.Order Lines"), 2);
+  },
+
+  async "what cannot be copied is named"(server, folder, from) {
+    await server.sql.unsafe(
+      `create schema odd; grant usage on schema odd to reader;
+      create table odd.staff (id int); create table odd.closed (id int); create table odd.hidden (id int);
+      revoke select on odd.closed from reader; alter table odd.hidden enable row level security`,
+    );
+    for (
+      const [snapshot, reason] of [
+        [["shop.*", "shop.stafff"], /shop.stafff.*did you mean shop.staff/],
+        [["odd.*"], /odd.closed.*no SELECT.*odd.hidden.*row security/],
+        [["*.staff"], /would both go to the table/],
+      ] as const
+    ) {
+      const source = from({ snapshot, exclude: ["a.*", "b.*", "c.*", "d.*"] });
+      assertMatch(await copy(folder, source, into(server, "e"), 78), reason);
+    }
+    assertEquals(await tablesIn(server, "e"), []);
+  },
+
+  async "an empty table and an empty result create their targets"(
+    { url },
+    folder,
+    from,
+  ) {
+    const to = (table: string) => ({
+      sqlite: { path: "one.db", table, create: true, require_empty: true },
+    });
+    await copy(folder, from({ snapshot: ["shop.unused"] }), to("one"));
+    await copy(folder, {
+      postgres: { url, query: "select 1 as n where false" },
+    }, to("two"));
+    using file = new DatabaseSync(`${folder.path}/one.db`);
+    const columns = file.prepare(
+      `select t.name, c.name, c.type, pk from sqlite_schema t, pragma_table_info(t.name) c order by 1, cid`,
+    );
+    columns.setReturnArrays(true);
+    assertEquals(
+      columns.all().join(" "),
+      "one,id,TEXT,1 one,tags,TEXT,0 one,Day,TEXT,0 two,n,INTEGER,0",
+    );
+  },
+
+  async "the tables go through SQLite and back"(server, folder, from) {
+    const sqlite = { path: "shop.db", table: eachTable, create: true };
+    for (const option of ["require_empty", "replace"]) {
+      await copy(folder, from(), { sqlite: { ...sqlite, [option]: true } });
+    }
+    await copy(
+      folder,
+      { sqlite: { path: "shop.db", snapshot: ["*"] } },
+      into(server, "f"),
+    );
+    assertEquals(await tablesIn(server, "f"), names);
+    const [found] = await server
+      .sql`select (select sum(price)::text from f."Order Lines") as sum,
+      (select count(*)::int from f.notes where note = '007') as notes,
+      (select pg_get_constraintdef(oid) from pg_constraint where conrelid = 'f."Order Lines"'::regclass and contype = 'p') as key`;
+    assertEquals(found, {
+      sum: "19.9",
+      notes: 2,
+      key: "PRIMARY KEY (store, n)",
+    });
+  },
+
+  async "each table gets a file"(_, folder, from) {
+    for (const ending of ["csv", "parquet"]) {
+      const path = `${ending}/${eachTable}.${ending}`;
+      await copy(folder, from(), { file: { path, require_empty: true } });
+      assertEquals(
+        folder.names(ending).map(decodeURIComponent),
+        names.map((name) => `${name}.${ending}`),
+      );
+    }
+    assertEquals(folder.lines("csv/unused.csv"), ["id,tags,Day"]);
+    assertEquals(folder.lines("csv/events.csv"), ["id", "1", "11"]);
+  },
+
+  async "writes during the read are in no table, and a cut connection is not resumed"(
+    server,
+  ) {
+    await server.sql.unsafe(
+      `create schema bank; grant usage on schema bank to reader;
+      create table bank.a as select n, repeat('x', 10000) from generate_series(1, 2000) n;
+      create table bank.b as select 2000 as total`,
+    );
+    await using proxy = new TcpProxy(server.port);
+    const url = `postgres://reader:owl@127.0.0.1:${proxy.port}/postgres`;
+    await using runs = new Runs({ connector: "postgres", options: { url } }, {
+      snapshot: ["bank.*"],
+    });
+    const found = await runs.run(
+      Infinity,
+      () =>
+        server.sql.unsafe(
+          "insert into bank.a values (0); update bank.b set total = total + 1",
+        ),
+    );
+    assertEquals([found.length, found.at(-1)], [2_001, '{"total":2000}']);
+    await runs.restart();
+    await rejection(
+      runs.run(Infinity, () => proxy.cut()),
+      Code.FailedPrecondition,
+    );
+    const { message } = await rejection(runs.run(), Code.FailedPrecondition);
+    assertMatch(message, /snapshot has ended before all tables/);
+    assertEquals(runs.records, []);
+  },
+
+  async "a table costs few round trips"(server, folder, from) {
+    await server.sql.unsafe(
+      `create schema many; grant usage on schema many to reader; ${
+        range(1, 20).map((n) => `create table many.t${n} as select ${n} as n`)
+          .join(";")
+      }`,
+    );
+    const trips = await server.link.tripsOf(() =>
+      copy(
+        folder,
+        from({ snapshot: ["many.*"] }),
+        into(server, "g", { require_empty: true }),
+      )
+    );
+    assert((await tablesIn(server, "g")).length === 20);
+    assertTrips(trips, 60 + 9 * 20);
+  },
+};
+
+testOrSkip(
+  postgresMissing ?? pgbouncerMissing,
+  "a snapshot of PostgreSQL",
+  async (t) => {
+    await using server = await PostgresServer.start({
+      roundTripMs: 0,
+      pgbouncer: { poolSize: 4 },
+    });
+    using folder = new OnceFolder();
+    await server.sql.begin((sql) =>
+      sql.unsafe(
+        `create user reader password 'owl'; alter default privileges grant select on tables to reader;
+      ${shop("shop")} grant usage on schema shop to reader; ${rows}`,
+      )
+    );
+    const url = server.url.replace("postgres:elephant", "reader:owl");
+    const from = (options = {}) => ({
+      postgres: { url, snapshot: ["shop.*"], ...options },
+    });
+    for (const [name, situation] of Object.entries(situations)) {
+      await t.step(name, () => situation(server, folder, from));
+    }
+  },
+);
