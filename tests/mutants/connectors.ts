@@ -107,6 +107,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "starts[i]!, ends[i]!, Number)",
   }],
 }, {
+  name: "replace removes the files of another program",
+  job: "connectors/replace/drafts",
+  filter: "removes only the parts",
+  edits: [{
+    file: "lib/connector/builtin/file/drafts/destination.ts",
+    from: "if (!file.isPart) {",
+    to: "if (false) {",
+  }],
+}, {
   name: "s3 takes an error with status 200 for a finished upload",
   job: "connectors/s3/mock_uploads",
   edits: [{

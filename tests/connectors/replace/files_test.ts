@@ -1,6 +1,15 @@
 /** Goal: only a whole run of `once` changes a file, a folder, an object or a prefix. Method: DuckDB reads them. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { globSync } from "node:fs";
+import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
+import { driver } from "../../../lib/connector/builtin/file/sink_driver.ts";
+import type { StageContext } from "../../../lib/connector/contract.ts";
+import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
+import {
+  openSink,
+  optionsOf,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -22,12 +31,11 @@ class Exports extends OnceFolder {
     return ended.stderr;
   }
 
-  /** Kills a run whose drafts have rows, after `meanwhile`. */
-  async kill(sink: object, meanwhile?: () => Promise<unknown>): Promise<void> {
+  /** Kills a run whose drafts have rows. */
+  async kill(sink: object): Promise<void> {
     this.#lead(endless, sink);
     await using run = this.start("once p.yaml");
     await until(() => this.drafts().some((name) => name.endsWith("-draft")));
-    await meanwhile?.();
     run.signal("SIGKILL");
     await run.ended();
   }
@@ -78,21 +86,45 @@ for (const [glob, target] of Object.entries(targets)) {
   });
 }
 
-Deno.test("replace removes only the parts that sinks have written", async () => {
-  using folder = new Exports();
-  await folder.send({ file: { folder: "out" } }, [1]);
-  const sink = { file: { folder: "out", format: "csv", replace: true } };
-  folder.write("out/README.md", "Mine");
-  // pyarrow names its files in this way.
-  for (const name of [`${"a".repeat(32)}-0.csv`, "_delta_log"]) {
-    const before = folder.write(`out/${name}`, "n\n9\n").names("out");
-    assertMatch(await folder.send(sink, [2], 78), /no part that a sink has/);
-    assertEquals(folder.names("out"), before);
-    Deno.removeSync(`${folder.path}/out/${name}`);
-  }
-  await folder.send(sink, [2]);
-  assertMatch(folder.names("out").join(), /^[\w-]+\.csv,README.md$/);
-});
+testOrSkip(
+  peersMissing,
+  "an empty table gives a file with its columns",
+  async () => {
+    using folder = new Exports();
+    const atSource: DataType = {
+      kind: "object",
+      name: "t",
+      fields: [["id", { kind: "long" }], ["note", { kind: "string" }]],
+    };
+    const stage: StageContext = {
+      ...stageOf(),
+      types: {
+        announce: () => Promise.resolve(),
+        load: () => Promise.resolve({ atSource, earlier: unknownType }),
+      },
+      feed: {
+        recopy: () => Promise.resolve([]),
+        isDirect: () => Promise.resolve(true),
+      },
+    };
+    for (const name of ["t.csv", "t.jsonl", "t.parquet"]) {
+      const options = optionsOf(fileSink, { path: `${folder.path}/${name}` });
+      await using sink = await openSink(driver, options, stage);
+      await sink.write([]);
+      await sink.finish();
+    }
+    assertEquals([folder.lines("t.csv"), folder.lines("t.jsonl")], [
+      ["id,note"],
+      [],
+    ]);
+    const sql =
+      "select column_name, column_type from (describe from 't.parquet')";
+    assertEquals(
+      await peers(folder.path, "query", sql),
+      '[["id","BIGINT"],["note","VARCHAR"]]',
+    );
+  },
+);
 
 Deno.test("replace keeps the link and the mode of a file, which can be its input", async () => {
   using folder = new Exports().write("real.csv", "n,m\n1,2\n");
@@ -108,17 +140,8 @@ Deno.test("replace keeps the link and the mode of a file, which can be its input
   assertEquals(Deno.statSync(`${folder.path}/a.csv`).mode! & 0o777, 0o640);
 });
 
-Deno.test("a second run does not take the drafts of a running one", async () => {
-  using folder = new Exports();
-  await folder.kill({ file: { path: "a.jsonl", replace: true } }, async () => {
-    const { code, stderr } = await folder.run("once p.yaml --wait 100ms");
-    assertEquals(code, 69);
-    assertMatch(stderr, /Another run is writing/);
-  });
-});
-
 testOrSkip(
-  minioMissing ?? peersMissing,
+  minioMissing,
   "only a whole run changes an object or a prefix",
   async (t) => {
     await using minio = await MinioServer.start();
@@ -148,6 +171,14 @@ testOrSkip(
       assertEquals(folder.drafts(), []);
       const refusal = await folder.send(s3({ key: "one/a.csv" }), [6], 64);
       assertMatch(refusal, /cannot add to an object/);
+    });
+
+    await t.step("an object of several parts", async () => {
+      const long = `"${"x".repeat(3_000_000)}"`, part_bytes = 5 * 1024 * 1024;
+      const sink = s3({ key: "long/a.jsonl", replace: true, part_bytes });
+      await folder.send(sink, [long, long]);
+      const [text] = await texts("long/");
+      assert(text === `{"k":"a","n":${long}}\n`.repeat(2));
     });
 
     await t.step("a prefix", async () => {

@@ -82,6 +82,10 @@ export class BucketDestination implements Destination {
 
   async prepare(files: readonly NewFile[], retry: Retry): Promise<void> {
     const options = this.#options, uploads = this.#uploads;
+    if (options.replace && !options.key && files[0]) {
+      // Without this right, the prefix would get the new parts and keep the old ones. The key is not in use yet.
+      await retry(() => removeAll(this.#bucket, [files[0]!.name]));
+    }
     const startOf = (key: string): string => key.replace(partName, "");
     const starts = new Set(files.map(({ name }) => startOf(name)));
     await atOnce(
