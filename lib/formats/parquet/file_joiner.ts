@@ -83,6 +83,8 @@ export async function* groupFiles(
     new ByteReader(await footerBytesOf(input)),
   ) as Footer;
   const file = new ByteWriter();
+  // A file without rows still has a schema.
+  if (footer[4].length === 0) yield appendFooter(file.raw(magic), footer);
   for (const group of footer[4]) {
     const columns = group[1].map(({ 3: column }) => column);
     const start = columns[0]![9], end = columns.at(-1)![9] + columns.at(-1)![7];
