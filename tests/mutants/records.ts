@@ -96,4 +96,13 @@ export const recordMutants: readonly Mutant[] = [{
     from: "!empty && written > 0 &&",
     to: "written > 0 &&",
   }],
+}, {
+  name: "replace keeps the types of the first run",
+  job: "connectors/replace/tables",
+  filter: "replace in ",
+  edits: [{
+    file: "lib/connector/builtin/sqlite/replace/tables.ts",
+    from: "chosen && infersTypes",
+    to: "chosen && !infersTypes",
+  }],
 }];

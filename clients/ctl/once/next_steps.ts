@@ -57,14 +57,14 @@ export function gapSteps({ plan, flags }: Run): readonly string[] {
   return [step("accept the loss", "gaps accept", id, ...place)];
 }
 
-/** The way out of a gap names a command for a router. */
+/** The way out of a gap, or a warning, names a command for a router. */
 export function onDirectory(
   dataDir: string | undefined,
   wayOut: string,
 ): string {
   const place = flagWords("data-dir", dataDir);
   return wayOut.replace(
-    /conveyor recopy [^"]+$/,
+    /conveyor (recopy|offsets reset) [^"]+$/,
     (command) => [command, ...place].join(" "),
   );
 }

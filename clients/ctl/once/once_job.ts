@@ -10,6 +10,7 @@ import {
 import { creatingSinks } from "../../../lib/plan/snapshot_checks.ts";
 import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_workers.ts";
 import { BorrowedPlaces } from "../../../lib/router/local/borrowed_places.ts";
+import { checkEarlierData } from "../../../lib/router/local/earlier_data.ts";
 import { LocalRouter } from "../../../lib/router/local/local_router.ts";
 import {
   type OnceOptions,
@@ -23,6 +24,7 @@ import type { RunOnceOptions } from "../../run_once.ts";
 import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../pipeline_file/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
+import { onDirectory } from "./next_steps.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
@@ -103,11 +105,17 @@ export async function runJob(
     borrowed.push(...places.names);
     stack.defer(async () => (await places.remove()).forEach(warnings.add));
   }
+  const advise = (text: string) => warnings.add(onDirectory(dataDir, text));
   const plan = await store(router, { config, refusal }, storing, (text) => {
     const reason = options.needsServers && uncheckedReason(text);
     if (reason) throw new ConveyorError(Code.Unavailable, reason);
-    warnings.add(text);
+    advise(text);
   });
+  if (replayed === undefined) {
+    stack.defer(
+      await checkEarlierData(plan, router.records, !isBorrowing, advise),
+    );
+  }
   const run = new OnceRun(router, plan.running.pipeline!, options);
   const letters = new LocalLetters(router.records, plan);
   const sinceMs = systemClock.nowMs();

@@ -18,6 +18,7 @@ import {
   bufferUpdateFaults,
   needsEmptyBuffer,
 } from "../../plan/buffer_checks.ts";
+import { editWarnings } from "../../plan/cursor_checks.ts";
 import {
   awaitedSources,
   creatorsOf,
@@ -41,6 +42,7 @@ import { defaultBounds, type HostedBounds } from "./hosted_bounds.ts";
 import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
+import { resumedSources } from "./replicated_cursors.ts";
 
 export class HostedLifecycle {
   readonly gaps: ConnectorHost["gaps"];
@@ -69,6 +71,13 @@ export class HostedLifecycle {
         ...plan.warnings,
         ...found.warnings,
         ...before ? unusedWarnings(before, plan) : [],
+        ...before
+          ? editWarnings(
+            before,
+            plan,
+            await resumedSources(before, this.#host.cursors),
+          )
+          : [],
       ],
     };
   }

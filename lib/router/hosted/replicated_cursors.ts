@@ -9,7 +9,10 @@ import {
 } from "../../connector/cursor/cursor_store.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { cursorSources } from "../../plan/cursor_checks.ts";
+import type { Plan } from "../../plan/plan.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   const current = () =>
@@ -30,6 +33,22 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
         ));
     },
   };
+}
+
+/** The ids of the `cursorSources` that have a cursor, and were not reset since. */
+export async function resumedSources(
+  plan: Plan,
+  cursors: CursorStore,
+): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  for (const { id } of cursorSources(plan)) {
+    const sourceId = hostedName(plan.config.id, id);
+    const saved = await cursors.load(sourceId, 0);
+    if (saved?.cursor && saved.epoch === await cursors.epoch(sourceId, 0)) {
+      ids.add(id);
+    }
+  }
+  return ids;
 }
 
 /** Where each partition of a source resumes, in words. A partition that was reset has none. */

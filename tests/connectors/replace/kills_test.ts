@@ -1,6 +1,6 @@
 /**
- * Goal: a reader sees all rows of one run, whenever `once` is killed. Method: each round has other rows, and
- * ends with `kill -9` at a random time, while a reader asks without a pause. `SEED` repeats the times.
+ * Goal: a reader sees all rows of one run, whenever `once` is killed. Method: each round has other rows and types,
+ * and ends with `kill -9` at a random time, while a reader asks without a pause. `SEED` repeats the times.
  */
 import { assertEquals } from "@std/assert";
 import { inTime, nextTurn } from "../../../lib/base/pause.ts";
@@ -8,11 +8,13 @@ import { seededRandom } from "../../../lib/base/random.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import type { Database } from "./databases.ts";
+import { mysqlDatabase } from "./mysql.ts";
 import { databases } from "./postgres.ts";
 
 const isLong = Deno.args.includes("long");
-const rounds = isLong ? 30 : 3, rowsMin = isLong ? 200_000 : 20_000;
+const rounds = isLong ? 20 : 3, rowsMin = isLong ? 200_000 : 20_000;
 const seed = Number(
   Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 32),
 );
@@ -35,9 +37,9 @@ async function killRuns(db: Database): Promise<void> {
   const start = async (round: number) => {
     const rows = Array.from(
       { length: rowsMin + round },
-      (_, n) => `${n + 1},${round}\n`,
+      (_, n) => `${n + 1},${round},${round % 2 ? "text" : 1.5}\n`,
     );
-    folder.write("in.csv", `n,round\n${rows.join("")}`);
+    folder.write("in.csv", `n,round,changing\n${rows.join("")}`);
     const left = await db.drafts(), run = folder.start("once p.yaml");
     let hasEnded = false;
     void run.ended().then(() => hasEnded = true);
@@ -86,7 +88,13 @@ async function killRuns(db: Database): Promise<void> {
   assertEquals([await read(), await db.drafts()], [summaryOf(rounds + 1), []]);
 }
 
-for (const { name, missing, start } of databases) {
+const mysql = {
+  name: "MySQL",
+  missing: mysqlMissing("mysql"),
+  start: async () => mysqlDatabase(await MySqlServer.start("mysql")),
+};
+
+for (const { name, missing, start } of [...databases, mysql]) {
   testOrSkip(missing, `replace in ${name} survives kill -9`, async () => {
     await using database = await start();
     await killRuns(database).catch((cause) => {

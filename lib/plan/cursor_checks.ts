@@ -1,0 +1,74 @@
+/** Finds the sinks that lack what a source of files or rows has read before its cursor. */
+import { StageType } from "../../proto/messages/router.ts";
+import { quote } from "../base/errors.ts";
+import { hostedName } from "../metadata/state/pipeline_outline.ts";
+import { stagesBehind } from "./edge_checks.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+/** After an edit of one of these options, a source reads other data. */
+const inputOptions = ["query", "cursor", "path", "prefix"];
+/** These options of a source or a sink decide the columns of the rows. */
+const columnOptions = ["types", "columns", "folder_columns"];
+
+/** The sources whose cursor skips data that still exists. A stream goes on by its nature. */
+export function cursorSources({ stages }: Plan): readonly PlannedStage[] {
+  return stages.filter(({ facts, options }) =>
+    facts.readsFiles ? !facts.readsPart : Object(options).cursor
+  );
+}
+
+/** `resumed` has the ids of the sources with a stored cursor. */
+export function editWarnings(
+  before: Plan,
+  plan: Plan,
+  resumed: ReadonlySet<string>,
+): readonly string[] {
+  const earlier = ({ id }: PlannedStage) =>
+    before.stages.find((each) => each.id === id);
+  const edited = (stage: PlannedStage, names: readonly string[]) =>
+    names.find((name) => given(stage, name) !== given(earlier(stage), name));
+  return cursorSources(plan).flatMap((source) => {
+    if (!resumed.has(source.id) || edited(source, inputOptions)) return [];
+    const targets = sinksOf(before, source).map(targetOf);
+    return sinksOf(plan, source).flatMap((sink) => {
+      if (!targets.includes(targetOf(sink))) {
+        return lackWarning(plan, source, sink);
+      }
+      const option = edited(source, columnOptions) ??
+        (earlier(sink) && edited(sink, columnOptions));
+      const cause =
+        `keeps its earlier rows as they were before the edit of "${option}"`;
+      return option ? lackWarning(plan, source, sink, cause) : [];
+    });
+  });
+}
+
+export function lackWarning(
+  { config }: Plan,
+  source: PlannedStage,
+  sink: PlannedStage,
+  cause = "has a new or empty target, and lacks the earlier records",
+): string {
+  return `Stage ${quote(sink.id)} ${cause}, because ${
+    quote(source.id)
+  } goes on from its cursor. To send all records to all sinks again: conveyor offsets reset ${
+    hostedName(config.id, source.id)
+  } --to earliest --yes`;
+}
+
+function sinksOf(plan: Plan, { id }: PlannedStage): readonly PlannedStage[] {
+  return stagesBehind(plan, [id])
+    .filter(({ config }) => config.stageType === StageType.Sink);
+}
+
+function given(stage: PlannedStage | undefined, name: string): string {
+  return JSON.stringify(
+    JSON.parse(stage?.config.connector?.options || "{}")[name],
+  );
+}
+
+/** It has no login, so a new password makes no new target. */
+function targetOf({ id, facts: { writes, table } }: PlannedStage): string {
+  return JSON.stringify(writes ?? (table ? [table.database, table.name] : id));
+}

@@ -1,0 +1,108 @@
+/** Goal: a run says if it adds to earlier rows, or if the rows before a cursor are missing. Method: `once` on SQLite. */
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { AdminClient } from "../../../clients/admin_client.ts";
+import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
+import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { startSqlite } from "./databases.ts";
+
+const ofSink = (warning: string) => !warning.startsWith('Stage "read"');
+
+Deno.test("a second run says what it does to the target", async (t) => {
+  await using db = await startSqlite();
+  using folder = new OnceFolder();
+  folder.write("in.csv", "id,v\n1,a\n2,b\n");
+  const csv = (more = {}) => ({
+    connector: { file: { path: `${folder.path}/in.csv`, ...more } },
+  });
+  const table = (table: string, more = {}) => ({
+    connector: { sqlite: { ...db.options, table, create: true, ...more } },
+  });
+  const upsert = { key: ["id"], on_conflict: "update" };
+  const said = async (flags = "") =>
+    ((await folder.once(flags)).warnings as string[]).filter(ofSink).join("\n");
+  const count = async (table: string) =>
+    Number(await db.rows(`select count(*) from ${table}`));
+  const follow = async (warning: string) => {
+    const ended = await folder.shell(warning.split(": conveyor ")[1]!);
+    assertEquals(ended.code, 0, ended.stderr);
+  };
+
+  await t.step("without a cursor, it adds rows", async () => {
+    folder.pipeline({ read: csv(), out: table("a") });
+    assertEquals(await said(), "");
+    assertMatch(await said(), /^Stage "out" adds to the rows/);
+    folder.pipeline({ read: csv(), out: table("a", { require_empty: false }) });
+    assertEquals([await said(), await count("a")], ["", 6]);
+    folder.pipeline({ read: csv(), out: table("a", { require_empty: true }) });
+    const { code, stderr } = await folder.run("once p.yaml");
+    assertMatch(stderr, /"a" has rows already/);
+    assertEquals([code, await count("a")], [78, 6]);
+    folder.pipeline({ read: csv(), out: table("b", upsert) });
+    assertEquals([await said(), await said()], ["", ""]);
+  });
+
+  const query = { query: "select * from b", cursor: "id", key: ["id"] };
+  const rows = { connector: { sqlite: { ...db.options, ...query } } };
+  for (const [name, read] of Object.entries({ csv: csv(), rows })) {
+    await t.step(`the target changes behind a cursor of ${name}`, async () => {
+      const flags = `--data-dir ${name}`,
+        lacks = /^[^\n]*lacks the earlier[^\n]*$/;
+      folder.pipeline({ read, out: table(name + 1, upsert) });
+      assertEquals([await said(flags), await said(flags)], ["", ""]);
+      await db.run(`drop table ${name}1`);
+      const warning = await said(flags);
+      assertMatch(warning, lacks);
+      await follow(warning);
+      assertEquals([await said(flags), await count(name + 1)], ["", 2]);
+      folder.pipeline({ read, out: table(name + 2, upsert) });
+      assertMatch(await said(flags), lacks);
+    });
+  }
+
+  await t.step("a sink that no record has reached lacks nothing", async () => {
+    const pipeline = (read: object) =>
+      folder.pipeline({ read, out: table("c") }, {
+        edges: [{
+          from_stage: "read",
+          to_stage: "out",
+          condition: { record_type: "none" },
+        }],
+      });
+    pipeline(csv());
+    await said("--data-dir c");
+    assertEquals([await said("--data-dir c"), await said("--data-dir c")], [
+      "",
+      "",
+    ]);
+    await assertRejects(() => count("c"));
+    pipeline(csv({ types: { id: "text" } }));
+    assertMatch(await said("--data-dir c"), /before the edit of "types"/);
+  });
+
+  await t.step("a router warns of an added sink", async () => {
+    await using router = await HostedRouter.start();
+    await using admin = await AdminClient.connect(router.url);
+    const apply = async (...names: string[]) => {
+      const sinks = names.map((name) => [name, table(name, upsert)]);
+      folder.pipeline({ read: rows, ...Object.fromEntries(sinks) }, {
+        enabled: true,
+        edges: names.map((name) => `read -> ${name}`),
+      });
+      const [file] = readPipelines("p.yaml", folder.lines("p.yaml").join("\n"));
+      const warnings: string[] = [];
+      await admin.putPipeline(file!.config, {
+        onWarning: (text) => warnings.push(text),
+      });
+      return warnings.filter(ofSink).join();
+    };
+    assertEquals(await apply("d"), "");
+    await using checkpoints = await CheckpointClient.connect(router.url);
+    await until(async () =>
+      (await checkpoints.cursorsInWords("p/read")).size > 0
+    );
+    assertMatch(await apply("d", "e"), /^Stage "e" has a new or empty target/);
+  });
+});
