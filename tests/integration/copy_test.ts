@@ -98,6 +98,7 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
 
   folder.write("n.csv", "n\n1\ntwo\n");
   const line = "conveyor copy n.csv shop.db --types 'n: integer'";
+  await folder.sh(line, 1, /With --append, the other rows/);
   const { stderr } = await folder.sh(`${line} --append`, 1);
   const [, file] = /repeat the command with --replay (\S+)/.exec(stderr)!;
   folder.edit(file!, /("payload_text":".*?)two/, "$12");
@@ -109,7 +110,7 @@ Deno.test("a wrong address fails at once, shows no password, and replaces nothin
   using folder = new CopyFolder().write("out.csv", orders);
   const login = `ada:hunter2@127.0.0.1:${freePorts(1)[0]}`;
   const codes = {
-    [`postgres://${login}/shop out.csv --query 'select 1' --replace`]: 69,
+    [`postgres://${login}/shop out.csv --table t --replace`]: 69,
     [`out.csv mysql://${login}/shop`]: 69,
     [`http://${login}/a.csv?sig=hunter2 out.csv --replace`]: 78,
     [`postgres:/${login}/shop out.csv --replace`]: 64,

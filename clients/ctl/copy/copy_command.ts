@@ -1,14 +1,8 @@
 /** `copy`: builds a pipeline from two addresses, and prints it or runs it as `once` does. Only Deno can import this file. */
 import { stringify } from "yaml";
-import {
-  asConveyorError,
-  ConveyorError,
-  messageOf,
-} from "../../../lib/base/errors.ts";
-import { OutputClosed } from "../../../lib/base/exit_codes.ts";
+import { messageOf } from "../../../lib/base/errors.ts";
 import { configureLog } from "../../../lib/base/log.ts";
 import { addressOf } from "../../../lib/connector/builtin/addresses.ts";
-import { specOf } from "../../../lib/connector/builtin/connectors.ts";
 import type { ConnectorWorkers } from "../../../lib/router/hosted/connector_workers.ts";
 import { prepareWorkers } from "../../../lib/router/local/prepare_workers.ts";
 import type { Pipeline } from "../../forms/pipeline.ts";
@@ -16,8 +10,8 @@ import type { Call } from "../command.ts";
 import { load } from "../load.ts";
 import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../pipeline_file/pipeline_file.ts";
-import { type Copy, copyOf, pipelineOf } from "./copy_pipeline.ts";
-import { inFlags } from "./flag_advice.ts";
+import { copyOf, pipelineOf } from "./copy_pipeline.ts";
+import { withFlagAdvice } from "./flag_advice.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
 
@@ -33,7 +27,8 @@ export async function copyCommand(
     source: { ...source, options: secrets.hide(source.options, "FROM") },
     sink: { ...sink, options: secrets.hide(sink.options, "TO") },
   };
-  const call = withFlagAdvice(given, copy), { flags, note } = call;
+  const call = withFlagAdvice(given, { read: source.name, write: sink.name });
+  const { flags, note } = call;
   // JSON leaves out the options without a value.
   const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));
   try {
@@ -69,29 +64,14 @@ export async function copyCommand(
   }
 }
 
-function withFlagAdvice(call: Call, { source, sink }: Copy): Call {
-  const namesOf = (name: string, role: "source" | "sink") =>
-    Object.keys(specOf({ name, role })!.options.type.fields);
-  const names = {
-    read: namesOf(source.name, "source"),
-    write: namesOf(sink.name, "sink"),
-  };
-  return {
-    ...call,
-    note: (text) => call.note(inFlags(text, names)),
-    fail: (error) => {
-      if (error instanceof OutputClosed) return call.fail(error);
-      const { code, message } = asConveyorError(error);
-      call.fail(new ConveyorError(code, inFlags(message, names)));
-    },
-  };
-}
-
-/** A person reads this log, so its lines need no time. */
+/** A person reads this log, so its lines need no time. The end of the run shows the new columns. */
 function logAsNotes(note: Call["note"]): Disposable {
   configureLog({
-    write: (line, level) =>
-      note(line.replace(/^\S+ \w+ /, level === "INFO" ? "" : "Warning: ")),
+    write: (line, level) => {
+      const text = line.replace(/^\S+ \w+ /, "");
+      if (level !== "INFO") note(`Warning: ${text}`);
+      else if (!/^(Table created|Columns added)/.test(text)) note(text);
+    },
   });
   return { [Symbol.dispose]: () => configureLog() };
 }

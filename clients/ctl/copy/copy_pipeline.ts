@@ -110,6 +110,11 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
       !to.database && (!from.database || has("query")),
       "TO is no database",
     ],
+    [
+      "append",
+      !to.database && "key" in Object(to.sink),
+      "an object cannot grow, but a folder can",
+    ],
     ["key", !to.database, "TO is no database"],
     ["into", !to.database, "TO is no database"],
   ];

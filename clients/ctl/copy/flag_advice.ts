@@ -1,58 +1,87 @@
-/** Puts the messages of a run into the words of `copy`, whose user has flags and no file. */
-import { formatFlags } from "../commands/shared_flags.ts";
+/** Puts the messages of `copy` and `peek` into the words of a user who has flags, and no file. */
+import { asConveyorError, ConveyorError } from "../../../lib/base/errors.ts";
+import { OutputClosed } from "../../../lib/base/exit_codes.ts";
+import { specOf } from "../../../lib/connector/builtin/connectors.ts";
+import type { Call } from "../command.ts";
+import { addressFlags } from "../commands/shared_flags.ts";
 import { shellWord } from "../once/next_steps.ts";
 
-/** The names of the options that the source and the sink have. */
-export interface OptionNames {
-  readonly read: readonly string[];
-  readonly write: readonly string[];
+/** The connector of each stage. */
+export type Sides = { readonly read: string; readonly write?: string };
+
+/** The addresses and the flags set these, or the words are too common. */
+const unadvised =
+  /^(path|url|folder|bucket|prefix|key|tables?|query|snapshot|create|replace|require_empty|version|start|every)$/;
+/** A name in quotes, or one with its value. A mapping ends at the last brace before an alternative. */
+const mention =
+  /"(\w+)"|(?<![\w-])(\w+): (\{(?:(?! or \w+: ).)*\}|\[[^\]]*\]|"[^"]*"|[\w-]+\b(?!: ))/g;
+
+const rewordings: readonly (readonly [RegExp, string])[] = [
+  [/^Cannot accept pipeline "copy":/, "Cannot copy:"],
+  [/stages\[0\](\.connector(\.\w+\.?)?)? ?/g, "FROM: "],
+  [/stages\[\d\](\.connector(\.\w+\.?)?)? ?/g, "TO: "],
+  [/^Stage "(read|write)" cannot work: /, "Cannot $1: "],
+  [/Stage "write": (?=table|file|folder|object)/, "The "],
+  [/ (pipeline=copy|stage=(copy\/)?(read|write))\b/g, ""],
+  [/(\$\{env:\w+\}) on the router/, "$1"],
+  [/"dead_letter.max_records"/, "$& in the pipeline of --print"],
+  [
+    /the pipeline, and run it again/,
+    "the flags, and copy again. With --append, the other rows are added anyway",
+  ],
+];
+
+export function withFlagAdvice(call: Call, sides: Sides): Call {
+  return {
+    ...call,
+    note: (text) => call.note(inFlags(text, sides)),
+    fail: (error) => {
+      if (error instanceof OutputClosed) return call.fail(error);
+      const { code, message } = asConveyorError(error);
+      call.fail(new ConveyorError(code, inFlags(message, sides)));
+    },
+  };
 }
 
-/** The addresses and the flags have set these, or the words are too common. */
-const unadvised =
-  /^(path|url|folder|bucket|prefix|key|table|tables|query|snapshot|create|replace|require_empty|version|start|every)$/;
-
-/** A mapping ends at the last brace before another value of an option. */
-const yamlValue = /\{(?:(?! or \w+: ).)*\}|\[[^\]]*\]|"[^"]*"|[\w-]+/.source;
-
-export function inFlags(message: string, names: OptionNames): string {
-  const flags = names.write.includes("on_conflict")
+export function inFlags(message: string, { read, write }: Sides): string {
+  const has =
+    (name: string | undefined, role: "source" | "sink") => (option: string) =>
+      !!name &&
+      Object.hasOwn(specOf({ name, role })!.options.type.fields, option);
+  const sides = { read: has(read, "source"), write: has(write, "sink") };
+  const flags = sides.write("on_conflict")
     ? "--replace, --append or --key COLUMN"
     : "--replace or --append";
-  const text = message
-    .replace(/Remove "require_empty".*/, `Add ${flags}`)
-    .replace(/^Cannot accept pipeline "copy":/, "Cannot copy:")
-    .replace(
-      /stages\[(\d)\](\.connector(\.\w+\.?)?)? ?/g,
-      (_, at) => at === "0" ? "FROM: " : "TO: ",
-    )
-    .replace(/^Stage "(read|write)" cannot work: /, "Cannot $1: ")
-    .replace(/ (pipeline=copy|stage=(copy\/)?(read|write))\b/g, "")
-    .replace(/(\$\{env:\w+\}) on the router/, "$1");
-  const stage = /stage[= ]"?(?:copy\/)?(read|write)\b/i.exec(message)?.[1];
-  const advice = (["read", "write"] as const)
-    .filter((side) => side === (stage ?? side))
-    .flatMap((side) =>
-      names[side].flatMap((name) => flagsFor(side, name, text))
-    );
-  return advice.length === 0
-    ? text
-    : `${text}\n  As a flag: ${advice.join(" or ")}`;
+  const text = rewordings.reduce(
+    (text, [old, wanted]) => text.replace(old, wanted),
+    message.replace(/Remove "require_empty".*/, `Add ${flags}`),
+  );
+  const stage = /(?:stage[= ]|at )"?(?:copy\/)?(read|write)\b/i.exec(message)
+    ?.[1];
+  const advice = new Set<string>();
+  for (
+    const [, quoted, name = quoted!, value = "…"] of text.matchAll(mention)
+  ) {
+    // This rule of `--key` is no advice.
+    if (unadvised.test(name) || text.includes(`because ${name}: `)) continue;
+    for (const [side, hasOption] of Object.entries(sides)) {
+      if (side === (stage ?? side) && hasOption(name)) {
+        advice.add(
+          flagFor(side, name, value),
+        );
+      }
+    }
+  }
+  return advice.size > 0
+    ? `${text}\n  As a flag: ${[...advice].join(" or ")}`
+    : text;
 }
 
-function flagsFor(side: string, name: string, text: string): string[] {
-  if (unadvised.test(name)) return [];
-  const values = text.matchAll(
-    new RegExp(`(?<![\\w-])${name}: (${yamlValue})`, "g"),
-  )
-    .map(([, value]) => value!).toArray();
-  if (values.length === 0 && text.includes(`"${name}"`)) values.push("…");
-  const flag = name.replace("_", "-");
-  const hasFlag = side === "read" && name !== "format" &&
-    (name === "types" || formatFlags.some((each) => each.name === flag));
-  return values.map((value) =>
-    hasFlag
-      ? `--${flag} ${shellWord(value.replace(/^["[](.*)["\]]$/, "$1"))}`
-      : `--${side} ${shellWord(`${name}: ${value}`)}`
-  );
+function flagFor(side: string, option: string, value: string): string {
+  const flag = option.replace("_", "-");
+  // `--format` can be for the target.
+  return side === "read" && flag !== "format" &&
+      addressFlags.some(({ name }) => name === flag)
+    ? `--${flag} ${shellWord(value.replace(/^["[](.*)["\]]$/, "$1"))}`
+    : `--${side} ${shellWord(`${option}: ${value}`)}`;
 }

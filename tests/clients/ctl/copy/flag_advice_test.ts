@@ -1,21 +1,18 @@
 import { assertEquals } from "@std/assert";
 import { inFlags } from "../../../../clients/ctl/copy/flag_advice.ts";
 
-const names = {
-  read: ["path", "skip_lines", "columns"],
-  write: ["columns", "escape_formulas"],
-};
-
 Deno.test("a message that names an option gets the flag of its stage", () => {
   const flags = {
-    "Set skip_lines: 2": "--skip-lines 2",
-    "Set escape_formulas: false": "--write 'escape_formulas: false'",
-    'Name them in "columns" stage=write': "--write 'columns: …'",
+    "Warning: skip_lines: 2 leaves out the title": "--skip-lines 2",
+    'Set "escape_formulas: false"': "--write 'escape_formulas: false'",
+    'Name them in "columns" stage=copy/write': "--write 'columns: …'",
+    'Set types: { a: { format: "%d" } } or types: { a: text } file=a.csv':
+      `--types '{ a: { format: "%d" } }' or --types '{ a: text }'`,
     'The "path" is wrong': undefined,
   };
   assertEquals(
     Object.keys(flags).map((text) =>
-      inFlags(text, names).split("As a flag: ")[1]
+      inFlags(text, { read: "file", write: "file" }).split("As a flag: ")[1]
     ),
     Object.values(flags),
   );
