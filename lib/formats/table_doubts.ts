@@ -20,6 +20,8 @@ const messages = {
     "An empty column seems to part two tables, which are read as one. Save each table by itself",
   unnamed:
     "A value to the right of the header is in a column that is named by its number",
+  serial:
+    "A column of dates has a spreadsheet's numbers of days. Format it as dates, and save the file again",
   total: `A row that looks like a total ${dropIt}`,
   note: `A row that looks like a note ${dropIt}`,
 };
@@ -38,6 +40,7 @@ const noteStart =
   /^([*†‡#©]|[([]\d|\d\) |((data )?sources?|notes?|quelle|fuente|fonte) ?:|[\p{L} ]+:( \d|$)|(\S+ ){3}.*\.$)/iu;
 const numberOrDate =
   /^[-+(]?\p{Sc}?\.?\d[\d.,:/'\sTZ+-]*(e-?\d+)?[%)\p{Sc}]?$/u;
+const dateName = /(^|[ _])(date|day|datum|fecha)$|^date[ _]/i;
 const noValue = /^(\P{L}*|#.*|n[./]?a[.n]?|null|none|unknown|missing|\\N)$/iu;
 
 /** What the rows so far have had in a column. */
@@ -190,6 +193,11 @@ export class TableDoubts {
     else if (!first && namesGroups(names, cells)) {
       this.#warn("second", cells, line);
     } else if (top.length === 3) {
+      const dates = names.filter((name, at) =>
+        dateName.test(name) &&
+        top.every(({ cells }) => /^[34]\d{4}(\.|$)/.test(cells[at] ?? ""))
+      );
+      if (dates.length > 0) this.#warn("serial", dates, line);
       // Units can be signs such as `%` or `-`, and the first column has none.
       const lacksKey = !first!.cells[0] && !!cells[0];
       const words = first!.cells.filter((cell, at) =>

@@ -54,6 +54,10 @@ Deno.test("a row that may be no data gets one warning, and stays a record", asyn
     [`${short},,49.75`, /a total/],
     [`${long},,549.75`, /a total/],
     [`${long}Total sales,,549.75`, /a total/],
+    [
+      "id,Order date\n1,45300\n2,45301.5\n3,44000",
+      /numbers of days.*Order date/,
+    ],
     ["1,Ann,25\n2,Bob,31", /row of data.*"columns"/],
     ["Ann,2024-01-05\nBob,2023-04-01", /row of data/],
     ["Ann,ann@example.com\nBob,bob@example.com", /row of data/],

@@ -20,8 +20,8 @@ async function read(files: Record<string, string | Uint8Array>, given = {}) {
 }
 
 const auto = { format: "auto" };
-const csv = "id,name\n1,Zoë\n", row = '{"id":"1","name":"Zoë"}';
-const book = workbookOf({ a: rowsXml(["id", "name"], ["1", "Zoë"]) });
+const csv = "id,name\nA1,Zoë\n", row = '{"id":"A1","name":"Zoë"}';
+const book = workbookOf({ a: rowsXml(["id", "name"], ["A1", "Zoë"]) });
 
 Deno.test("format: auto reads a table under any name", async () => {
   const tabs = csv.replaceAll(",", "\t"), semicolons = csv.replaceAll(",", ";");
@@ -42,7 +42,10 @@ Deno.test("format: auto reads a table under any name", async () => {
       }, `${name} ${body}`);
     }
   }
-  const typed = await read({ a: csv }, { ...auto, types: "infer" });
+  const typed = await read({ a: csv.replace("A", "") }, {
+    ...auto,
+    types: "infer",
+  });
   assertEquals(typed.rows, ['{"id":1,"name":"Zoë"}']);
 });
 
