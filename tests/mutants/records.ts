@@ -93,8 +93,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "only by all of its input",
   edits: [{
     file: "lib/router/local/replaced_tables.ts",
-    from: "!empty && written > 0 &&",
-    to: "written > 0 &&",
+    from: "!empty && written > 0)",
+    to: "written > 0)",
   }],
 }, {
   name: "replace keeps the types of the first run",

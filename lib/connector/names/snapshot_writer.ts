@@ -3,7 +3,13 @@
  * targets are checked before the first write. An empty batch ends the run: it creates the targets without rows.
  */
 import { systemClock } from "../../base/clock.ts";
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { viewOfRecords } from "../../data/record_view.ts";
 import { unknownType } from "../../table/data_type.ts";
@@ -55,7 +61,9 @@ function tablesWrite(
   names: readonly string[],
   writes: TargetSet["writes"],
 ): Writer["write"] {
-  const byName = new Map(names.map((name, n) => [name, writes[n]!]));
+  const byName = new Map(
+    names.map((name, n) => [name, withTableName(writes[n]!, tables[n]!)]),
+  );
   const unused = new Map(byName);
   const write = targetWrite(nameByTable(tables, names), {
     openFirst: (all) => [...all],
@@ -72,6 +80,23 @@ function tablesWrite(
     }
     return [];
   };
+}
+
+/** The reason of a dead letter would name only a column. */
+function withTableName(
+  write: Writer["write"],
+  table: SnapshotTable,
+): Writer["write"] {
+  return async (batch, call) =>
+    (await write(batch, call)).map((failure) =>
+      !hasCode(failure.error, Code.InvalidArgument) ? failure : {
+        ...failure,
+        error: new ConveyorError(
+          Code.InvalidArgument,
+          `Table ${labelOf(table)}: ${messageOf(failure.error)}`,
+        ),
+      }
+    );
 }
 
 /** A time in a name is the start of the run. Throws FailedPrecondition if two tables would share a target. */

@@ -123,18 +123,49 @@ const situations: Record<string, Situation> = {
     );
     await copy(folder, from(), into(server, "d"));
     assertEquals(await server.count("d.Order Lines"), 2);
+    const stores = from({ snapshot: ["shop.stores"] });
+    assertMatch(
+      await copy(folder, stores, into(server, "d"), 1),
+      /Table ..shop.stores..: .*duplicate key/,
+    );
+  },
+
+  async "an append is not repeated after a broken connection"(
+    server,
+    folder,
+    from,
+  ) {
+    await server.sql.unsafe(
+      `create schema h; create table h.notes (note text, at timestamptz); create sequence h.tries;
+      create function h.cut() returns trigger language plpgsql as
+        'begin perform pg_terminate_backend(pg_backend_pid()) where nextval(''h.tries'') = 1; return new; end';
+      create trigger cut before insert on h.notes for each row execute function h.cut()`,
+    );
+    assertMatch(
+      await copy(
+        folder,
+        from({ snapshot: ["shop.notes"] }),
+        into(server, "h"),
+        78,
+      ),
+      /a repeat could double its rows/,
+    );
+    assertEquals(await server.count("h.notes"), 0);
   },
 
   async "what cannot be copied is named"(server, folder, from) {
     await server.sql.unsafe(
       `create schema odd; grant usage on schema odd to reader;
-      create table odd.staff (id int); create table odd.closed (id int); create table odd.hidden (id int);
+      create table odd.staff (id int); create table odd.closed (id int); create table odd.hidden (id int); create table odd.void ();
       revoke select on odd.closed from reader; alter table odd.hidden enable row level security`,
     );
     for (
       const [snapshot, reason] of [
         [["shop.*", "shop.stafff"], /shop.stafff.*did you mean shop.staff/],
-        [["odd.*"], /odd.closed.*no SELECT.*odd.hidden.*row security/],
+        [
+          ["odd.*"],
+          /odd.closed.*no SELECT.*odd.hidden.*row security.*odd.void.*no columns/,
+        ],
         [["*.staff"], /would both go to the table/],
       ] as const
     ) {

@@ -14,6 +14,7 @@ export const tablesSql = `select coalesce(json_agg(json_build_object(
     'obstacle', case
       when not has_schema_privilege(s.oid, 'usage') then 'no USAGE privilege on its schema'
       when not has_table_privilege(c.oid, 'select') then 'no SELECT privilege'
+      when not exists (select from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped) then 'no columns'
       when row_security_active(c.oid) then 'row security hides rows' end,
     'parents', ${
   namesOf(
