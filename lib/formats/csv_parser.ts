@@ -23,7 +23,7 @@ import {
   lineBytesMax,
 } from "./limits.ts";
 import { bytesIn, type Line, type LineParser, type Refuse } from "./line.ts";
-import type { OpenQuote, Position, RowOutput } from "./row.ts";
+import type { CellTyper, OpenQuote, Position, RowOutput } from "./row.ts";
 import { trimmedStart } from "./white_space.ts";
 
 type Fields = Pick<CsvFields, "values" | "emptyTexts">;
@@ -46,6 +46,7 @@ export class CsvParser implements LineParser {
   #names: readonly string[] | undefined;
   /** Each name as the start of a JSON member. */
   #members: readonly string[] = [];
+  #typers: readonly CellTyper[] | undefined;
   #form: RowForm | undefined;
   /** If the header is unreadable, so are all rows. No row may take its place. */
   #headerFault: string | undefined;
@@ -102,7 +103,9 @@ export class CsvParser implements LineParser {
 
   add(line: Line): Position | void {
     if (this.#doubtsBackslashes) this.#checkBackslashes(line);
-    if (!this.#row && (this.#skips(line) || this.#addUsual(line))) return;
+    if (
+      !this.#row && (this.#skips(line) || this.#addUsual(line, this.#typers))
+    ) return;
     if (this.#headerFault !== undefined) {
       return this.#refuseLine(line, this.#headerFault);
     }
@@ -193,20 +196,20 @@ export class CsvParser implements LineParser {
   }
 
   /** Returns false if the line must be read as a text. */
-  #addUsual(line: Line): boolean {
+  #addUsual(line: Line, typers: readonly CellTyper[] | undefined): boolean {
     if (this.#form === undefined || line.fault !== undefined) return false;
     const hasEscapes = this.#tries > 0 ||
       this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
     if (hasEscapes) return false;
     const { payload } = this.#out;
     const before = payload.length;
-    const cells = writeUsualRow(line.text, this.#form, payload);
+    const cells = writeUsualRow(line.text, this.#form, payload, typers);
     if (!cells) {
       payload.length = before;
-      return false;
+      return !!typers && this.#addUsual(line, undefined);
     }
     this.#doubts!.addUsual(line, this.#dialect, this.#form);
-    this.#out.endRow(line, undefined, cells);
+    this.#out.endRow(line, undefined, typers ? undefined : cells);
     return true;
   }
 
@@ -344,6 +347,7 @@ export class CsvParser implements LineParser {
     this.#required = names.findLastIndex((name) => name !== "") + 1;
     this.#doubts = new CsvDoubts(this.#out, names, header, this.#fromByte);
     this.#out.columns?.(names);
+    this.#typers = this.#out.typersFor?.(uniqueNames(names));
     const delimiter = this.#dialect.delimiter!.charCodeAt(0);
     if (delimiter > 127 || delimiter === 0x22) return;
     const json = new ByteWriter();

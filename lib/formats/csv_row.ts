@@ -4,7 +4,7 @@
  */
 import type { ByteWriter } from "../data/byte_writer.ts";
 import { noNulls, onlyNulls } from "../data/cell_marks.ts";
-import type { ByteRange } from "./row.ts";
+import type { ByteRange, CellTyper } from "./row.ts";
 
 export interface RowForm {
   /** An ASCII character other than a quote. */
@@ -31,6 +31,7 @@ export function writeUsualRow(
   { view, start, end }: ByteRange,
   { delimiter, isSpaced, required, members, columns }: RowForm,
   out: ByteWriter,
+  typers?: readonly CellTyper[],
 ): string | false {
   let at = start;
   let hasValue = false, hasNull = false, hasEmptyText = false;
@@ -55,7 +56,12 @@ export function writeUsualRow(
     // A value to the right of the last name needs a closer look.
     if (at > end || !isEmpty && column >= required) return false;
     if (isEmpty && !isNamed) out.length -= to - from;
-    else out.byte(quote).byte(0x2c);
+    else {
+      out.byte(quote);
+      const typer = typers?.[column];
+      if (typer && !typer.typeLast(out, valueStart - 1, isQuoted)) return false;
+      out.byte(0x2c);
+    }
     if (!isEmpty) hasValue = true;
     else if (isQuoted) hasEmptyText ||= isNamed;
     else hasNull ||= isNamed;

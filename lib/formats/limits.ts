@@ -25,7 +25,7 @@ export const outputBytes = 512 * 1024;
 /** Bytes at the start of a file that `types: auto` and `infer` look at. A later cell of another type stays text. */
 export const typeSampleBytes = 512 * 1024;
 /** Bytes of rows in which a stage looks for columns that need `types`. Later rows get no such warning. */
-export const unaskedSampleBytes = 2 * 1024 * 1024;
+export const unaskedSampleBytes = 4 * 1024 * 1024;
 /** Different cells that show whether a column can have numbers or times. Otherwise it is text. */
 export const readingTrialCells = 100;
 /** Odd cells of a column that a warning offers as `nulls`. With more, it offers none. */

@@ -33,6 +33,12 @@ export interface RowEnd extends Position {
   readonly raw: ByteRange;
 }
 
+/** Gives the usual cells of a column their values while their row is written, which saves a second pass. */
+export interface CellTyper {
+  /** Replaces the JSON string from `start` to the end of `out`. Returns false for an unusual cell. */
+  typeLast(out: ByteWriter, start: number, isQuoted: boolean): boolean;
+}
+
 export interface RowOutput {
   /** Gets the payload of each row: UTF-8, or the original bytes if the row has a fault. */
   readonly payload: ByteWriter;
@@ -42,6 +48,8 @@ export interface RowOutput {
   endRow(end: RowEnd, fault?: string, cells?: string): void;
   /** If set, it gets the payloads of the first rows of CSV or TSV before `endRow` does. */
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
+  /** A row that all of these have typed ends without `cells`. */
+  typersFor?(names: readonly string[]): readonly CellTyper[] | undefined;
   /** Gets the header of a table, so that an unreadable row can be read again after a correction. */
   header?(text: string): void;
   /** Gets the names of the columns of CSV or a sheet, before the first row. */

@@ -15,6 +15,7 @@ import {
   outputRows,
 } from "../../formats/limits.ts";
 import {
+  type CellTyper,
   type Part,
   type PartOutput,
   partWords,
@@ -225,6 +226,10 @@ export class FileRecords implements PartOutput {
 
   warn(message: string, details: Record<string, string | number>): void {
     this.#stage.log.warn(message, { ...this.#place, ...details });
+  }
+
+  typersFor(names: readonly string[]): readonly CellTyper[] | undefined {
+    return this.#typing?.typersFor(names);
   }
 
   header(header: string): void {

@@ -13,6 +13,7 @@ type Place = { readonly [name: string]: string };
 type Readings = ReadonlyMap<string, Reading>;
 
 const auto: ColumnRule = { type: undefined, written: { type: "auto" } };
+const unwatched: ColumnRule = { type: { kind: "string" } };
 const logs = new WeakMap<Log, ReadingLog>();
 
 export class ReadingLog {
@@ -32,10 +33,7 @@ export class ReadingLog {
     for (const [name, { written, ...rule }] of types) {
       const isPlain = written?.type === "infer" &&
         !Object.values(rule).some(Boolean);
-      this.unaskedTypes.set(
-        name,
-        isPlain ? auto : { type: { kind: "string" } },
-      );
+      this.unaskedTypes.set(name, isPlain ? auto : unwatched);
     }
     const hasAuto = this.unaskedTypes.values().some((rule) => rule === auto);
     this.unaskedBytes = hasAuto ? unaskedSampleBytes : 0;
@@ -49,80 +47,64 @@ export class ReadingLog {
 
   /** For columns that follow their readings. */
   followed(readings: Readings, place: Place): void {
-    const assumed: [string, object][] = [];
-    for (const [name, { assumed: rule, habit }] of readings) {
-      if (rule && this.#isNew(name, rule)) assumed.push([name, rule]);
+    const assumed = this.#assumed(readings);
+    if (assumed) this.#log.info(`Assumed ${assumed}`, place);
+    this.#warnOfDoubts(readings, "stays text", place);
+    for (const [name, { habit }] of readings) {
+      if (!habit || this.#habits.size >= typedColumnsMax) continue;
       const first = this.#habits.get(name) ?? habit;
-      if (!first || this.#habits.size >= typedColumnsMax) continue;
       this.#habits.set(name, first);
-      if (!habit || habit === first || !this.#isNew(name, "habit")) continue;
+      if (habit === first || !this.#isNew(name, "habit")) continue;
+      const both = `${quote(habit)}, but with ${
+        quote(first)
+      } in an earlier input`;
+      const advice = 'If that is wrong, give it a rule in "types"';
       this.#log.warn(
-        `Column ${quote(name)} is read with ${quote(habit)}, but with ${
-          quote(first)
-        } in an earlier input. If that is wrong, give it a rule in "types"`,
+        `${subject([name])} is read with ${both}. ${advice}`,
         place,
       );
     }
-    if (assumed.length > 0) {
-      this.#log.info(`Assumed ${yamlOf(Object.fromEntries(assumed))}`, place);
-    }
-    this.#warn(readings, "stays text", place);
   }
 
   /** For columns without `auto`. What it would assume is a warning too. */
   unasked(readings: Readings, place: Place): void {
-    const names = [...readings.keys()]
-      .filter((name) =>
-        readings.get(name)!.assumed && this.#isNew(name, "rule")
-      );
-    if (names.length > 0) {
-      this.#log.warn(
-        `${
-          subject(names)
-        } looks like numbers or dates, but is not read as such. Set ${
-          this.#line([], {})
-        }`,
-        place,
-      );
-    }
-    this.#warn(readings, "has no clear type", place);
+    const assumed = this.#assumed(readings);
+    const text = `Numbers or dates are misread without these rules: ${assumed}`;
+    if (assumed) this.#log.warn(`${text}. Set ${this.#line([])}`, place);
+    this.#warnOfDoubts(readings, "has no clear type", place);
+  }
+
+  #assumed(readings: Readings): string | false {
+    const rules = Array.from(readings, ([name, it]) => [name, it.assumed])
+      .filter((each) => each[1] && this.#isNew(...each));
+    return rules.length > 0 && yamlOf(Object.fromEntries(rules));
   }
 
   /** Columns with the same choices share a warning. */
-  #warn(readings: Readings, state: string, place: Place): void {
-    const doubtful = [...readings]
-      .filter(([name, { doubt }]) => doubt && this.#isNew(name, "rule"));
-    const groups = Map.groupBy(
-      doubtful,
-      ([, { doubt }]) => yamlOf(doubt!.choices),
-    );
-    for (const group of groups.values()) {
-      const names = group.map(([name]) => name);
-      const { cause, choices } = group[0]![1].doubt!;
-      const lines = choices.map((rule) => this.#line(names, rule));
-      this.#log.warn(
-        `${subject(names)} ${state}: ${cause}. Set ${lines.join(" or ")}`,
-        place,
-      );
+  #warnOfDoubts(readings: Readings, state: string, place: Place): void {
+    const doubtOf = (name: string) => readings.get(name)!.doubt;
+    const all = readings.keys().filter((it) => doubtOf(it) && this.#isNew(it));
+    const groups = Map.groupBy(all, (name) => yamlOf(doubtOf(name)!.choices));
+    for (const names of groups.values()) {
+      const { cause, choices } = doubtOf(names[0]!)!;
+      const set = choices.map((rule) => this.#line(names, rule)).join(" or ");
+      this.#log.warn(`${subject(names)} ${state}: ${cause}. Set ${set}`, place);
     }
   }
 
   /** The whole option, so that it can replace the present one. */
-  #line(names: readonly string[], rule: object): string {
+  #line(names: readonly string[], rule?: object): string {
     const all = new Map<string, unknown>([[otherColumns, auto.written]]);
     for (const [name, { written }] of this.#types) {
-      all.set(name, {
-        ...written,
-        type: written?.type.replace("infer", "auto"),
-      });
+      const type = written?.type.replace("infer", "auto");
+      all.set(name, { ...written, type });
     }
     for (const name of names) all.set(name, rule);
-    return `types: ${
-      yamlOf(Object.fromEntries(all)).replace(/^\{ "\*": auto \}$/, "auto")
-    }`;
+    const line = `types: ${yamlOf(Object.fromEntries(all))}`;
+    return line.replace('{ "*": auto }', "auto");
   }
 
-  #isNew(...topic: [column: string, what: unknown]): boolean {
+  #isNew(...topic: unknown[]): boolean {
     if (this.#said.size > 4 * typedColumnsMax) this.#said.clear();
     return this.#said.size < this.#said.add(JSON.stringify(topic)).size;
   }
@@ -140,10 +122,7 @@ function yamlOf(value: unknown): string {
     const isWord = /^(?!(true|false|null)$)[a-z_]\w*$/i.test(`${value}`);
     return isWord ? `${value}` : JSON.stringify(value);
   }
-  const fields = Object.entries(value!).filter(([, each]) =>
-    each !== undefined
-  );
-  return `{ ${
-    fields.map(([name, each]) => `${yamlOf(name)}: ${yamlOf(each)}`).join(", ")
-  } }`.replace(/(?<=: )\{ type: (\w+) \}/g, "$1");
+  const fields = Object.entries(value!).filter(([, it]) => it !== undefined)
+    .map(([name, each]) => `${yamlOf(name)}: ${yamlOf(each)}`);
+  return `{ ${fields.join(", ")} }`.replace(/: \{ type: (\w+) \}/g, ": $1");
 }

@@ -4,11 +4,12 @@
  */
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { type DataType, isNumeric } from "../../table/data_type.ts";
-import { fits, stringIn } from "../../table/fitting.ts";
+import { booleanIn, stringIn } from "../../table/fitting.ts";
 import { widened } from "../../table/inference.ts";
 import { textIn } from "../../table/number_text.ts";
 import { UsualValues } from "../../table/usual_values.ts";
 import { Misfit } from "../misfit.ts";
+import type { CellTyper } from "../row.ts";
 import { CellReader, writeValue } from "./cell_reader.ts";
 import type { ColumnRule } from "./given_types.ts";
 import {
@@ -27,7 +28,7 @@ const quote = 0x22, zero = 0x30;
 const text: DataType = { kind: "string" };
 const anyNumber: DataType = { kind: "double" };
 
-export class AutoColumn implements ColumnSample {
+export class AutoColumn implements ColumnSample, CellTyper {
   readonly keepsEmpty: boolean;
   readonly texts = new Set<string>();
   numbers = 0;
@@ -36,7 +37,7 @@ export class AutoColumn implements ColumnSample {
   #reading: Reading = { type: this.type };
   #habits: ReadonlySet<Habit> = new Set();
   #spell = speller({ type: "decimal" });
-  #usual: UsualValues | undefined;
+  #usual = new UsualValues(this.type);
   /** True if the sample has `4.1` and nothing like `4.10`. */
   #isUnpadded = false;
   #hasStray = false;
@@ -70,6 +71,35 @@ export class AutoColumn implements ColumnSample {
     this.#follow(reading);
   }
 
+  typeLast(out: ByteWriter, start: number, isQuoted: boolean): boolean {
+    const { bytes, length: end } = out, { type } = this.#reading;
+    if (end - start === 2 && !isQuoted && !this.keepsEmpty) {
+      out.length = start;
+      out.text("null");
+    } else if (type.kind === "string") return true;
+    else if (!this.#isUsual(bytes, start, end)) return false;
+    else if (type.kind === "time") {
+      // A timestamp with seconds and no other offset than Z needs only its T.
+      if (type.form === "date") return true;
+      const hasOffset = type.form !== "local" && bytes[end - 2] !== 0x5a;
+      if (hasOffset || bytes[start + 17] !== 0x3a) return false;
+      bytes[start + 11] = 0x54;
+    } else {
+      // The bit makes `TRUE` lower case, and a number has it already.
+      for (let at = start; at < end - 2; at++) bytes[at] = bytes[at + 1]! | 32;
+      out.length = end - 2;
+    }
+    return true;
+  }
+
+  #isUsual(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#reading.type.kind === "boolean") {
+      return booleanIn(bytes, start + 1, end - 1) !== undefined;
+    }
+    return this.#usual.has(bytes, start, end, true) &&
+      !(this.#isUnpadded && bytes[end - 2] === zero);
+  }
+
   /** Throws a Misfit if the column's spelling is assumed, and the cell has another. */
   write(
     out: ByteWriter,
@@ -80,15 +110,11 @@ export class AutoColumn implements ColumnSample {
   ): void {
     const { type } = this.#reading, { nulls } = this.given;
     if (nulls?.includes(cellIn(bytes, start, end))) out.text("null");
-    else if (!isCell || bytes[start] !== quote) {
+    else if (!isCell || bytes[start] !== quote || type.kind === "string") {
       writeValue(out, text, bytes, start, end);
-    } else if (
-      this.#usual
-        ? this.#usual.has(bytes, start, end, true) &&
-          !(this.#isUnpadded && bytes[end - 2] === zero)
-        : type.kind !== "null" && fits(type, bytes, start, end, true)
-    ) writeValue(out, type, bytes, start, end);
-    else if (!this.#writeOther(out, stringIn(bytes, start, end))) {
+    } else if (this.#isUsual(bytes, start, end)) {
+      writeValue(out, type, bytes, start, end);
+    } else if (!this.#writeOther(out, cellIn(bytes, start, end))) {
       writeValue(out, text, bytes, start, end);
     }
   }
@@ -150,9 +176,8 @@ export class AutoColumn implements ColumnSample {
     this.#spell = isNumeric(type) || assumed?.format
       ? speller(assumed ?? { type: "decimal" })
       : (value) => value;
-    this.#usual = isNumeric(type)
-      ? new UsualValues(habit === "." ? anyNumber : { kind: "long" })
-      : undefined;
+    const number: DataType = habit === "." ? anyNumber : { kind: "long" };
+    this.#usual = new UsualValues(isNumeric(type) ? number : type);
     this.report(reading);
   }
 }

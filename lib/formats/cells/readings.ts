@@ -74,30 +74,25 @@ export function laterReading(
   const next = readingsOf([{ ...sample, numbers }], habit ? [habit] : habits)
     .readings[0]!;
   if (type.kind === "null") return next;
-  const withOwn = (rule?: WrittenRule): WrittenRule => (
-    {
-      type: nameOf(type),
-      ...assumed,
-      ...JSON.parse(JSON.stringify(rule ?? {})),
-    }
-  );
+  const own = { type: nameOf(type), ...assumed };
+  const withOwn = (rule: object = {}): WrittenRule => {
+    const set = Object.entries(rule).filter(([, each]) => each !== undefined);
+    return { ...own, ...Object.fromEntries(set) };
+  };
   if (nullWord.test(cell.trim())) {
-    return { ...known, assumed: { ...withOwn(), nulls: [cell] } };
+    return { ...known, assumed: { ...own, nulls: [cell] } };
   }
   const agrees = (a?: string, b?: string): boolean => !a || !b || a === b;
   if (
     numbers && isNumeric(next.type) && agrees(habit, next.habit) &&
-    agrees(assumed?.unit, next.assumed?.unit) &&
-    !merges
+    agrees(assumed?.unit, next.assumed?.unit) && !merges
   ) {
     const rule = next.assumed ? withOwn(next.assumed) : assumed;
     return { type, assumed: rule, habit: habit ?? next.habit };
   }
-  const rules = merges ? [undefined] : numbers && next.doubt?.choices || [];
-  const choices = rules.filter((rule) => rule?.type !== "text").map(withOwn);
-  return doubt(cell, "is unlike the first rows", [...choices, {
-    type: "text",
-  }]);
+  const rules = merges ? [own] : numbers && next.doubt?.choices || [];
+  const choices = rules.filter((rule) => rule.type !== "text").map(withOwn);
+  return doubt(cell, "is unlike the first rows", [...choices, asText]);
 }
 
 /** Returns a function that gives a cell the spelling of programs, or undefined if it lacks that of the rule. */
@@ -106,15 +101,15 @@ export function speller(
 ): (text: string) => string | undefined {
   if (rule.format) {
     const read = timeReader(rule.format, forms[rule.type]!);
-    return (text) => {
-      return [text, read(text) ?? ""].find((time) => {
-        const { bytes, length } = cellOf(time);
-        return timeIn(bytes, 1, length - 1);
-      });
-    };
+    return (text) => [text, read(text) ?? ""].find(isTime);
   }
   const read = numberSpelling(rule);
   return (text) => number.exec((read ? read(text) : text) ?? "")?.[1];
+}
+
+function isTime(text: string): boolean {
+  const { bytes, length } = cellOf(text);
+  return !!timeIn(bytes, 1, length - 1);
 }
 
 const number =
@@ -126,6 +121,7 @@ const forms: Record<string, "date" | "clock" | "local" | "instant"> = {
   timestamptz: "instant",
 };
 const text: Reading = { type: { kind: "string" } };
+const asText: WrittenRule = { type: "text" };
 
 interface Trial {
   readonly rule: WrittenRule;
@@ -159,7 +155,7 @@ function triedColumn(column: ColumnSample): TriedColumn {
     );
     return others.length > (some.length + column.numbers) / 2 ? [] : trials;
   };
-  const isSettled = /^(null|time)$/.test(typeOfAll(values, "time").kind) ||
+  const isSettled = values.every(isTime) ||
     trialsOf(values.slice(0, readingTrialCells)).length === 0;
   const trials = isSettled || hasCodes(values) ? [] : trialsOf(values);
   const fewest = Math.min(...trials.map(({ strays }) => strays.length));
@@ -190,13 +186,12 @@ function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
   const nulls = column.nulls.length > 0 ? column.nulls : undefined;
   if (values.length === 0 && numbers === 0) {
     if (!nulls) return { type: { kind: "null" } };
-    const choices = [{ type: "auto", nulls }, { type: "text" }];
+    const choices = [{ type: "auto", nulls }, asText];
     return doubt(nulls[0]!, "can be a text or NULL", choices);
   }
   const trial = best.length > 0 ? chosen(column, habits) : undefined;
-  const found = trial === undefined && best.length > 0
-    ? twoReadings(column)
-    : trial && doubtOf(trial, column);
+  if (!trial && best.length > 0) return twoReadings(column);
+  const found = trial && doubtOf(trial, column);
   if (found) return found;
   const read = trial?.read as string[] ?? values;
   const type = typeOfAll(numbers > 0 ? ["0", ...read] : read);
@@ -248,7 +243,7 @@ function doubtOf(
 ): Reading | undefined {
   const { rule: { format, unit, accounting, thousands }, read, strays } = trial;
   const against = (value: string, cause: string): Reading =>
-    doubt(value, cause, [ruleOf(trial, nulls), { type: "text" }]);
+    doubt(value, cause, [ruleOf(trial, nulls), asText]);
   const first = values[0]!;
   if (strays[0]) return against(strays[0], "is unlike the other cells");
   if (format?.includes("%y")) return against(first, "has no century");
@@ -293,14 +288,12 @@ export function cellOf(text: string): ByteWriter {
   return cell.text(JSON.stringify(text));
 }
 
-/** Ends early if the first values are texts, or not of the `wanted` kind. */
-function typeOfAll(values: readonly string[], wanted?: string): DataType {
+function typeOfAll(values: readonly string[]): DataType {
   const sample = new TypeSample();
   for (const [k, value] of values.entries()) {
     const { bytes, length } = cellOf(value);
     sample.add(bytes, 0, length, true);
-    if (k !== readingTrialCells) continue;
-    if (wanted ? sample.type.kind !== wanted : isText(sample.type)) break;
+    if (k === readingTrialCells && isText(sample.type)) break;
   }
   const { type } = sample;
   return type.kind === "number" && type.isInteger ? { kind: "long" } : type;

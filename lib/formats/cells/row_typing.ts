@@ -93,6 +93,15 @@ export class RowTyping {
     if (text.includes(";")) this.#habits.add(semicolons);
   }
 
+  /** Undefined unless `auto` is the only rule, and the sample has had each column. */
+  typersFor(names: readonly string[]): readonly AutoColumn[] | undefined {
+    const columns = names.map((name) => this.#members.get(name)?.column);
+    if (!this.#isAllAuto || this.leavesCells) return undefined;
+    if (!columns.every((each) => each instanceof AutoColumn)) return undefined;
+    this.settle();
+    return columns;
+  }
+
   /** Ends the sample of `auto`, and reports what is new. */
   settle(): void {
     if (this.#unsettled.length > 0) {

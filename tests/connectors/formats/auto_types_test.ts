@@ -98,7 +98,7 @@ Deno.test("once and peek warn of a column without types, and the line of the war
   const warnings = (await load()).warnings as string[];
   assertEquals(rowsIn(folder, "n, day")[1], "'NA','03/02/2024'");
   assertEquals(warnings.length, 2);
-  assertMatch(warnings[0]!, /^Column "n" .* Set types: auto /);
+  assertMatch(warnings[0]!, /{ n: .*\[NA\] } }. Set types: auto /);
   assertMatch(
     (await folder.run("peek p.yaml")).stderr,
     /Warning: Column "day"/,
