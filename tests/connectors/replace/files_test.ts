@@ -181,6 +181,20 @@ testOrSkip(
       assert(text === `{"k":"a","n":${long}}\n`.repeat(2));
     });
 
+    await t.step("a kill during the uploads shows no new part", async () => {
+      const sink = s3({ prefix: "held/", replace: true });
+      await folder.send(sink, [1]);
+      folder.write("in.jsonl", "{}\n".repeat(200));
+      await using run = folder.start("once p.yaml");
+      await until(
+        async () => /<Upload>/.test(await minio.ask("GET", "lake?uploads")),
+        { pollMs: 10 },
+      );
+      run.signal("SIGKILL");
+      await run.ended();
+      assertEquals(await texts("held/"), ['{"k":"a","n":1}\n']);
+    });
+
     await t.step("a prefix", async () => {
       const prefix = "{{json.k}}/";
       await folder.send(s3({ prefix }), [1, 2]);
