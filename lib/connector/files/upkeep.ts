@@ -52,22 +52,16 @@ export class Upkeep {
 
   /** Does the work now. Rejects if it fails, or if a server is away for `waitMs`. */
   async finish(waitMs: number): Promise<void> {
-    for (let endMs: number | undefined;; await pause(upkeepPauseMs)) {
-      try {
-        return await this.#run();
-      } catch (error) {
-        endMs ??= systemClock.monotonicMs() + waitMs;
-        if (isOutage(error) && systemClock.monotonicMs() < endMs) continue;
-        throw new ConveyorError(
-          isOutage(error) ? Code.Unavailable : Code.FailedPrecondition,
-          `Stage ${
-            quote(this.#stage.stageId)
-          } has stored all records, but cannot ${this.#purpose}: ${
-            messageOf(error)
-          }. The next run tries again`,
-        );
-      }
-    }
+    await despiteOutage(waitMs, () => this.#run()).catch((error) => {
+      throw new ConveyorError(
+        isOutage(error) ? Code.Unavailable : Code.FailedPrecondition,
+        `Stage ${
+          quote(this.#stage.stageId)
+        } has stored all records, but cannot ${this.#purpose}: ${
+          messageOf(error)
+        }. The next run tries again`,
+      );
+    });
   }
 
   /** Does the work that is left, as far as the time allows. The next start does the rest. */
@@ -108,5 +102,20 @@ export class Upkeep {
     this.#stage.log.warn(`Sink cannot ${this.#purpose} yet`, {
       error: messageOf(error),
     });
+  }
+}
+
+/** Repeats the work while its server is away, for `waitMs` at most. */
+export async function despiteOutage<T>(
+  waitMs: number,
+  work: () => Promise<T>,
+): Promise<T> {
+  for (let endMs: number | undefined;; await pause(upkeepPauseMs)) {
+    try {
+      return await work();
+    } catch (error) {
+      endMs ??= systemClock.monotonicMs() + waitMs;
+      if (!isOutage(error) || systemClock.monotonicMs() >= endMs) throw error;
+    }
   }
 }

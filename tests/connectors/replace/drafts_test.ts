@@ -66,6 +66,21 @@ Deno.test("a draft with a repeated write is not published", async () => {
   assertEquals(out.names(), []);
 });
 
+Deno.test("drafts whose folder was removed are not published", async () => {
+  using out = new OnceFolder();
+  const options = optionsOf(fileSink, {
+    path: `${out.path}/a.jsonl`,
+    replace: true,
+  });
+  const writer = await driver.open(options, stageOf());
+  await using sink = await openSink({ open: () => writer }, options);
+  await sink.write(["1"]);
+  Deno.removeSync(`${out.path}/${out.names()[0]}`, { recursive: true });
+  await sink.write(["2"]);
+  const { message } = await rejection(writer.draft!(2), Code.Unavailable);
+  assertMatch(message, /was removed/);
+});
+
 Deno.test("a second run leaves the drafts of a running one alone", async () => {
   using out = new OnceFolder();
   const options = { path: `${out.path}/a.jsonl`, replace: true };

@@ -1,6 +1,6 @@
 /** The driver of the sink. It writes to its targets at once, or to drafts of them. */
 import type { SinkDriver } from "../../contract.ts";
-import { draftOption } from "./drafts/options.ts";
+import { draftOption } from "../../sql/replace/options.ts";
 import type { FileSinkOptions } from "./definition.ts";
 import { hasData, targetOf } from "./drafts/destination.ts";
 import { DiskDestination } from "./drafts/disk_destination.ts";

@@ -6,7 +6,8 @@ import type { BinaryInput } from "../../../formats/binary_format.ts";
 import { extensionOf } from "../../../formats/format.ts";
 import type { StageContext } from "../../contract.ts";
 import { digest } from "../../digest.ts";
-import { draftEnding, draftOption, publishedName } from "./drafts/options.ts";
+import { draftOption } from "../../sql/replace/options.ts";
+import { draftEnding, publishedName } from "./drafts/options.ts";
 import {
   type Chunks,
   FileChanged,

@@ -9,11 +9,11 @@ import { countIn, plural, wordsBy } from "../../cursor/words.ts";
 import { type Connector, driverAt, type Spec } from "../../definition.ts";
 import type { StageName } from "../../contract.ts";
 import type { Facts, Uses } from "../../facts.ts";
+import { draftOption } from "../../sql/replace/options.ts";
 import {
   draftConflict,
   draftFacts,
   draftFields,
-  draftOption,
 } from "../file/drafts/options.ts";
 import {
   binaryConflict,

@@ -2,7 +2,7 @@
 import type { SinkDriver } from "../../contract.ts";
 import { withSnapshot } from "../../names/snapshot_writer.ts";
 import { openTargetSet } from "../../names/target_set.ts";
-import { draftOption } from "../file/drafts/options.ts";
+import { draftOption } from "../../sql/replace/options.ts";
 import type { FileSinkOptions } from "../file/definition.ts";
 import { hasData } from "../file/drafts/destination.ts";
 import { checkDrafts, draftWriter } from "../file/drafts/draft_writer.ts";

@@ -23,7 +23,7 @@ export const requireEmptyField: Field<boolean | undefined> = optional(
 
 /** The option that makes the sink write to a draft, if one does. */
 export function draftOption(
-  { replace, require_empty }: ReplaceOptions,
+  { replace, require_empty }: Pick<ReplaceOptions, "replace" | "require_empty">,
 ): string | undefined {
   return replace ? "replace" : require_empty ? "require_empty" : undefined;
 }

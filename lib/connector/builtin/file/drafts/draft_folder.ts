@@ -30,6 +30,10 @@ export class DraftFolder implements Disposable {
     );
   }
 
+  get wasRemoved(): boolean {
+    return !ifFound(() => Deno.statSync(join(this.path, lockName)));
+  }
+
   [Symbol.dispose](): void {
     using _lock = this.#lock;
     ifFound(() => Deno.removeSync(this.path, { recursive: true }));

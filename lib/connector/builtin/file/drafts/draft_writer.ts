@@ -2,14 +2,10 @@
  * The driver for `replace` and `require_empty`. The usual writers of files work in a hidden folder. The
  * target does not change until `once` asks for the swap, so a failed or killed run leaves it whole.
  */
-import { systemClock } from "../../../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../../../base/errors.ts";
-import { pause } from "../../../../base/pause.ts";
 import type { Draft, StageContext, Writer } from "../../../contract.ts";
-import { draftEnding, publishedName } from "./options.ts";
-import { upkeepPauseMs } from "../../../files/limits.ts";
+import { despiteOutage } from "../../../files/upkeep.ts";
 import { fixedStart, hasPlaceholder } from "../../../names/template.ts";
-import { isOutage } from "../../../sink/unknown_fault.ts";
 import { lostDraft } from "../../../sql/replace/draft_writer.ts";
 import { type FileSinkOptions, sinkFormat } from "../definition.ts";
 import { diskError, ifFound } from "../disk.ts";
@@ -22,6 +18,7 @@ import {
   targetOf,
 } from "./destination.ts";
 import { DraftFolder } from "./draft_folder.ts";
+import { draftEnding, publishedName } from "./options.ts";
 
 const memoryName = "draft";
 
@@ -68,7 +65,8 @@ export async function draftWriter(
   }
   const { draftsIn, target: table } = destination,
     { root, rest } = split(options);
-  const drafts = `${opened.use(new DraftFolder(draftsIn, table)).path}/`;
+  const folder = opened.use(new DraftFolder(draftsIn, table));
+  const drafts = `${folder.path}/`;
   /** The targets, without the root. */
   const targets = new Set<string>(), unchecked = new Set<string>();
   const own = inFolder(options, drafts), format = sinkFormat(options);
@@ -116,6 +114,8 @@ export async function draftWriter(
     },
     finish: (ms) => writer.finish?.(waitMs = ms),
     async draft(written): Promise<Draft> {
+      // The writers would make the folder again, with only the later rows.
+      if (folder.wasRemoved) throw lostDraft(`"${drafts}" was removed`);
       // A write that has timed out is repeated, even if it has then succeeded.
       if (rows > written) {
         throw lostDraft(`${written} records have become ${rows} rows`);
@@ -172,18 +172,4 @@ function draftsBelow(drafts: string, below: string): string[] {
       ? [below + name]
       : []
   );
-}
-
-async function despiteOutage<T>(
-  waitMs: number,
-  work: () => Promise<T>,
-): Promise<T> {
-  for (let endMs: number | undefined;; await pause(upkeepPauseMs)) {
-    try {
-      return await work();
-    } catch (error) {
-      endMs ??= systemClock.monotonicMs() + waitMs;
-      if (!isOutage(error) || systemClock.monotonicMs() >= endMs) throw error;
-    }
-  }
 }

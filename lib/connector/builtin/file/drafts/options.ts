@@ -1,7 +1,10 @@
 /** The options with which a sink of files writes hidden drafts, and publishes them at the end of a run. */
 import type { Facts } from "../../../facts.ts";
 import { flag, optional, type ValuesOf } from "../../../option.ts";
-import { requireEmptyField } from "../../../sql/replace/options.ts";
+import {
+  draftOption,
+  requireEmptyField,
+} from "../../../sql/replace/options.ts";
 
 export const draftFields = {
   replace: optional(
@@ -19,13 +22,6 @@ export const draftEnding = ".conveyor-draft";
 
 export function publishedName(name: string): string {
   return name.endsWith(draftEnding) ? name.slice(0, -draftEnding.length) : name;
-}
-
-/** The option that makes the sink write drafts. */
-export function draftOption(
-  { replace, require_empty }: DraftOptions,
-): string | undefined {
-  return replace ? "replace" : require_empty ? "require_empty" : undefined;
 }
 
 export function draftConflict(
