@@ -10,6 +10,7 @@ import type { SinkDriver, Writer } from "../contract.ts";
 import { withSnapshot } from "../names/snapshot_writer.ts";
 import { openTargetSet, type TargetSetup } from "../names/target_set.ts";
 import { type Targets, withTargets } from "../names/target_writer.ts";
+import { hasPlaceholder } from "../names/template.ts";
 import { optionsForTable } from "./options.ts";
 import {
   checkDrafts,
@@ -33,14 +34,25 @@ export function tableDriver<Options extends ReplaceOptions>(
   return withSnapshot(driver, targets, async (setups, options, stage) => {
     const open = (each: readonly TargetSetup<Options>[]) =>
       openTargetSet(own.share(options, stage), each);
+    const tables = setups.map((it) => it.options);
     if (draftOption(options)) {
-      await checkDrafts(drafts, setups.map((it) => it.options), stage);
+      await checkDrafts(drafts, tables, stage);
       return await openDrafts(drafts, setups, open);
     }
     const set = await open(setups);
     if (options.on_conflict !== "error") return set;
+    // Before the run, `once` could ask only about a table without placeholders.
+    const full = options.require_empty === undefined &&
+      hasPlaceholder(options.table) &&
+      await drafts.withRows(tables, stage).catch(() => {});
+    if (full) {
+      stage.log.warn(
+        "Sink adds to the rows that a table has already, so rows of an earlier run can be there twice. Set replace: true, or require_empty: false if you mean to add",
+        { table: full.table },
+      );
+    }
     const writes = set.writes.map((write, n) =>
-      withoutRepeats(write, setups[n]!.options.table)
+      withoutRepeats(write, tables[n]!.table)
     );
     return { ...set, writes };
   });

@@ -22,9 +22,10 @@ export async function checkEarlierData(
 ): Promise<() => Promise<void>> {
   const resumed = await resumedSources(plan, host.cursors);
   const readsAll = (source: PlannedStage): boolean =>
+    source.facts.describes === "tables" ||
     !!source.config.connector && !resumed.has(source.id) &&
-    (!keepsState || cursorSources(plan).includes(source) ||
-      "query" in JSON.parse(source.config.connector.options));
+      (!keepsState || cursorSources(plan).includes(source) ||
+        "query" in JSON.parse(source.config.connector.options));
   const unused: { id: string; memory: StageMemory }[] = [];
   for (const stage of hostedStages(plan)) {
     const sink = plan.stages.find(({ id }) => id === stage.stageId);

@@ -126,7 +126,7 @@ const situations: Record<string, Situation> = {
     const stores = from({ snapshot: ["shop.stores"] });
     assertMatch(
       await copy(folder, stores, into(server, "d"), 1),
-      /Table ..shop.stores..: .*duplicate key/,
+      /^(?=.*adds to the rows).*Table ..shop.stores..: .*duplicate key/,
     );
   },
 

@@ -1,4 +1,5 @@
 /** Goal: only a whole run of `once` changes a file, a folder, an object or a prefix. Method: DuckDB reads them. */
+import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { globSync } from "node:fs";
 import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
@@ -13,6 +14,7 @@ import {
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { copy, eachTable } from "../query/snapshots.ts";
 import { minioMissing, MinioServer } from "../servers/minio.ts";
 import { peers, peersMissing } from "../servers/parquet_peers.ts";
 
@@ -171,6 +173,24 @@ testOrSkip(
       assertEquals(folder.drafts(), []);
       const refusal = await folder.send(s3({ key: "one/a.csv" }), [6], 64);
       assertMatch(refusal, /cannot add to an object/);
+    });
+
+    await t.step("each table of a snapshot", async () => {
+      using shop = new DatabaseSync(`${folder.path}/shop.db`);
+      shop.exec("create table a as select 1 as n; create table b (m integer)");
+      const from = { sqlite: { path: "shop.db", snapshot: ["*"] } };
+      await copy(
+        folder,
+        from,
+        s3({ key: `all/${eachTable}.csv`, replace: true }),
+      );
+      assertEquals(await texts("all/"), ["m\n", "n\n1\n"]);
+      await copy(
+        folder,
+        from,
+        s3({ prefix: `more/${eachTable}/`, format: "csv" }),
+      );
+      assertEquals(await texts("more/a/"), ["n\n1\n"]);
     });
 
     await t.step("an object of several parts", async () => {
