@@ -70,7 +70,7 @@ export function isStillDue(
 /** Logs a change that was made. `typeName` gives the database's name of a type. */
 export function reportChange(
   { key, added, widened }: TableChange,
-  { table, version }: TableOptions,
+  { table, version, keptTypes }: TableOptions,
   log: Log,
   typeName: (type: DataType) => string,
 ): void {
@@ -96,8 +96,10 @@ export function reportChange(
   }
   for (const { name: column, from, type } of widened) {
     const details = { table, column, type: typeName(type) };
-    if (from.type.kind === "null") log.info("Column got its type", details);
-    else {
+    if (from.type.kind === "null") {
+      // In a draft, each column gets its type in each run.
+      log[keptTypes ? "debug" : "info"]("Column got its type", details);
+    } else {
       log.warn(wideningWarning(from.type, type), {
         ...details,
         was: typeName(from.type),

@@ -43,6 +43,19 @@ export const secondRuns: Record<string, (db: Database) => Promise<void>> = {
     assertEquals(await db.rows("select max(v), max(mine) from s2"), ["10 9"]);
   },
 
+  async "a user's index loses no value, and refuses no NULL"(db) {
+    await replace(db, { s8: [{ n: 1, v: "x" }] }, create);
+    await db.run("create unique index s8_n on s8 (n)");
+    if (db.connector === "mysql") {
+      await db.run("create fulltext index s8_v on s8 (v)");
+    }
+    await replace(db, { s8: [{ n: null, v: 7 }, { n: 2, v: 8 }] }, create);
+    assertEquals(await db.rows("select * from s8 order by v"), [
+      "null 7",
+      "2 8",
+    ]);
+  },
+
   async "a view stays, or is named as the cause of an old type"(db) {
     await replace(db, { s3: [{ v: "x" }] }, create);
     await db.run("create view s3_view as select v from s3");

@@ -15,8 +15,8 @@ export interface DraftedTable {
   readonly columns: readonly string[];
   /** Those that the table has before the swap. */
   readonly oldColumns: readonly string[];
-  /** The columns that have got no value, and so no type. The table keeps its type for them. */
-  readonly blank: readonly string[];
+  /** The table's type for each column that has got no type in the draft, and so is text there. */
+  readonly blank?: ReadonlyMap<string, string>;
   /** True if the table must be empty. */
   readonly isNew: boolean;
   /** The columns that the table fills itself, as from a sequence, if the draft has NULL. */
@@ -192,7 +192,11 @@ function insertsOf(table: SwappedTable, override: string): readonly Step[] {
       );
       const list = given.map(identifier);
       const values = given.map((column) =>
-        table.blank.includes(column) ? "null" : identifier(column)
+        table.blank?.has(column)
+          ? `cast(nullif(${identifier(column)}, '') as ${
+            table.blank.get(column)
+          })`
+          : identifier(column)
       );
       // Without WHERE, SQLite would read ON CONFLICT as a part of a join.
       const input = `select ${values} from ${draft} where ${

@@ -6,7 +6,7 @@
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Log } from "../../../../base/log.ts";
 import { pause } from "../../../../base/pause.ts";
-import { isSameType, unknownType } from "../../../../table/data_type.ts";
+import { isSameType } from "../../../../table/data_type.ts";
 import type { Draft } from "../../../contract.ts";
 import {
   draftPrefix,
@@ -19,8 +19,8 @@ import {
 } from "../../../sql/replace/draft_writer.ts";
 import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
 import { notEmpty } from "../../../sql/replace/swap_steps.ts";
-import { type Catalog, tableMisfit } from "../../../sql/table.ts";
-import { FixedColumn, textType } from "../../../sql/table_change.ts";
+import { tableMisfit } from "../../../sql/table.ts";
+import { textType } from "../../../sql/table_change.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import { isServerError, serverFault, serverOf, wordsOf } from "../faults.ts";
@@ -34,6 +34,7 @@ import {
   referringTable,
   renameObstacle,
   type TablePlace,
+  untype,
 } from "./renames.ts";
 import { nameOf, readCatalog } from "./table.ts";
 import { partsOf } from "./table_names.ts";
@@ -164,7 +165,16 @@ class MySqlDrafts implements OpenDrafts {
     if (!catalog) return draft;
     await connection.query(`create table ${name} like ${table}`);
     if (!options.infer_types) return draft;
-    return { ...draft, madeFrom: await this.#untype(options, draft, catalog) };
+    return {
+      ...draft,
+      madeFrom: await untype(
+        connection,
+        options,
+        placeOf(options),
+        draft,
+        catalog,
+      ),
+    };
   }
 
   requireHeld(): void {
@@ -232,43 +242,6 @@ class MySqlDrafts implements OpenDrafts {
     ).catch(() => {});
   }
 
-  /** A column keeps its type if the draft, which has the table's indexes, cannot lose it. Returns `madeFrom`. */
-  async #untype(
-    options: SinkOptions,
-    { name: table, keptTypes }: OpenDraft,
-    { version, columns }: Catalog,
-  ): Promise<string | undefined> {
-    const connection = this.#connection;
-    const own = columns.flatMap(({ name, chosen: from }) =>
-      from ? [{ name, from, type: unknownType }] : []
-    );
-    if (own.length === 0) return;
-    const obstacle = await renameObstacle(
-      connection,
-      placeOf(options),
-      version,
-    );
-    if (obstacle) {
-      return void own.forEach(({ name }) => keptTypes.set(name, obstacle));
-    }
-    const store = new CreatedTable(connection, { ...options, table });
-    const change = async (widened: typeof own): Promise<void> => {
-      try {
-        await store.change({ isTyped: true, added: [], widened });
-      } catch (error) {
-        if (!(error instanceof FixedColumn)) throw error;
-        if (widened.length > 1) {
-          for (const each of widened) await change([each]);
-        } else {keptTypes.set(
-            widened[0]!.name,
-            `an index or a default needs its type: ${error.message}`,
-          );}
-      }
-    };
-    await change(own);
-    return version;
-  }
-
   /** Gives a table the columns of its draft, unless the draft will take its name. */
   async #prepare(
     { table, name, create, isNew, madeFrom }: Draft,
@@ -308,8 +281,9 @@ class MySqlDrafts implements OpenDrafts {
               : textType,
           },
       }));
-    const blank = after.columns.filter(({ chosen }) =>
-      madeFrom && chosen?.type.kind === "null"
+    const blank = after.columns.filter(({ name, chosen }) =>
+      chosen?.type.kind === "null" &&
+      before.columns.some((old) => old.name === name && !old.isText)
     ).map(({ name }) => name);
     const widened = before.columns.flatMap(
       ({ name, comment, chosen: from }) => {
@@ -342,7 +316,7 @@ class MySqlDrafts implements OpenDrafts {
     }
     const names = after.columns.map(({ name }) => quoted(name));
     const values = after.columns.map(({ name }) =>
-      blank.includes(name) ? "null" : quoted(name)
+      blank.includes(name) ? `nullif(${quoted(name)}, '')` : quoted(name)
     );
     // The check sees only some foreign keys. Another one must not cascade into its table.
     const removal = isNew

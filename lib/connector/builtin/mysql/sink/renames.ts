@@ -2,11 +2,64 @@
  * Says if a draft can take the place of its table by RENAME TABLE. DDL commits, so that is the only way to
  * change types and rows in one step. Views and grants go by the name, and the draft has the indexes.
  */
+import { unknownType } from "../../../../table/data_type.ts";
+import type { OpenDraft } from "../../../sql/replace/draft_writer.ts";
+import type { Catalog, StoredColumn } from "../../../sql/table.ts";
+import { FixedColumn, type Widening } from "../../../sql/table_change.ts";
 import { type Connection, quoted } from "../connection.ts";
+import type { SinkOptions } from "../definition.ts";
+import { CreatedTable } from "./created_table.ts";
 
 export interface TablePlace {
   readonly database: string;
   readonly name: string;
+}
+
+/** Takes the types from the sink's columns in a new draft, or notes why they stay. Returns `madeFrom`. */
+export async function untype(
+  connection: Connection,
+  options: SinkOptions,
+  place: TablePlace,
+  { name: table, keptTypes }: OpenDraft,
+  catalog: Catalog,
+): Promise<string | undefined> {
+  if (!catalog.isTyped) return;
+  const obstacle = await renameObstacle(connection, place, catalog.version);
+  const free: Widening[] = [];
+  for (const column of catalog.columns) {
+    const { name, chosen: from } = column;
+    const reason = obstacle ??
+      (isEdited(column, catalog) && "a user has changed the column");
+    if (from && reason) keptTypes.set(name, reason);
+    else if (from) free.push({ name, from, type: unknownType });
+  }
+  if (free.length === 0) return;
+  const store = new CreatedTable(connection, { ...options, table });
+  const change = async (widened: readonly Widening[]): Promise<void> => {
+    try {
+      await store.change({ isTyped: true, added: [], widened });
+    } catch (error) {
+      if (!(error instanceof FixedColumn)) throw error;
+      // The draft has the table's indexes, and one of them may refuse a text column.
+      if (widened.length === 1) keptTypes.set(widened[0]!.name, error.message);
+      else for (const each of widened) await change([each]);
+    }
+  };
+  await change(free);
+  return catalog.version;
+}
+
+/** A change of type would undo a user's NOT NULL, length or collation. */
+function isEdited(
+  { name, isText, isNotNull }: StoredColumn,
+  { keys, version }: Catalog,
+): boolean {
+  const isKey = keys[0]?.columns.includes(name) ?? false;
+  const line = version.split("\n").find((it) =>
+    it.startsWith(`  ${quoted(name)} `)
+  );
+  const ownText = isKey ? /` varchar.*_bin/ : /` longtext.*_bin/;
+  return isNotNull !== isKey || isText && !ownText.test(line ?? "");
 }
 
 /** False also if the user has the privilege only by a pattern. */

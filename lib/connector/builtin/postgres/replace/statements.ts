@@ -91,13 +91,14 @@ export function draftedTable(
     test: (column: RelationColumn) => boolean,
   ) => columns.filter(test).map(({ name }) => name);
   const columns = namesOf(draft, ({ isComputed }) => !isComputed);
-  const blank = namesOf(
-    draft,
-    ({ name, comment }) =>
-      comment === noTypeComment &&
-      table.columns.some((old) => old.name === name && old.type !== "text"),
+  const untyped = namesOf(draft, ({ comment }) => comment === noTypeComment);
+  const blank = new Map(
+    table.columns.filter(({ name, type }) =>
+      type !== "text" && untyped.includes(name)
+    )
+      .map(({ name, type }) => [name, type]),
   );
-  const changes = draft.columns.filter(({ name }) => !blank.includes(name))
+  const changes = draft.columns.filter(({ name }) => !blank.has(name))
     .flatMap((it) => changesOf(table, it, create));
   return {
     name: table.name,

@@ -126,7 +126,6 @@ export function draftedTable(database: Database, draft: Draft): DraftedTable {
     draft: draft.name,
     columns: columns.map(({ name }) => name),
     oldColumns: table.columns.map(({ name }) => name),
-    blank: [],
     isNew: draft.isNew ?? false,
     automatic: table.columns.filter(({ isIdentity }) => isIdentity)
       .map(({ name }) => name),

@@ -10,7 +10,6 @@ function table(name: string, ...referrers: readonly string[]): SwappedTable {
     draft: "draft",
     columns: ["n"],
     oldColumns: ["n"],
-    blank: [],
     isNew: false,
     automatic: [],
     fixed: [],
