@@ -1,5 +1,6 @@
 /** Reads a record of a dead letter with the present options of its source. */
 import { Buffer, isUtf8 } from "node:buffer";
+import { quote } from "../../../lib/base/errors.ts";
 import { unreadableType } from "../../../lib/base/unreadable_type.ts";
 import { withFolders } from "../../../lib/connector/files/folder_columns.ts";
 import { cellMark } from "../../../lib/data/cell_marks.ts";
@@ -30,11 +31,18 @@ import {
 export class Rereader {
   readonly #reading: SourceReading | undefined;
   readonly #typing: RowTyping | undefined;
+  /** The other rows of the file may have decided what `auto` cannot decide by the dead letters. */
+  #doubt: string | undefined;
 
   constructor({ config: { connector }, options }: PlannedStage) {
     this.#reading = connector && sourceReading(connector);
     const { types } = options as Pick<ReadOptions, "types"> ?? {};
-    this.#typing = types && new RowTyping(types);
+    this.#typing = types && new RowTyping(types, (readings) => {
+      for (const [name, { doubt }] of readings) {
+        this.#doubt ??= doubt &&
+          `needs a rule in "types" for ${quote(name)}, because ${doubt.cause}`;
+      }
+    });
   }
 
   get type(): DataType {
@@ -53,7 +61,9 @@ export class Rereader {
     const record = this.#parsed(given);
     if (!this.#typing || record.recordType === unreadableType) return record;
     try {
-      return { ...record, cells: undefined, ...this.#typing.typed(record) };
+      const typed = this.#typing.typed(record);
+      if (this.#doubt && record.cells) throw new Misfit(this.#doubt);
+      return { ...record, cells: undefined, ...typed };
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
       return unreadable(record, error.message);

@@ -7,7 +7,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { type Random, seededRandom } from "../../../lib/base/random.ts";
 import { offersOf } from "../../fixtures/formats/typed_source.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
-import { file, rowsIn } from "./sqlite_loads.ts";
+import { file, rowsIn, table } from "./sqlite_loads.ts";
 
 const seed = Number(Deno.env.get("SEED") ?? 1);
 const store = {
@@ -104,10 +104,37 @@ Deno.test("once and peek warn of a column without types, and the line of the war
     /Warning: Column "day"/,
   );
   const [dayFirst] = offersOf(warnings[1]!.replace(/ stage=.*/, ""));
-  Deno.removeSync(`${folder.path}/out.db`);
   assertEquals((await load(dayFirst)).warnings, []);
   assertEquals(rowsIn(folder, "n, day"), [
     "9.9,'2024-02-01'",
     "NULL,'2024-02-03'",
   ]);
+});
+
+Deno.test("a pipe gets the first NA and the first thousands after its sample", async () => {
+  const rows = `7;0,5;${"x".repeat(1_000)}\n`.repeat(600);
+  using folder = new OnceFolder()
+    .pipeline({ read: file({ path: "-", types: "auto" }), store })
+    .write("in.csv", `n;share;note\n${rows}1.200;NA;NA\n`);
+  const { stderr } = await folder.script("cat in.csv | conveyor once p.yaml");
+  assertMatch(stderr, /Assumed { n: .* thousands: "\." }, share: .*\[NA\]/);
+  assertEquals(rowsIn(folder, "n, share, note")[0], "1200,NULL,'NA'");
+});
+
+Deno.test("a replay refuses a line that only the rest of its file could decide", async () => {
+  const stages = (types: unknown) => (
+    { read: file({ path: "in.csv", types }), store: table }
+  );
+  using folder = new OnceFolder().pipeline(stages("auto"))
+    .write("in.csv", "id,day\n1,31/01/2024\n2,01/02/2024,x\n");
+  await folder.run("once p.yaml");
+  const letters = folder.names().find((name) => name.includes("refused"))!;
+  folder.edit(letters, "2024,x", "2024");
+  const { stderr } = await folder.run(`once p.yaml --replay ${letters}`);
+  assertMatch(stderr, /needs a rule in "types" for "day"/);
+  const day = { type: "date", format: "%d/%m/%Y" };
+  await folder.pipeline(stages({ "*": "auto", day })).once(
+    `--replay ${letters}`,
+  );
+  assertEquals(rowsIn(folder, "id, day"), ["1,'2024-01-31'", "2,'2024-02-01'"]);
 });

@@ -181,6 +181,20 @@ Deno.test("auto names files of one source that get different readings, and says 
   assertMatch(source.warnings[0]!, /"c" is read with "\.", but with ","/);
 });
 
+Deno.test("auto writes clean rows in one pass, with the values of infer", async () => {
+  const columns = [
+    "TRUE|False||true",
+    '-1.50|0.5|""|-0|1e3|.5',
+    'a||""',
+    "2024-01-31 13:45:00|2024-01-31T13:45:00.5|2024-01-31 13:45|2024-01-31",
+    "2024-01-31 13:45:00Z|2024-01-31 13:45:00+01|2024-01-31 13:45Z",
+    "13:45:00|",
+  ];
+  for (const file of columns.map((cells) => csvOf(cells))) {
+    assertEquals(await read(file), await read(file, "infer"));
+  }
+});
+
 Deno.test("auto follows the options beside it, and its warning keeps them", async () => {
   const german = { type: "auto", decimal_comma: true, nulls: [-999] };
   const { values } = await read(csvOf("1.234|-999"), { "*": german });
