@@ -453,6 +453,9 @@ Deno.test("http source marks the cells of CSV, and gives them real values with t
     '{"n":null,"zip":"007"}',
     '{"n":2,"zip":"7"}',
   ]);
+  await using auto = await webhook({ types: "auto" });
+  await post(auto.url, 'n\nNA\n"1,200.5"', csv);
+  assertEquals(auto.payloads(), ['{"n":null}', '{"n":1200.5}']);
 });
 
 Deno.test("http source reads a long cell, Spark's quotes and Python's NaN", async () => {

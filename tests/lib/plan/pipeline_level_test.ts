@@ -100,3 +100,9 @@ Deno.test("pipelineLevel() is 5 for a condition that reads record.json", () => {
   assertEquals(levelWith("[record].all(r, r.payload.a)"), 2);
   assertEquals(levelWith("record.payload.json.a > 1"), 2);
 });
+
+Deno.test("pipelineLevel() counts the type auto in each of its forms", () => {
+  const levels = ["auto", { a: "auto" }, { a: { type: "auto" } }, "infer"]
+    .map((types) => source("file", { path: "a", types }));
+  assertEquals(levels, [5, 5, 5, 4]);
+});
