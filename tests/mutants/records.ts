@@ -2,6 +2,14 @@
 import type { Mutant } from "./mutant.ts";
 
 export const recordMutants: readonly Mutant[] = [{
+  name: "copy replaces the folder that has its input",
+  job: "clients/ctl/copy/copy_pipeline",
+  edits: [{
+    file: "clients/ctl/copy/copy_pipeline.ts",
+    from: " || from.startsWith(`${to}/`)",
+    to: "",
+  }],
+}, {
   name: "flow acknowledges a record when the first of its sinks has it",
   job: "lib/records/flow/acks/ack_tracker",
   edits: [{

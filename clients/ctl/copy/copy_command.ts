@@ -64,13 +64,17 @@ export async function copyCommand(
   }
 }
 
-/** A person reads this log, so its lines need no time. The end of the run shows the new columns. */
+/** The end of the run shows the new columns, and a failure that lasts. */
+const repeatedLine =
+  /^(Table created|Columns added|Stage waiting .*FAILED_PRECONDITION)/;
+
+/** A person reads this log, so its lines need no time. */
 function logAsNotes(note: Call["note"]): Disposable {
   configureLog({
     write: (line, level) => {
       const text = line.replace(/^\S+ \w+ /, "");
-      if (level !== "INFO") note(`Warning: ${text}`);
-      else if (!/^(Table created|Columns added)/.test(text)) note(text);
+      if (repeatedLine.test(text)) return;
+      note(level === "INFO" ? text : `Warning: ${text}`);
     },
   });
   return { [Symbol.dispose]: () => configureLog() };

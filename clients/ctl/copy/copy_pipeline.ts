@@ -92,6 +92,7 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
   const has = (name: string) =>
     flags.isSet(name) || flags.texts(name).length > 0;
   const rules: [flag: string, isBroken: unknown, reason: string][] = [
+    ["data-dir", true, "copy keeps no state. Give the file of --print to once"],
     ["replace", has("append"), "it does not go with --append"],
     [
       "tables",

@@ -24,6 +24,7 @@ const rewordings: readonly (readonly [RegExp, string])[] = [
   [/Stage "write": (?=table|file|folder|object)/, "The "],
   [/ (pipeline=copy|stage=(copy\/)?(read|write))\b/g, ""],
   [/(\$\{env:\w+\}) on the router/, "$1"],
+  [/\{\{metadata\.(schema|table)\}\}/g, "*"],
   [/"dead_letter.max_records"/, "$& in the pipeline of --print"],
   [
     /the pipeline, and run it again/,
@@ -60,10 +61,12 @@ export function inFlags(message: string, { read, write }: Sides): string {
     ?.[1];
   const advice = new Set<string>();
   for (
-    const [, quoted, name = quoted!, value = "…"] of text.matchAll(mention)
+    const [all, quoted, name = quoted!, value = "…"] of text.matchAll(mention)
   ) {
-    // This rule of `--key` is no advice.
-    if (unadvised.test(name) || text.includes(`because ${name}: `)) continue;
+    // "NAME: VALUE needs" and "because NAME: VALUE" describe an option that is set.
+    const isSet = text.includes(`${all} needs`) ||
+      text.includes(`because ${all}`);
+    if (unadvised.test(name) || isSet) continue;
     for (const [side, hasOption] of Object.entries(sides)) {
       if (side === (stage ?? side) && hasOption(name)) {
         advice.add(

@@ -42,7 +42,7 @@ export async function onceCommand(
   }, stack);
   line.clear();
   const { finished, written, replace = [] } = outcome.result;
-  const isWritten = finished && written > 0 &&
+  const isWritten = finished && written + replace.length > 0 &&
     replace.every((each) => each.outcome === "replaced");
   const columns = isWritten ? await manner.columns?.() : undefined;
   reportRun(call, outcome, { ...manner, columns });

@@ -4,6 +4,7 @@ import {
   type Copy,
   copyOf,
 } from "../../../../clients/ctl/copy/copy_pipeline.ts";
+import { globalFlags } from "../../../../clients/ctl/global_flags.ts";
 import { readFlags } from "../../../../lib/cli/flags.ts";
 import { addressOf } from "../../../../lib/connector/builtin/addresses.ts";
 
@@ -11,7 +12,10 @@ const pg = "postgres://ada:x@localhost/shop", my = "mysql://host/shop";
 
 function copy(line: string): Copy {
   const known = commands.find(({ name }) => name === "copy")!.flags!;
-  const { words, flags } = readFlags(known, line.split(" "));
+  const { words, flags } = readFlags(
+    [...known, ...globalFlags],
+    line.split(" "),
+  );
   const [from, to] = words.map((word) =>
     addressOf(word, {
       variables: {},
@@ -70,6 +74,7 @@ Deno.test("copy refuses to read its own output, and flags that it would ignore",
     [`${pg} a.csv --tables *`]: "or a folder",
     "a.csv b.csv --key id": "no database",
     "a.csv a.db --replace --append": "does not go with",
+    "a.csv a.db --data-dir state": "keeps no state",
     "a.csv b.xlsx": "not written",
     "a.csv out": "no known ending",
     "a.csv kafka://host:9092/t": "only be read",
