@@ -108,9 +108,12 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
 
 Deno.test("a wrong address fails at once, shows no password, and replaces nothing", async () => {
   using folder = new CopyFolder().write("out.csv", orders);
+  await folder.sh("conveyor copy out.csv shop.db");
   const login = `ada:hunter2@127.0.0.1:${freePorts(1)[0]}`;
   const codes = {
     [`postgres://${login}/shop out.csv --table t --replace`]: 69,
+    [`postgres://${login}/shop - --query 'select 1'`]: 69,
+    [`shop.db postgres://${login}/shop --tables '*'`]: 69,
     [`out.csv mysql://${login}/shop`]: 69,
     [`http://${login}/a.csv?sig=hunter2 out.csv --replace`]: 78,
     [`postgres:/${login}/shop out.csv --replace`]: 64,
@@ -123,6 +126,8 @@ Deno.test("a wrong address fails at once, shows no password, and replaces nothin
     const { stdout, stderr } = await folder.sh(`conveyor copy ${words}`, code);
     assert(!/hunter2|waited for 60/.test(stdout + stderr), stdout + stderr);
   }
-  assertEquals(folder.names(), ["out.csv"]);
+  // A reader of SQLite leaves the files of its journal.
+  const others = folder.names().filter((name) => !name.startsWith("shop.db"));
+  assertEquals(others, ["out.csv"]);
   assertEquals(`${folder.lines("out.csv").join("\n")}\n`, orders);
 });

@@ -24,7 +24,7 @@ const rewordings: readonly (readonly [RegExp, string])[] = [
   [/Stage "write": (?=table|file|folder|object)/, "The "],
   [/ (pipeline=copy|stage=(copy\/)?(read|write))\b/g, ""],
   [/(\$\{env:\w+\}) on the router/, "$1"],
-  [/\{\{metadata\.(schema|table)\}\}/g, "*"],
+  [/(\\"|`)?\{\{metadata\.(schema|table)\}\}\1/g, "*"],
   [/"dead_letter.max_records"/, "$& in the pipeline of --print"],
   [
     /the pipeline, and run it again/,
@@ -61,8 +61,9 @@ export function inFlags(message: string, { read, write }: Sides): string {
     ?.[1];
   const advice = new Set<string>();
   for (
-    const [all, quoted, name = quoted!, value = "…"] of text.matchAll(mention)
+    const [all, quoted, plain, value = "…"] of text.matchAll(mention)
   ) {
+    const name = quoted ?? plain!;
     // "NAME: VALUE needs" and "because NAME: VALUE" describe an option that is set.
     const isSet = text.includes(`${all} needs`) ||
       text.includes(`because ${all}`);

@@ -44,8 +44,6 @@ export interface Job
   readonly onWarning: (warning: string) => void;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
-  /** True if the run fails at once when a server is away at its start. */
-  readonly needsServers?: boolean | undefined;
 }
 
 /** `stack` cleans up, so that the caller can report first. */

@@ -30,6 +30,8 @@ export interface OnceCounts {
 export interface OnceOptions {
   /** How long a server may stay away. */
   readonly waitMs: number;
+  /** True if a server may stay away only after a record was written. Before that, its address is likely wrong. */
+  readonly needsServers?: boolean | undefined;
   /** Stops the reading. The records in flight get some time to settle. */
   readonly signal: AbortSignal;
   /** Called several times a second. */
@@ -119,8 +121,9 @@ export class OnceRun {
    * dead letters.
    */
   async watch(work: Promise<unknown>): Promise<void> {
-    const { waitMs, signal, progress } = this.#options;
-    const stall = new Stall(waitMs), done = work.then(() => true);
+    const { waitMs, needsServers, signal, progress } = this.#options;
+    const stall = new Stall(waitMs), atStart = new Stall(lastingTroubleMs);
+    const done = work.then(() => true);
     try {
       for (let lastMs = systemClock.monotonicMs();;) {
         if (await inTime(onceLookMs, done)) return;
@@ -129,6 +132,9 @@ export class OnceRun {
         const troubles = this.#troubles(), nowMs = systemClock.monotonicMs();
         const last = stall.observe(nowMs - lastMs, this.#progress(), troubles);
         if (last) throw errorOf(last, waitMs);
+        const first = needsServers && this.counts.written === 0 &&
+          atStart.observe(nowMs - lastMs, this.#progress(), troubles);
+        if (first) throw errorOf(first, lastingTroubleMs);
         lastMs = nowMs;
         progress(this.counts, troubles[0]);
       }

@@ -1,6 +1,16 @@
 import { assertEquals } from "@std/assert";
 import { inFlags } from "../../../../clients/ctl/copy/flag_advice.ts";
 
+Deno.test("a message shows no placeholder and no name of a stage", () => {
+  assertEquals(
+    inFlags(
+      'Stage "write": table "raw.\\"{{metadata.table}}\\"" was not written',
+      { read: "file" },
+    ),
+    'The table "raw.*" was not written',
+  );
+});
+
 Deno.test("a message that names an option gets the flag of its stage", () => {
   const flags = {
     "Warning: skip_lines: 2 leaves out the title": "--skip-lines 2",
