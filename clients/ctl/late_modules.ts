@@ -27,6 +27,7 @@ void (() => [
   import("../../lib/connector/builtin/kafka/source.ts"),
   import("../../lib/connector/builtin/log/sink.ts"),
   import("../../lib/connector/builtin/mysql/changes/source.ts"),
+  import("../../lib/connector/builtin/mysql/cutover/move.ts"),
   import("../../lib/connector/builtin/mysql/lookup.ts"),
   import("../../lib/connector/builtin/mysql/sink.ts"),
   import("../../lib/connector/builtin/mysql/source.ts"),

@@ -42,7 +42,8 @@ export interface Spec<Options = unknown> {
   load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
   /** Set for a sink that can be a mirror. With `mirror: true` it replaces `load`. */
   readonly loadMirror?: Spec<Options>["load"];
-  /** Set for a mirror that an application can move to, from a source of the same connector. */
+  /** Both are set for a source that an application can leave, for a mirror of the connector `movesTo`. */
+  readonly movesTo?: string;
   readonly loadMove?: () => Promise<{ readonly openMove: OpenMove }>;
   /** Gets valid options. Their texts can have references to secrets. */
   facts(options: Options, stage: StageName): Facts;

@@ -205,10 +205,11 @@ export class DriverHost implements DriverCalls {
 
   async openMove({ source, settings }: MoveSetup): Promise<void> {
     const { options, setup, stage } = this.#loaded;
-    const { openMove } = await this.#definition[setup.role]!.loadMove!();
+    const definition = await loadDefinition(source.folder);
+    const { openMove } = await definition.source!.loadMove!();
     if (this.#isClosed) throw stopped();
     const from = {
-      options: resolveDefined(this.#definition, source, setup.secrets),
+      options: resolveDefined(definition, source, setup.secrets),
       stage: source,
     };
     this.#move = openMove(from, { options, stage }, settings);

@@ -125,7 +125,7 @@ export interface MoveSetup {
   /** The setup of the mirror has the secrets of both. */
   readonly source: Pick<
     DriverSetup,
-    "name" | "role" | "options" | keyof StageName
+    "name" | "folder" | "role" | "options" | keyof StageName
   >;
   readonly settings: MoveSettings;
 }
@@ -149,7 +149,7 @@ export interface DriverCalls {
   kept(waitMs: number): Promise<string | undefined>;
   recopy(wanted: Recopy): Promise<readonly string[]>;
   inspect(request: InspectRequest): Promise<unknown>;
-  /** For a mirror with `loadMove`. It comes before the calls of `move`. */
+  /** For the mirror of a source with `loadMove`. It comes before the calls of `move`. */
   openMove(setup: MoveSetup): Promise<void>;
   move(request: MoveRequest): Promise<unknown>;
   exists(): Promise<boolean>;

@@ -9,7 +9,11 @@ import type {
 } from "../../../proto/messages/router.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
-import { connectors, specOf } from "../../connector/builtin/connectors.ts";
+import {
+  connectorNamed,
+  connectors,
+  specOf,
+} from "../../connector/builtin/connectors.ts";
 import type { Move } from "../../connector/move.ts";
 import { cutover, type CutoverParts } from "../../mirror/cutover/cutover.ts";
 import {
@@ -104,8 +108,9 @@ function pathToMove(plan: Plan, stageId: string): Path {
   }
   if (!path) {
     const [from, to] = endsOf(paths[0]!).map(({ name }) => name);
-    const known = connectors.filter(({ sink }) => sink?.loadMove)
-      .map(({ name }) => `from ${name} to ${name}`).join(", or ");
+    const known = connectors.flatMap(({ name, source }) =>
+      source?.movesTo ? `from ${name} to ${source.movesTo}` : []
+    ).join(", or ");
     throw refusal(
       `it mirrors from ${from} to ${to}, and an application can move only ${known}`,
     );
@@ -128,7 +133,7 @@ function pathToMove(plan: Plan, stageId: string): Path {
 
 function canMove(path: Path): boolean {
   const [source, target] = endsOf(path);
-  return source.name === target.name && Boolean(specOf(target)?.loadMove);
+  return specOf(source)?.movesTo === target.name;
 }
 
 function endsOf(path: Path, pipelineId = ""): [ConnectorStage, ConnectorStage] {
@@ -159,6 +164,7 @@ async function moveOf(
   stops.push(() => driver.close());
   const hasFunctions = path.some(({ kind }) => kind === "transform");
   const settings = { hasOwners, hasFunctions };
-  await driver.call("openMove", { source: source.stage, settings }, signal);
+  const stage = { ...source.stage, folder: connectorNamed(from.name)!.name };
+  await driver.call("openMove", { source: stage, settings }, signal);
   return remoteMethods<Move>((call) => driver.call("move", call, signal));
 }

@@ -48,9 +48,7 @@ testOrSkip(missing, "the manual's page of MySQL", async (t) => {
     await hasSum("21.98");
   });
 
-  await t.step("refuses a cutover, and MySQL as a mirror", async () => {
-    const { stderr } = await router.ctl("cutover", "shop");
-    assertMatch(stderr, /can move only from postgres to postgres/);
+  await t.step("refuses MySQL as a mirror", async () => {
     const refused = await router.tryApply(
       mirror!.replace("postgres:", "mysql:").replace("TARGET_URL", "MYSQL_URL"),
     );

@@ -72,3 +72,7 @@ export const mysqlQueryHeldMs = 300_000;
 /** Time for which a run with `replace` may be silent, and the pause between its signs of life. Then the server frees its lock, and the run fails. */
 export const mysqlDraftIdleMs = 60_000;
 export const mysqlDraftBeatMs = 2_000;
+/** Time that `cutover` waits for the lock of a table. Then the step fails. */
+export const mysqlCutoverLockSeconds = 60;
+/** Time that the connection of `cutover` may be idle, as while the target builds an index. */
+export const mysqlCutoverIdleSeconds = 7 * 24 * 3600;

@@ -242,7 +242,6 @@ export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
-  loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options) => {
     const { url, table, mirror } = options, maxBytes = postgresBatchBytes;
     return {
@@ -262,6 +261,8 @@ export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
+  movesTo: "postgres",
+  loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options, stage) =>
     selects(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
       ...serverFacts(options),

@@ -1,0 +1,205 @@
+/** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
+import postgres from "postgres";
+import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { listed } from "../../../../mirror/cutover/names.ts";
+import type {
+  Activity,
+  Comparison,
+  MirroredTable,
+  Move,
+  MoveEnd,
+  MoveSettings,
+  OpenMove,
+  Seal,
+  Snapshot,
+} from "../../../move.ts";
+import type { Step } from "../../postgres/cutover/schema/types.ts";
+import {
+  differenceOf,
+  removal,
+  runLateStep,
+  runStep,
+} from "../../postgres/cutover/steps.ts";
+import { TargetSide } from "../../postgres/cutover/target_side.ts";
+import { disconnect, wordsOf } from "../../postgres/database.ts";
+import type { SinkOptions } from "../../postgres/definition.ts";
+import { sqlNameOf, targetOf } from "../../postgres/mirror/sql_names.ts";
+import { usableName } from "../../postgres/mirror/usable_names.ts";
+import { numberColumn } from "../copy/keyless.ts";
+import { misfit } from "../faults.ts";
+import type { SourceOptions } from "../source_definition.ts";
+import { type Sequence, sequencesOf } from "./counters.ts";
+import { coverageOf } from "./coverage.ts";
+import { type FoundTable, grantOf, SourceSide } from "./source_side.ts";
+
+export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
+  new MySqlMove(...parts);
+
+class MySqlMove implements Move {
+  readonly #settings: MoveSettings;
+  readonly #source: SourceSide;
+  readonly #target: TargetSide;
+  /** The sum of the source's schema at the last survey. */
+  #surveyed = "";
+  /** Those of the last comparison. */
+  #steps: readonly Step[] = [];
+
+  constructor(
+    source: MoveEnd<SourceOptions>,
+    { options, stage }: MoveEnd<SinkOptions>,
+    settings: MoveSettings,
+  ) {
+    this.#settings = settings;
+    this.#source = new SourceSide(source);
+    this.#target = new TargetSide(options, stage);
+  }
+
+  async lock(): Promise<string | undefined> {
+    const pid = await this.#target.answer(this.#target.lock());
+    return pid === undefined
+      ? pid
+      : `another cutover (PID ${pid} at the target)`;
+  }
+
+  async sealed(): Promise<Seal | undefined> {
+    const seal = await this.#target.answer(this.#target.sealed());
+    if (seal) this.#source.written.countAs(seal.snapshot);
+    return seal;
+  }
+
+  async survey(): Promise<void> {
+    this.#surveyed = await this.#schemaSum();
+  }
+
+  async compare(
+    tables: readonly MirroredTable[],
+  ): Promise<Comparison | undefined> {
+    const source = this.#source, target = this.#target;
+    if (tables.length === 0) {
+      throw misfit("Cannot cut over: the mirror has no table");
+    }
+    const found = await source.tables();
+    if (await this.#schemaSum() !== this.#surveyed) return undefined;
+    const coverage = coverageOf(found, tables, this.#settings.hasFunctions);
+    const sequences = await target.answer(this.#sequences(target.sql, found));
+    this.#steps = tables.flatMap((it) => this.#unnumbering(it));
+    return {
+      differences: this.#steps.map(differenceOf),
+      obstacles: [
+        ...coverage.obstacles,
+        ...sequences.filter((it) => it.isTooSmall).map(({ name }) => ({
+          object: `sequence ${name}`,
+          reason:
+            "The counter of the source is above its largest value. Widen it and its column",
+        })),
+      ],
+      omissions: coverage.omissions,
+      copies: [],
+      views: [],
+      warnings: await source.sessions() ? [] : [
+        "The switch cannot see a transaction that is still open. Run at the source: " +
+        await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
+      ],
+    };
+  }
+
+  mend(index: number): Promise<readonly string[]> {
+    const target = this.#target, step = this.#steps[index]!;
+    return target.answer(
+      target.change((sql) => runStep(target, sql, step)).catch((error) => {
+        const isRefusal = error instanceof postgres.PostgresError &&
+          error.severity !== "FATAL";
+        throw isRefusal
+          ? new ConveyorError(Code.Aborted, wordsOf(error))
+          : error;
+      }),
+    );
+  }
+
+  async activity(): Promise<Activity> {
+    // A transaction that ends between the two looks is in the counts.
+    const sessions = await this.#source.sessions();
+    const counts = await this.#source.writes();
+    return { writers: [], users: [], ...sessions, counts };
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    const schema = await this.#schemaSum();
+    return { ...await this.#source.writes(), "the schema": schema };
+  }
+
+  /** No comparison has copies or views. */
+  copy(name: string): Promise<never> {
+    return Promise.reject(misfit(`Cannot fill ${name} from MySQL`));
+  }
+
+  refresh(name: string): Promise<never> {
+    return this.copy(name);
+  }
+
+  async seal(snapshot: Snapshot): Promise<number> {
+    const target = this.#target, found = await this.#source.tables();
+    return await target.answer(target.change(async (sql) => {
+      for (const step of this.#steps) await runLateStep(target, sql, step);
+      const sequences = await this.#sequences(sql, found);
+      await sql.unsafe(sequences.map((it) => it.setting).join("") || "select")
+        .simple();
+      await target.seal(sql, snapshot);
+      return sequences.length;
+    }));
+  }
+
+  unseal(): Promise<void> {
+    return this.#target.answer(this.#target.unseal());
+  }
+
+  finish(): Promise<void> {
+    return this.#target.answer(this.#target.finish());
+  }
+
+  async shortfalls(): Promise<readonly string[]> {
+    const target = this.#target, claims = await target.claims();
+    if (!claims.some(({ mirror }) => mirror === target.mirror)) return [];
+    const found = await this.#source.tables();
+    const behind = (await this.#sequences(target.sql, found))
+      .flatMap(({ name, isBehind }) => isBehind ? name : []);
+    return behind.length === 0 ? [] : [
+      `If an application is to move to the target, set these sequences to the source's counters: ${
+        listed(behind)
+      }`,
+    ];
+  }
+
+  async close(): Promise<void> {
+    this.#source.close();
+    await disconnect(this.#target.sql);
+  }
+
+  async #schemaSum(): Promise<string> {
+    const tables = await this.#source.tables();
+    return JSON.stringify(tables.map((it) => [it.name, it.columns]));
+  }
+
+  #sequences(
+    sql: postgres.ISql,
+    found: readonly FoundTable[],
+  ): Promise<readonly Sequence[]> {
+    return sequencesOf(
+      sql,
+      found.filter((it) => it.isSelected).map(({ counter, ...table }) => ({
+        target: sqlNameOf(targetOf(this.#target.options.table, table)),
+        column: counter && usableName(counter[0]),
+        next: counter?.[1],
+      })),
+    );
+  }
+
+  /** The application does not know the column that numbers the rows of a table without a key. */
+  #unnumbering(table: MirroredTable): Step[] {
+    if (table.key[0] !== numberColumn.name) return [];
+    const target = targetOf(this.#target.options.table, table);
+    const key = `column ${target.schema}.${target.name}.${numberColumn.name}`;
+    const drop = `ALTER TABLE ${sqlNameOf(target)} DROP ${numberColumn.name}`;
+    return [{ ...removal(key, [drop]), isLate: true }];
+  }
+}
