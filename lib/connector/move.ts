@@ -16,6 +16,8 @@ export interface MoveSettings {
   readonly hasOwners: boolean;
   /** True if a function can change the rows, so no row may pass it by. */
   readonly hasFunctions: boolean;
+  /** The patterns of `--leave-out`. */
+  readonly leaveOut: readonly string[];
 }
 
 export type OpenMove<Source = unknown, Target = unknown> = (

@@ -843,6 +843,8 @@ export interface CutoverRequest {
   partial: boolean;
   /** Leaves owners and grants as the target has them. */
   noOwner: boolean;
+  /** Patterns for objects of the source that stay behind. */
+  leaveOut: string[];
 }
 
 /** News of a cutover. One of the fields is set. */

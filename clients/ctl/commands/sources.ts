@@ -48,6 +48,12 @@ export const sourceCommands: readonly Command[] = [
       { name: "prepare", help: "only give the target the source's schema" },
       { name: "partial", help: "go on without the data that is not mirrored" },
       { name: "no-owner", help: "do not copy owners and grants" },
+      {
+        name: "leave-out",
+        value: "PATTERN",
+        repeated: true,
+        help: "do not move these objects, such as 'schema audit'",
+      },
       { name: "stage", value: "ID", help: "the mirror, if there are several" },
     ],
     run: late("./mirrors/cutover", "cutover"),

@@ -24,6 +24,7 @@ export async function cutover(call: Call): Promise<void> {
     prepare: flags.isSet("prepare"),
     partial: flags.isSet("partial"),
     noOwner: flags.isSet("no-owner"),
+    leaveOut: [...flags.texts("leave-out")],
   };
   const differences: CutoverDifference[] = [], warnings: string[] = [];
   const progress = progressOf((text) => note(`${pipelineId}: ${text}`));

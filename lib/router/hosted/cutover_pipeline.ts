@@ -49,7 +49,7 @@ export async function* cutoverPipeline(
   const { config } = plan, path = pathToMove(plan, request.stageId);
   const run: Run = { config, host, signal, action: "cut over", stops: [] };
   try {
-    const move = await moveOf(path, !request.noOwner, run);
+    const move = await moveOf(path, request, run);
     const mirror = await partsOf(path, run);
     yield* cutover({
       ...control,
@@ -82,7 +82,7 @@ export async function shortfallsOf(
   const paths = pathsOf(plan.running).map(({ path }) => path.toReversed());
   const found = await Promise.all(
     paths.filter(canMove).map((path) =>
-      moveOf(path, false, run)
+      moveOf(path, { noOwner: true, leaveOut: [] }, run)
         .then((move) => inTime(shortfallsMs, move.shortfalls()))
         .then((found) => found ?? [], () => [])
     ),
@@ -147,7 +147,7 @@ function endsOf(path: Path, pipelineId = ""): [ConnectorStage, ConnectorStage] {
 
 async function moveOf(
   path: Path,
-  hasOwners: boolean,
+  { noOwner, leaveOut }: Pick<CutoverRequest, "noOwner" | "leaveOut">,
   { config, host, signal, stops }: Run,
 ): Promise<Omit<Move, "close">> {
   const [from, to] = endsOf(path, config.id);
@@ -163,7 +163,7 @@ async function moveOf(
   );
   stops.push(() => driver.close());
   const hasFunctions = path.some(({ kind }) => kind === "transform");
-  const settings = { hasOwners, hasFunctions };
+  const settings = { hasOwners: !noOwner, hasFunctions, leaveOut };
   const stage = { ...source.stage, folder: connectorNamed(from.name)!.name };
   await driver.call("openMove", { source: stage, settings }, signal);
   return remoteMethods<Move>((call) => driver.call("move", call, signal));
