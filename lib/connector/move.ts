@@ -40,6 +40,8 @@ export interface Move {
   compare(tables: readonly MirroredTable[]): Promise<Comparison | undefined>;
   /** Runs the statement of a difference of the last comparison. Returns warnings. Aborted if the target refuses it. */
   mend(index: number): Promise<readonly string[]>;
+  /** Tries each step of the switch, and takes it back. The last comparison must have only late differences. */
+  rehearse(): Promise<readonly Obstacle[]>;
   /** Cheap, and it can be some seconds behind the writes. */
   activity(): Promise<Activity>;
   /** Exact. It reads all rows. */
@@ -53,10 +55,14 @@ export interface Move {
    * Returns the number of sequences.
    */
   seal(snapshot: Snapshot): Promise<number>;
-  /** Lets the mirror write again. */
+  /** Takes the late differences back, and lets the mirror write again. */
   unseal(): Promise<void>;
   /** Notes that the source keeps no more changes, so the seal is final. */
   finish(): Promise<void>;
+  /** The foreign keys of the seal that hold only for new rows so far. */
+  unvalidated(): Promise<readonly string[]>;
+  /** Checks the old rows of one of them, while the application runs. Returns why it fails. */
+  validate(key: string): Promise<Obstacle | undefined>;
   /** What an application would miss at the target now. `delete` warns of it. */
   shortfalls(): Promise<readonly string[]>;
   close(): Promise<void>;

@@ -181,7 +181,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover lets a sequence give its last number again",
   job: "connectors/cutover/manual",
   edits: [{
-    file: "lib/connector/builtin/postgres/cutover/move.ts",
+    file: "lib/connector/builtin/postgres/cutover/target_switch.ts",
     from: 'setval(name, value, "isCalled")',
     to: "setval(name, value, false)",
   }],

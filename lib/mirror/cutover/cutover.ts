@@ -58,6 +58,8 @@ class Cutover {
     if (seal && (check || prepare) && seal.isFinal) {
       return yield { result: { phase: "switched" } };
     }
+    // The source may be gone.
+    if (seal?.isFinal) yield* schema.validate();
     if (seal && check) {
       throw this.#refusal(
         `its switch was interrupted. Run: conveyor cutover ${pipelineId}`,
@@ -68,6 +70,7 @@ class Cutover {
       const changed = changedNames(seal.snapshot, await move.snapshot());
       if (changed.length === 0 && !prepare) {
         yield* this.#release();
+        if (!seal.isFinal) yield* schema.validate();
         return yield { result: { phase: "switched" } };
       }
       if (seal.isFinal) {
@@ -110,6 +113,7 @@ class Cutover {
     yield { activity: "setting the sequences" };
     const sequences = await move.seal(before);
     yield* this.#release();
+    yield* schema.validate();
     const changes = schema.changes + differences.length;
     const counts = { changes, sequences, views: views.length, ...verified };
     yield { result: { phase: "switched", copies, ...counts } };

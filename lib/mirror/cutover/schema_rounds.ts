@@ -39,6 +39,7 @@ export class SchemaRounds {
   readonly #isPartial: boolean;
   readonly #refusal: Refusal;
   readonly #warned = new Set<string>();
+  #isRehearsed = false;
 
   /** With `isPartial`, data that the pipeline does not bring is only a warning. */
   constructor(sides: SchemaSides, isPartial: boolean, refusal: Refusal) {
@@ -47,10 +48,15 @@ export class SchemaRounds {
     this.#refusal = refusal;
   }
 
-  async *list(): News {
+  async *list(): News<Comparison> {
     const comparison = yield* this.#compare();
-    yield* this.#obstacles(comparison);
+    const isReady = comparison.obstacles.length === 0 &&
+      comparison.differences.every(({ isLate }) => isLate);
+    yield* this.#obstacles(
+      isReady ? yield* this.#rehearsed(comparison) : comparison,
+    );
     for (const each of comparison.differences) yield reported(each);
+    return comparison;
   }
 
   /** Returns the last comparison. With `mustBeEqual`, it has only late differences. */
@@ -60,7 +66,10 @@ export class SchemaRounds {
       const comparison = yield* this.#compare(round === 1);
       yield* this.#requireNoObstacle(comparison);
       const due = comparison.differences.filter(({ isLate }) => !isLate);
-      if (due.length === 0) return comparison;
+      if (due.length === 0) {
+        yield* this.#requireNoObstacle(yield* this.#rehearsed(comparison));
+        return comparison;
+      }
       if (round > cutoverRoundsMax || vain === cutoverVainRoundsMax) {
         if (!mustBeEqual) return comparison;
         for (const each of due) yield reported(each, errors.get(each.object));
@@ -81,6 +90,29 @@ export class SchemaRounds {
       }
       if (this.changes === before) vain++;
     }
+  }
+
+  /** Follows the switch. A key that fails stays for the next run. */
+  async *validate(): News {
+    const { move } = this.#sides, keys = await move.unvalidated();
+    if (keys.length === 0) return;
+    yield { activity: "the application can start at the target now" };
+    for (const [index, key] of keys.entries()) {
+      yield { activity: `validating ${index + 1} of ${keys.length}: ${key}` };
+      const failed = await move.validate(key);
+      if (!failed) continue;
+      const reason = `${failed.reason}\n` +
+        "The application can run, and the key holds for new rows. Mend that at the target, and run this command again";
+      yield { difference: { object: key, state: "not valid", reason } };
+    }
+  }
+
+  /** Adds what the switch would meet. Once is enough for a run. */
+  async *#rehearsed(comparison: Comparison): News<Comparison> {
+    if (this.#isRehearsed) return comparison;
+    this.#isRehearsed = true;
+    yield { activity: "rehearsing the switch" };
+    return { ...comparison, obstacles: await this.#sides.move.rehearse() };
   }
 
   /** Unless it `waits`, the mirror catches up only after a migration. */

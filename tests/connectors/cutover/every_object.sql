@@ -6,7 +6,6 @@ comment on schema billing is 'Money; and ''quotes''';
 create extension citext;
 create extension btree_gist;
 create extension pg_trgm with schema billing;
-create extension file_fdw;
 create collation bytewise (locale = 'C');
 
 create type mood as enum ('sad', 'fine', 'glad');
@@ -99,8 +98,6 @@ create trigger audited after insert on customers for each row execute function w
 alter table customers enable always trigger audited;
 create trigger audited after insert on billing.events for each row execute function write_audit();
 create rule keeps as on delete to audit do instead nothing;
-create function on_ddl() returns event_trigger language plpgsql as $$ begin end $$;
-create event trigger watches on ddl_command_end execute function on_ddl();
 
 create view adults as select id, name from customers where age >= 18 with check option;
 alter view adults alter name set default 'adult';
@@ -117,17 +114,12 @@ create aggregate product(numeric) (sfunc = numeric_mul, stype = numeric, initcon
 create function same_mood(mood, text) returns boolean language sql immutable as $$ select $1::text = $2 $$;
 create operator === (leftarg = mood, rightarg = text, function = same_mood);
 create operator === (leftarg = int, rightarg = int, function = int4eq);
-create operator class reversed for type int using btree as
-  operator 1 >, operator 2 >=, operator 3 =, operator 4 <=, operator 5 <, function 1 btint4cmp(int, int);
 create function zip_of(address) returns int language sql immutable as $$ select $1.zip $$;
 create cast (address as int) with function zip_of(address);
 create conversion to_latin for 'UTF8' to 'LATIN1' from utf8_to_iso8859_1;
 create text search dictionary words (template = simple);
 create text search configuration plain (copy = simple);
 alter text search configuration plain alter mapping for word with words;
-create server files foreign data wrapper file_fdw;
-create user mapping for postgres server files;
-create foreign table nothing (line text) server files options (filename '/dev/null');
 create publication outgoing for table jobs;
 
 alter table billing.invoices enable row level security, force row level security;
@@ -137,6 +129,7 @@ grant select, update (total) on billing.invoices to clerk;
 grant select on adults to public;
 grant usage on numbers to clerk;
 revoke execute on function next_number() from public;
+grant create on schema public to clerk;
 alter table jobs owner to clerk;
 alter default privileges in schema billing grant select on tables to clerk;
 do $$ begin execute format('alter database %I set work_mem = ''5MB''', current_database()); end $$;

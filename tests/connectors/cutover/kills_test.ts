@@ -12,6 +12,7 @@ import { Moving, scriptOf } from "./moving.ts";
 const steps = [
   /^schema, 9 /,
   /^schema, 30 /,
+  /^rehearsing/,
   /^copying/,
   /^refreshing/,
   /^setting/,
@@ -40,10 +41,9 @@ for (const kills of Deno.args.includes("long") ? [false, true] : []) {
     async () => {
       await using server = await PostgresServer.start();
       await using router = await HostedRouter.start();
-      await server.sql`create role clerk`;
       await using moving = await Moving.create("shop", router, server);
       const { source } = moving;
-      await source.unsafe(scriptOf("every_object.sql"));
+      await moving.createEveryObject();
       await moving.mirror();
       const write = () => source`insert into animals default values`;
 
@@ -69,6 +69,7 @@ for (const kills of Deno.args.includes("long") ? [false, true] : []) {
         await write();
         await interrupt(router, moving, step, kills);
       }
+      await interrupt(router, moving, /^validating 2 /, kills);
       await moving.cutover(0);
       assertEquals(await moving.hasSlot(), false);
       await moving.assertEqualDumps();

@@ -24,11 +24,25 @@ export function scriptOf(name: string): string {
   return Deno.readTextFileSync(new URL(name, import.meta.url));
 }
 
+/** It owns both databases, and has no right that a provider could refuse. */
+const createMover = `do $$ begin
+  create role mover login replication password 'elephant';
+exception when duplicate_object then null; end $$`;
+
+function urlOf(url: string, user: string, database: string): string {
+  return url.replace(/\/\/\w+:/, `//${user}:`).replace(/postgres$/, database);
+}
+
 export class Moving implements AsyncDisposable {
+  /** These four have the role "mover". */
   readonly sourceUrl: string;
   readonly targetUrl: string;
   readonly source: postgres.Sql;
   readonly target: postgres.Sql;
+  /** Superusers, for the acts of a provider. */
+  readonly sourceAdmin: postgres.Sql;
+  readonly targetAdmin: postgres.Sql;
+  readonly #adminUrls: readonly [source: string, target: string];
   /** The URLs for the pipeline, under the conditions of the servers. */
   readonly #urls: { readonly read: string; readonly copy: string };
 
@@ -40,12 +54,19 @@ export class Moving implements AsyncDisposable {
     from: PostgresServer,
   ) {
     const options = { max: 1, prepare: false, onnotice: () => {} };
-    this.sourceUrl = from.directUrl.replace(/postgres$/, id);
-    this.targetUrl = server.directUrl.replace(/postgres$/, `${id}_copy`);
+    const copy = `${id}_copy`;
+    this.sourceUrl = urlOf(from.directUrl, "mover", id);
+    this.targetUrl = urlOf(server.directUrl, "mover", copy);
     this.#urls = {
-      read: from.unpooledUrl.replace(/postgres$/, id),
-      copy: server.url.replace(/postgres$/, `${id}_copy`),
+      read: urlOf(from.unpooledUrl, "mover", id),
+      copy: urlOf(server.url, "mover", copy),
     };
+    this.#adminUrls = [
+      urlOf(from.directUrl, "postgres", id),
+      urlOf(server.directUrl, "postgres", copy),
+    ];
+    this.sourceAdmin = postgres(this.#adminUrls[0], options);
+    this.targetAdmin = postgres(this.#adminUrls[1], options);
     this.source = postgres(this.sourceUrl, options);
     this.target = postgres(this.targetUrl, options);
   }
@@ -57,9 +78,28 @@ export class Moving implements AsyncDisposable {
     server: PostgresServer,
     from = server,
   ): Promise<Moving> {
-    await from.sql.unsafe(`create database ${id}`);
-    await server.sql.unsafe(`create database ${id}_copy`);
+    for (const { superuser } of [from, server]) {
+      await superuser.unsafe(createMover);
+    }
+    await from.superuser.unsafe(`create database ${id} owner mover`);
+    await server.superuser.unsafe(`create database ${id}_copy owner mover`);
     return new Moving(id, router, server, from);
+  }
+
+  /** Runs `every_object.sql`. The reader of a table with forced row security must bypass it. */
+  async createEveryObject(): Promise<void> {
+    for (const sql of [this.sourceAdmin, this.targetAdmin]) {
+      await sql.unsafe(`do $$ begin create role clerk role mover;
+        exception when duplicate_object then null; end $$`);
+    }
+    await this.sourceAdmin`alter role mover bypassrls`;
+    await this.source.unsafe(scriptOf("every_object.sql"));
+  }
+
+  /** Lets foreign keys and triggers come before the switch, in all databases of the target's server. */
+  async allowReplica(): Promise<void> {
+    await this
+      .targetAdmin`grant set on parameter session_replication_role to mover`;
   }
 
   /** `source` and `target` have more options of the two stages. `other` is another connector for the mirror. */
@@ -98,7 +138,7 @@ export class Moving implements AsyncDisposable {
 
   async assertEqualDumps(): Promise<void> {
     const [source, target] = await Promise.all(
-      [this.sourceUrl, this.targetUrl].map(async (url) =>
+      this.#adminUrls.map(async (url) =>
         (await this.server.dump(url, "--schema-only", "-N", "conveyor"))
           .replace(/^(\\(un)?restrict |-- Dumped from ).*/gm, "")
       ),
@@ -108,7 +148,7 @@ export class Moving implements AsyncDisposable {
 
   /** Compares the rows of all tables and views, and the next number of each sequence. */
   async assertEqualData(): Promise<void> {
-    const queries = await this.source`
+    const queries = await this.sourceAdmin`
       select format(case relkind when 'S' then 'select %1$L as name, last_value, is_called from %1$s'
         else 'select %1$L as name, t::text from %1$s t order by t::text collate "C"' end, c.oid::regclass) as text
       from pg_class c join pg_namespace n on n.oid = relnamespace
@@ -118,8 +158,8 @@ export class Moving implements AsyncDisposable {
 
   async assertEqual(query: string): Promise<void> {
     assertEquals(
-      [...await this.target.unsafe(query)],
-      [...await this.source.unsafe(query)],
+      [...await this.targetAdmin.unsafe(query)],
+      [...await this.sourceAdmin.unsafe(query)],
     );
   }
 
@@ -130,6 +170,9 @@ export class Moving implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.source.end(), this.target.end()]);
+    const { source, target, sourceAdmin, targetAdmin } = this;
+    await Promise.all(
+      [source, target, sourceAdmin, targetAdmin].map((it) => it.end()),
+    );
   }
 }

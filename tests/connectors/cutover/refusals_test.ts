@@ -28,8 +28,9 @@ testOrSkip(postgresMissing, "cutover refuses", async (t) => {
   });
   await using moving = await Moving.create("shop", router, server);
   const { source, target } = moving;
+  await server.sql`create role app`;
   await source.unsafe(
-    `${orders} create table logs as select 1 as id; create role app; grant select on logs to app`,
+    `${orders} create table logs as select 1 as id; grant select on logs to app`,
   );
   await moving.mirror({ exclude: ["logs"] });
   const refusal = async (code: number, ...flags: string[]) => {
@@ -77,7 +78,7 @@ testOrSkip(postgresMissing, "cutover refuses", async (t) => {
       await sql`insert into orders (note) values ('c')`;
       assertMatch(
         (await moving.cutover(69, "--partial")).stderr,
-        /still written: an open transaction of postgres \(PID \d+\)/,
+        /still written: an open transaction of mover \(PID \d+\)/,
       );
     });
   });

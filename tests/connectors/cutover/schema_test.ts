@@ -1,7 +1,7 @@
 /**
  * Goal: after `cutover`, the target has the source's whole schema and data. Method: a schema with every
  * kind of object moves, with migrations on the way, and `pg_dump` reads both sides. `-- long` adds
- * PostgreSQL 18, and a target that came from a dump.
+ * PostgreSQL 18, a superuser's objects, and a target that came from a dump.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -29,10 +29,9 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
   await using router = await HostedRouter.start({
     args: ["--connector-hosts=127.0.0.1,localhost"],
   });
-  await server.sql`create role clerk`;
   await using moving = await Moving.create("shop", router, server);
   const { source, target } = moving;
-  await source.unsafe(scriptOf("every_object.sql"));
+  await moving.createEveryObject();
   await target`create table own as select 1 as id`;
   await moving.mirror({}, {
     url: moving.targetUrl.replace("127.0.0.1", "localhost"),
@@ -108,6 +107,7 @@ testOrSkip(postgresMissing, "every kind of object moves", async (t) => {
 const variants = [
   ["by the statements of --check", undefined, undefined],
   ["into a dump", undefined, undefined],
+  ["with a superuser", undefined, undefined],
   ["to PostgreSQL 18", undefined, 18],
   ["within PostgreSQL 18", 18, 18],
 ] as const;
@@ -118,10 +118,16 @@ for (const [how, from, to] of Deno.args.includes("long") ? variants : []) {
     await using server = await PostgresServer.start(to);
     const PATH = `${to ? `${home18}/bin:` : ""}${Deno.env.get("PATH")}`;
     await using router = await HostedRouter.start({ env: { PATH } });
-    for (const { sql } of [old, server]) await sql`create role clerk`;
     await using moving = await Moving.create("shop", router, server, old);
-    await moving.source.unsafe(scriptOf("every_object.sql"));
+    await moving.createEveryObject();
+    if (how === "with a superuser") {
+      for (const { sql } of [old, server]) {
+        await sql`alter role mover superuser`;
+      }
+      await moving.source.unsafe(scriptOf("superuser_objects.sql"));
+    }
     if (how === "into a dump") {
+      await moving.allowReplica();
       await server.restore(
         await server.dumpSchema(moving.sourceUrl),
         moving.targetUrl,

@@ -45,6 +45,7 @@ testOrSkip(
       await using prepared = await Moving.create("prepared", old, server);
       await using finished = await Moving.create("finished", old, server);
       for (const moving of [prepared, finished]) {
+        await moving.allowReplica();
         await moving.source.unsafe(shop);
         await moving.mirror();
       }

@@ -31,6 +31,8 @@ class Databases {
       lock: nothing,
       sealed: nothing,
       survey: nothing,
+      rehearse: none,
+      unvalidated: none,
       compare: () =>
         Promise.resolve({
           differences: [],

@@ -11,7 +11,8 @@ export interface CountedTable {
 
 export interface Sequence {
   readonly name: string;
-  readonly setting: string;
+  /** A query of its `SequenceValue`. */
+  readonly query: string;
   /** True if its next number would be below the source's counter. */
   readonly isBehind: boolean;
   readonly isTooSmall: boolean;
@@ -25,8 +26,8 @@ export async function sequencesOf(
   return await sql<Sequence[]>`
     select name, coalesce(max(next) > seqmax, false) as "isTooSmall",
       coalesce(max(next) - 1 > coalesce(pg_sequence_last_value(seqrelid), 0), false) as "isBehind",
-      format('select setval(%L, greatest(%s, %s)::bigint, false);', name, greatest(max(next), seqmin),
-        string_agg(distinct format('(select max(%I)::numeric + 1 from %s)', attname, target), ', ')) as setting
+      format('select %L as name, greatest(%s, %s)::text as value, false as "isCalled"', name, greatest(max(next), seqmin),
+        string_agg(distinct format('(select max(%I)::numeric + 1 from %s)', attname, target), ', ')) as query
     from (
       select target, attname, seqrelid, seqmin, seqmax, format('%I.%I', nspname, relname) as name,
         case attname when given."column" then next end as next

@@ -1,6 +1,5 @@
 /** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
-import postgres from "postgres";
-import { Code, ConveyorError } from "../../../../base/errors.ts";
+import type postgres from "postgres";
 import { listed } from "../../../../mirror/cutover/names.ts";
 import type {
   Activity,
@@ -9,19 +8,20 @@ import type {
   Move,
   MoveEnd,
   MoveSettings,
+  Obstacle,
   OpenMove,
   Seal,
   Snapshot,
 } from "../../../move.ts";
 import type { Step } from "../../postgres/cutover/schema/types.ts";
 import {
-  differenceOf,
-  removal,
-  runLateStep,
-  runStep,
-} from "../../postgres/cutover/steps.ts";
+  type SequenceValue,
+  unionOf,
+} from "../../postgres/cutover/source_side.ts";
+import { differenceOf, removal } from "../../postgres/cutover/steps.ts";
 import { TargetSide } from "../../postgres/cutover/target_side.ts";
-import { disconnect, wordsOf } from "../../postgres/database.ts";
+import { TargetSwitch } from "../../postgres/cutover/target_switch.ts";
+import { disconnect } from "../../postgres/database.ts";
 import type { SinkOptions } from "../../postgres/definition.ts";
 import { sqlNameOf, targetOf } from "../../postgres/mirror/sql_names.ts";
 import { usableName } from "../../postgres/mirror/usable_names.ts";
@@ -39,6 +39,7 @@ class MySqlMove implements Move {
   readonly #settings: MoveSettings;
   readonly #source: SourceSide;
   readonly #target: TargetSide;
+  readonly #switch: TargetSwitch;
   /** The sum of the source's schema at the last survey. */
   #surveyed = "";
   /** Those of the last comparison. */
@@ -52,6 +53,7 @@ class MySqlMove implements Move {
     this.#settings = settings;
     this.#source = new SourceSide(source);
     this.#target = new TargetSide(options, stage);
+    this.#switch = new TargetSwitch(this.#target);
   }
 
   async lock(): Promise<string | undefined> {
@@ -104,16 +106,12 @@ class MySqlMove implements Move {
   }
 
   mend(index: number): Promise<readonly string[]> {
-    const target = this.#target, step = this.#steps[index]!;
-    return target.answer(
-      target.change((sql) => runStep(target, sql, step)).catch((error) => {
-        const isRefusal = error instanceof postgres.PostgresError &&
-          error.severity !== "FATAL";
-        throw isRefusal
-          ? new ConveyorError(Code.Aborted, wordsOf(error))
-          : error;
-      }),
-    );
+    return this.#switch.mend(this.#steps[index]!);
+  }
+
+  async rehearse(): Promise<readonly Obstacle[]> {
+    const sequences = await this.#values();
+    return await this.#switch.rehearse({ steps: this.#steps, sequences });
   }
 
   async activity(): Promise<Activity> {
@@ -138,19 +136,21 @@ class MySqlMove implements Move {
   }
 
   async seal(snapshot: Snapshot): Promise<number> {
-    const target = this.#target, found = await this.#source.tables();
-    return await target.answer(target.change(async (sql) => {
-      for (const step of this.#steps) await runLateStep(target, sql, step);
-      const sequences = await this.#sequences(sql, found);
-      await sql.unsafe(sequences.map((it) => it.setting).join("") || "select")
-        .simple();
-      await target.seal(sql, snapshot);
-      return sequences.length;
-    }));
+    const values = await this.#values();
+    await this.#switch.seal(this.#steps, values, snapshot);
+    return values.length;
   }
 
   unseal(): Promise<void> {
-    return this.#target.answer(this.#target.unseal());
+    return this.#switch.unseal();
+  }
+
+  unvalidated(): Promise<readonly string[]> {
+    return this.#switch.unvalidated();
+  }
+
+  validate(key: string): Promise<Obstacle | undefined> {
+    return this.#switch.validate(key);
   }
 
   finish(): Promise<void> {
@@ -178,6 +178,14 @@ class MySqlMove implements Move {
   async #schemaSum(): Promise<string> {
     const tables = await this.#source.tables();
     return JSON.stringify(tables.map((it) => [it.name, it.columns]));
+  }
+
+  async #values(): Promise<readonly SequenceValue[]> {
+    const target = this.#target, found = await this.#source.tables();
+    const sequences = await target.answer(this.#sequences(target.sql, found));
+    return await target.answer(
+      unionOf<SequenceValue>(target.sql, sequences.map(({ query }) => query)),
+    );
   }
 
   #sequences(

@@ -61,7 +61,7 @@ export class Dumps {
     // The source comes last, so that its dump has each migration that the target has.
     const target = await this.#dump(to), source = await this.#dump(from);
     const pair = schemaPair({
-      ...{ source, target, created, taken, fresh },
+      ...{ source, target, created, taken, fresh, isReplica },
       isOwnPublication: this.#isOwnPublication,
       roles: this.#hasOwners
         ? { source: await from.answer(from.roles()), target: roles }
@@ -82,7 +82,6 @@ export class Dumps {
       mirror,
       roles,
       claims,
-      isReplica,
     };
     return {
       pair,

@@ -1,6 +1,4 @@
 /** Moves a database from the source of a mirror to its target, for `cutover`. */
-import postgres from "postgres";
-import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { SourceTable } from "../../../../data/table_change.ts";
 import { listed } from "../../../../mirror/cutover/names.ts";
 import type {
@@ -22,6 +20,7 @@ import { hasSlot } from "../changes/slot.ts";
 import { copyLargeObjects, copyTable } from "./copies.ts";
 import { type Coverage, coverageOf, hidesData } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
+import { withLateSteps } from "./late_objects.ts";
 import { oldRows } from "./old_rows.ts";
 import { keptName } from "./schema/plan.ts";
 import { plainName } from "./schema/sql_text.ts";
@@ -32,8 +31,10 @@ import {
   type SourceRelation,
   SourceSide,
 } from "./source_side.ts";
-import { differenceOf, keptWarning, runLateStep, runStep } from "./steps.ts";
+import { differenceOf, keptWarning } from "./steps.ts";
 import { TargetSide } from "./target_side.ts";
+import { TargetSwitch } from "./target_switch.ts";
+import { copyTrial } from "./trials.ts";
 
 const largeObjects = "large objects";
 
@@ -45,6 +46,7 @@ class PostgresMove implements Move {
   readonly #settings: MoveSettings;
   readonly #source: SourceSide;
   readonly #target: TargetSide;
+  readonly #switch: TargetSwitch;
   readonly #dumps: Dumps;
   readonly #hidesData: boolean;
   /** The sum of the source's schema at the last survey. */
@@ -52,6 +54,7 @@ class PostgresMove implements Move {
   /** The results of the last comparison. */
   #pair!: SchemaPair;
   #copies: readonly SourceRelation[] = [];
+  #views: readonly string[] = [];
   /** The definitions of the objects that were created since then. */
   #fresh = new Map<string, string>();
 
@@ -70,6 +73,7 @@ class PostgresMove implements Move {
     this.#hidesData = hidesData(source.options, settings.hasFunctions);
     this.#source = new SourceSide(source.options);
     this.#target = new TargetSide(options, stage);
+    this.#switch = new TargetSwitch(this.#target);
     this.#dumps = new Dumps(this.#source, this.#target, settings.hasOwners);
   }
 
@@ -115,11 +119,14 @@ class PostgresMove implements Move {
       await target.answer(target.remember(target.sql, pair.respelled));
     }
     const old = await oldRows(source, target, tables);
-    const steps = [...old.steps, ...pair.steps];
+    const steps = [...old.steps, ...withLateSteps(pair.steps, pair.wanted)];
     this.#pair = { ...pair, steps };
     this.#copies = coverage.copies;
     this.#fresh = new Map();
     const filled = await source.answer(source.filledViews());
+    this.#views = pair.wanted.filter(({ kind, name }) =>
+      kind === "MATERIALIZED VIEW" && filled.has(name)
+    ).map(({ name }) => name);
     return {
       ...await source.answer(this.#dataOf(coverage)),
       differences: steps.map(differenceOf),
@@ -128,9 +135,7 @@ class PostgresMove implements Move {
         ...old.obstacles,
         ...tableObstacles(pair, tables, coverage),
       ],
-      views: pair.wanted.filter(({ kind, name }) =>
-        kind === "MATERIALIZED VIEW" && filled.has(name)
-      ).map(({ name }) => name),
+      views: this.#views,
       warnings: [
         ...warningsOf(pair, ...sides),
         ...await source.answer(source.warnings()),
@@ -139,20 +144,22 @@ class PostgresMove implements Move {
   }
 
   async mend(index: number): Promise<readonly string[]> {
-    const target = this.#target, step = this.#pair.steps[index]!;
-    const warnings = await this.#target.answer(
-      target.change((sql) => runStep(target, sql, step)).catch((error) => {
-        const isRefusal = error instanceof postgres.PostgresError &&
-          error.severity !== "FATAL";
-        throw isRefusal
-          ? new ConveyorError(Code.Aborted, wordsOf(error))
-          : error;
-      }),
-    );
+    const step = this.#pair.steps[index]!;
+    const warnings = await this.#switch.mend(step);
     for (const key of step.creates) {
       this.#fresh.set(key, this.#pair.texts.get(key)!);
     }
     return warnings;
+  }
+
+  async rehearse(): Promise<readonly Obstacle[]> {
+    const source = this.#source;
+    return await this.#switch.rehearse({
+      steps: this.#pair.steps,
+      sequences: await source.answer(sequenceValues(source.sql)),
+      copies: this.#copies.map(copyTrial),
+      views: this.#views,
+    });
   }
 
   activity(): Promise<Activity> {
@@ -207,21 +214,21 @@ class PostgresMove implements Move {
   }
 
   async seal(snapshot: Snapshot): Promise<number> {
-    const target = this.#target;
     const values = await this.#source.answer(sequenceValues(this.#source.sql));
-    await this.#target.answer(target.change(async (sql) => {
-      for (const step of this.#pair.steps) await runLateStep(target, sql, step);
-      await sql`
-        select setval(name, value, "isCalled")
-        from json_to_recordset(${JSON.stringify(values)}::text::json)
-          as given (name text, value bigint, "isCalled" boolean)`;
-      await target.seal(sql, snapshot);
-    }));
+    await this.#switch.seal(this.#pair.steps, values, snapshot);
     return values.length;
   }
 
   unseal(): Promise<void> {
-    return this.#target.answer(this.#target.unseal());
+    return this.#switch.unseal();
+  }
+
+  unvalidated(): Promise<readonly string[]> {
+    return this.#switch.unvalidated();
+  }
+
+  validate(key: string): Promise<Obstacle | undefined> {
+    return this.#switch.validate(key);
   }
 
   finish(): Promise<void> {

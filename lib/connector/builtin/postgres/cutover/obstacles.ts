@@ -13,15 +13,13 @@ export interface TargetFacts {
   /** For each role, whether the user may give it objects. */
   readonly roles: ReadonlyMap<string, boolean>;
   readonly claims: readonly ClaimedTable[];
-  /** True if the user may keep triggers from firing. */
-  readonly isReplica: boolean;
 }
 
 const orWithout = "To copy no owners and grants, use --no-owner";
 
 export function obstaclesOf(
   wanted: readonly SchemaObject[],
-  { user, owner, mirror, roles, claims, isReplica }: TargetFacts,
+  { user, owner, mirror, roles, claims }: TargetFacts,
 ): Obstacle[] {
   const obstacles: Obstacle[] = [];
   const owners = new Set(
@@ -49,21 +47,8 @@ export function obstaclesOf(
     obstacles.push({
       object: databaseOwner,
       reason:
-        `The role ${ownership.text} needs the database for its objects. Run this as a superuser. ${orWithout}`,
+        `The role ${ownership.text} needs the database for its objects. Its owner can run this, with CREATEDB. ${orWithout}`,
       statement: `${ownership.create};`,
-    });
-  }
-  const fires = wanted.some(({ kind }) =>
-    /^(FK CONSTRAINT|TRIGGER|RULE)$/.test(kind)
-  );
-  if (fires && !isReplica) {
-    obstacles.push({
-      object: `role ${user}`,
-      reason:
-        "Foreign keys and triggers must not act on the mirror's writes. Run this as a superuser",
-      statement: `GRANT SET ON PARAMETER session_replication_role TO ${
-        quotedName(user)
-      };`,
     });
   }
   const keys = new Set(wanted.map(({ key }) => key));

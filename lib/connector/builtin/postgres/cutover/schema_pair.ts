@@ -1,6 +1,7 @@
 /** The schemas of source and target at one moment, and the steps between them. */
 import { createHash } from "node:crypto";
 import { identifier } from "../../../sql/clauses.ts";
+import { withLateObjects } from "./late_objects.ts";
 import type { ArchiveEntry } from "./schema/archive.ts";
 import { foreignObjects } from "./schema/foreign.ts";
 import { schemaObjects } from "./schema/objects.ts";
@@ -26,6 +27,8 @@ export interface PairParts {
   } | undefined;
   /** The keys of the tables that get their rows only at the switch. */
   readonly copied: ReadonlySet<string>;
+  /** True if the mirror may keep triggers from firing. */
+  readonly isReplica: boolean;
   /** The keys of the tables that this mirror has made. */
   readonly mirrored: readonly string[];
   readonly ties: readonly Tie[];
@@ -55,9 +58,10 @@ export function schemaPair(parts: PairParts): SchemaPair {
     isOwnPublication,
     countsRole: roles && (() => true),
   };
-  const wanted = withLateKeys(
+  const wanted = withLateObjects(
     withUsefulOwners(schemaObjects(source.entries, reading), roles?.target),
     parts.copied,
+    parts.isReplica,
   );
   // The target keeps the grants to its own roles, and to the mirror's user.
   const granted = new Set(wanted.flatMap(({ roles = [] }) => roles));
@@ -129,22 +133,4 @@ function withUsefulOwners(
       ? owners.has(text) || usable!.get(text)
       : key !== databaseOwner || owners.has(text)
   );
-}
-
-/** A foreign key cannot point to a table that has no rows yet. */
-function withLateKeys(
-  objects: readonly SchemaObject[],
-  copied: ReadonlySet<string>,
-): SchemaObject[] {
-  const late = new Set<string>();
-  return objects.map((object) => {
-    const { key, kind, host, needs } = object;
-    const isLate = needs.some((each) =>
-      late.has(each) ||
-      kind === "FK CONSTRAINT" && each !== host && copied.has(each)
-    );
-    if (!isLate) return object;
-    late.add(key);
-    return { ...object, isLate };
-  });
 }

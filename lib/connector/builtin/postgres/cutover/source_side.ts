@@ -193,7 +193,7 @@ export async function sequenceValues(sql: Sql): Promise<SequenceValue[]> {
   return await unionOf(sql, queries.map(({ text }) => text));
 }
 
-async function unionOf<Row extends object>(
+export async function unionOf<Row extends object>(
   sql: Sql,
   queries: readonly string[],
 ): Promise<Row[]> {

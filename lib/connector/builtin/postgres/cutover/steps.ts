@@ -1,8 +1,7 @@
 /** Shows and runs the steps that change the target's schema. */
-import postgres from "postgres";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
 import type { Difference } from "../../../move.ts";
-import { isTemporary, misfit, textParameter, wordsOf } from "../database.ts";
+import { textParameter } from "../database.ts";
 import { plainName } from "./schema/sql_text.ts";
 import type { Step } from "./schema/types.ts";
 import {
@@ -65,25 +64,6 @@ export async function runStep(
     await sql`insert into conveyor.cutover_dropped values (${key}, ${create})`;
   }
   return keeps.map(keptWarning);
-}
-
-/** A step of the switch has no later round, so its error says how an operator gets on. */
-export async function runLateStep(
-  target: TargetSide,
-  sql: Transaction,
-  step: Step,
-): Promise<void> {
-  await runStep(target, sql, step).catch((error) => {
-    if (!(error instanceof postgres.PostgresError) || isTemporary(error)) {
-      throw error;
-    }
-    throw misfit(
-      `Cannot create the ${step.key} at the target: ${wordsOf(error)}. ` +
-        `Mend that, or run there with more rights: ${
-          differenceOf(step).statement
-        }`,
-    );
-  });
 }
 
 export function keptWarning(table: string): string {

@@ -37,17 +37,20 @@ const tablesSql = `
   );
   create table if not exists conveyor.cutover_dropped (
     object text not null, definition text not null, dropped_at timestamptz not null default now()
+  );
+  create table if not exists conveyor.cutover_late (
+    mirror text not null, place int not null, key text not null, undo text, validation text
   )`;
 
 /** The mirror waits for this transaction, and then reads its tables again. */
 export const overtakeSql = "UPDATE conveyor.mirrors SET writes = writes + 1";
-const openingSql = `
-  select ${
+export const settingsSql = `select ${
   Object.entries({ ...valueSettings, check_function_bodies: "off" })
     .map(([name, value]) =>
       `pg_catalog.set_config('${name}', '${value}', true)`
     )
-};
+}`;
+const openingSql = `${settingsSql};
   do $$ begin set local session_replication_role = replica;
   exception when insufficient_privilege then null; end $$;
   ${overtakeSql}; ${tablesSql}`;
@@ -106,7 +109,7 @@ export class TargetSide {
   }
 
   async claims(): Promise<readonly ClaimedTable[]> {
-    if (!await this.#has("mirror_tables")) return [];
+    if (!await this.has("mirror_tables")) return [];
     return await this.sql<ClaimedTable[]>`
       select format('table %s.%s', nspname, relname) as key, mirror from conveyor.mirror_tables
       join pg_class c on c.oid = to_regclass(target) join pg_namespace n on n.oid = relnamespace`;
@@ -114,7 +117,7 @@ export class TargetSide {
 
   /** The keys of the tables that the mirror has set aside in their own schemas. */
   async setAside(): Promise<readonly string[]> {
-    if (!await this.#has("set_aside")) return [];
+    if (!await this.has("set_aside")) return [];
     const rows = await this.sql`
       select format('table %s.%s', nspname, relname) as key from conveyor.set_aside
       join pg_class c on c.oid = case kind when 'table' then to_regclass(name) end
@@ -145,7 +148,7 @@ export class TargetSide {
   }
 
   async created(): Promise<readonly Created[]> {
-    if (!await this.#has("cutover_objects")) return [];
+    if (!await this.has("cutover_objects")) return [];
     return await this.sql<Created[]>`select * from conveyor.cutover_objects`;
   }
 
@@ -179,7 +182,7 @@ export class TargetSide {
   async sealed(): Promise<
     { snapshot: Snapshot; isFinal: boolean } | undefined
   > {
-    if (!await this.#has("cutovers")) return undefined;
+    if (!await this.has("cutovers")) return undefined;
     const { mirror } = this;
     const [row] = await this.sql`
       select snapshot, is_final from conveyor.cutovers where mirror = ${mirror}
@@ -200,14 +203,12 @@ export class TargetSide {
     } where mirror = ${mirror}`;
   }
 
-  unseal(): Promise<void> {
+  async unseal(sql: Transaction): Promise<void> {
     const { mirror } = this;
-    return this.change(async (sql) => {
-      await sql`delete from conveyor.cutovers where mirror = ${mirror}`;
-      await sql`update conveyor.mirror_tables set mirror = ${mirror} where mirror = ${
-        mirror + sealedSuffix
-      }`;
-    });
+    await sql`delete from conveyor.cutovers where mirror = ${mirror}`;
+    await sql`update conveyor.mirror_tables set mirror = ${mirror} where mirror = ${
+      mirror + sealedSuffix
+    }`;
   }
 
   async finish(): Promise<void> {
@@ -215,7 +216,7 @@ export class TargetSide {
       .sql`update conveyor.cutovers set is_final = true where mirror = ${this.mirror}`;
   }
 
-  async #has(table: string): Promise<boolean> {
+  async has(table: string): Promise<boolean> {
     const [row] = await this.sql`
       select to_regclass(${`conveyor.${table}`}) is not null as found`;
     return row!.found;

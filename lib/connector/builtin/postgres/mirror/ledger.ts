@@ -58,7 +58,8 @@ const openingSql = `
     set_config('jit', 'off', true), ${showingSql("$4")},
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
-const roleSql = "set_config('session_replication_role', 'replica', true)";
+/** Supabase allows this statement, but not the function. A block takes it outside of a transaction too. */
+const roleSql = "do 'begin set local session_replication_role = replica; end'";
 const advanceSql = `
   with advanced as (
     update conveyor.mirrors set position = $1, writes = writes + 1
@@ -136,9 +137,9 @@ export class Ledger {
     const queries = queriesOf(this.#sql, statements);
     await (this.#held
       ? this.#transaction((sql, begin, end) =>
-        this.#advance(sql, position, [begin, opening], [...queries, end])
+        this.#advance(sql, position, [begin, ...opening], [...queries, end])
       )
-      : this.#advance(this.#sql, position, [opening], queries));
+      : this.#advance(this.#sql, position, opening, queries));
     for (const { arrays } of statements) arrays?.forEach(free);
   }
 
@@ -151,7 +152,7 @@ export class Ledger {
     return this.#transaction(async (sql, begin, end) => {
       const opened = sql.batch([
         begin,
-        this.#opening(timeoutMs),
+        ...this.#opening(timeoutMs),
         ...queriesOf(this.#sql, statements),
       ]).then(() => {});
       // The server stores the rows meanwhile. Only an open transaction gets their end.
@@ -174,17 +175,18 @@ export class Ledger {
   ): Promise<T> {
     return this.#transaction(async (sql, begin, end) => {
       // With this lock, no other router writes between the reads of `work` and its commit.
-      const [, , [row]] = await sql.batch([
+      const results = await sql.batch([
         begin,
-        this.#opening(0),
+        ...this.#opening(0),
+        // The bound of a partition can lack the zone that the target's column has.
+        sql`set local time zone 'UTC'`,
         this.#query(
           "select writes from conveyor.mirrors where mirror = $1 and origin = $2 for update",
           this.#session.name,
           this.origin,
         ),
-        // The bound of a partition can lack the zone that the target's column has.
-        sql`set local time zone 'UTC'`,
       ]);
+      const [row] = results.at(-1) as postgres.Row[];
       if (Number(row?.writes) !== this.#writes) throw new Overtaken();
       const result = await work(sql);
       await this.#advance(sql, position, [], [end]);
@@ -210,15 +212,16 @@ export class Ledger {
     }
   }
 
-  #opening(timeoutMs: number): Query {
-    return this.#query(
-      this.isReplica ? `${openingSql}, ${roleSql}` : openingSql,
+  #opening(timeoutMs: number): Query[] {
+    const opening = this.#query(
+      openingSql,
       timeoutMs,
       // A migration that waits for its lock makes all readers of the table wait.
       timeoutMs === 0 ? postgresLockTimeoutMs : 0,
       timeoutMs || postgresStatementTimeoutMs,
       this.#session.name,
     );
+    return this.isReplica ? [opening, this.#query(roleSql)] : [opening];
   }
 
   /** Sends the update of the position between other queries. */
@@ -325,7 +328,7 @@ export function nextTableOf({ id }: Claim): string {
 
 /** Providers grant the setting in their own ways, so only a trial tells. */
 export function mayBeReplica(sql: Sql): Promise<boolean> {
-  return sql.unsafe(`select ${roleSql}`).then(() => true, (error) => {
+  return sql.unsafe(roleSql).then(() => true, (error) => {
     if (error instanceof postgres.PostgresError && error.code === "42501") {
       return false;
     }

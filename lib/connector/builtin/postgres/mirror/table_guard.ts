@@ -3,7 +3,7 @@
  * values without an error, and a new trigger would act on the copy.
  */
 import type { Statement } from "./table_statements.ts";
-import { typeSumSql } from "./target_table.ts";
+import { firesSql, typeSumSql } from "./target_table.ts";
 
 const changedWords = "a table of the target has changed since it was read";
 
@@ -16,7 +16,7 @@ export function guardOf(statements: readonly Statement[]): Statement[] {
   const tests = [
     `${typeSumSql} = ${sums.values().reduce((a, b) => a + b)}`,
     ...pairs[0]!.isReplica ? [] : [
-      `not exists(select from pg_trigger where tgrelid in (${ids}) and tgenabled = 'O')`,
+      `not exists(select from pg_trigger where tgrelid in (${ids}) and ${firesSql})`,
     ],
   ];
   return [{

@@ -102,6 +102,10 @@ export async function readCatalog<T extends readonly object[]>(
   return rows;
 }
 
+/** The triggers that act on a user's writes. That of a deferrable unique key only does what any such key does. */
+export const firesSql =
+  "tgenabled = 'O' and tgfoid <> 'pg_catalog.unique_key_recheck'::regproc";
+
 export const typeSumSql =
   "sum(hashtext(concat_ws(' ', attnum, atttypid, atttypmod)))";
 
@@ -115,8 +119,8 @@ export const targetTableSql = `
       where c.relispartition and root.oid = pg_partition_root(c.oid)
     ) as "partitionOf",
     (select bool_or(member in (select confrelid from pg_constraint)) from unnest(family) member) as "isReferenced",
-    relhasrules or exists(
-      select from pg_trigger where tgrelid = any(family) and tgenabled = 'O'
+    exists(select from pg_rewrite where ev_class = c.oid) or exists(
+      select from pg_trigger where tgrelid = any(family) and ${firesSql}
     ) as "hasTriggers",
     to_json(array(
       select json_build_object(

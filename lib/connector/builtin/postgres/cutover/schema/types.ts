@@ -59,4 +59,8 @@ export interface Step {
   readonly alters: readonly SchemaObject[];
   /** The tables that it makes in the schema "conveyor", for data that only the target has. */
   readonly keeps: readonly string[];
+  /** For a late step: what lets the mirror write again. */
+  readonly undo?: readonly string[];
+  /** For a late step: what finishes it while the application runs. */
+  readonly validation?: readonly string[];
 }

@@ -11,7 +11,6 @@ Deno.test("obstaclesOf() names missing roles and rights, and the tables of other
       create: "GRANT ALL ON TABLE public.t TO clerk;",
       needs: [0],
     },
-    { kind: "TRIGGER", tag: "t g", create: "CREATE TRIGGER g ON public.t;" },
   );
   const obstacles = obstaclesOf(wanted, {
     user: "writer",
@@ -19,12 +18,10 @@ Deno.test("obstaclesOf() names missing roles and rights, and the tables of other
     mirror: "shop/copy",
     roles: new Map([["writer", true], ["app", false]]),
     claims: [{ key: "table public.t", mirror: "other/copy" }],
-    isReplica: false,
   });
   assertEquals(obstacles.map(({ object, statement }) => statement ?? object), [
     'GRANT "app" TO "writer";',
     'CREATE ROLE "clerk";',
-    'GRANT SET ON PARAMETER session_replication_role TO "writer";',
     "table public.t",
   ]);
 });
