@@ -13,6 +13,8 @@ import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = sourceAdminService;
+/** The first routers with Cutover know only these fields. They would ignore another, but refuse `guardedId`. */
+const firstFields = ["stageId", "check", "prepare", "partial", "noOwner"];
 
 export class VerifyClient extends Client {
   /** Connects to the first router that answers. */
@@ -32,6 +34,11 @@ export class VerifyClient extends Client {
   cutover(
     request: MessageInit<CutoverRequest>,
   ): AsyncIterable<CutoverResponse> {
-    return this.transport.stream(methods.cutover, onlyItem(request));
+    const { pipelineId: guardedId, ...rest } = request;
+    const isGuarded = Object.entries(rest).some(([name, value]) =>
+      !firstFields.includes(name) && String(value || "") !== ""
+    );
+    const sent = isGuarded ? { guardedId, ...rest } : request;
+    return this.transport.stream(methods.cutover, onlyItem(sent));
   }
 }

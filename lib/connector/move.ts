@@ -44,8 +44,22 @@ export interface Move {
   rehearse(): Promise<readonly Obstacle[]>;
   /** Cheap, and it can be some seconds behind the writes. */
   activity(): Promise<Activity>;
-  /** Exact. It reads all rows. */
-  snapshot(): Promise<Snapshot>;
+  /** Exact. It reads all rows, or `only` those of these `copies`. */
+  snapshot(only?: readonly string[]): Promise<Snapshot>;
+  /** Names this moment of the source. Its time does not grow with the data. */
+  mark(): Promise<string>;
+  /** What was written at the source since the mark. It needs no mirror. */
+  writtenSince(mark: string): Promise<readonly string[]>;
+  /** Changes nothing. */
+  freezing(): Promise<Freezing>;
+  /** Makes the source refuse or accept the application's writes. It can be repeated, and can come during another call. */
+  setFrozen(isFrozen: boolean): Promise<void>;
+  /** The bytes that these `copies` and `views` have at the source. */
+  sizes(names: readonly string[]): Promise<readonly number[]>;
+  /** What `keepNote` has stored at the target. */
+  note(name: string): Promise<string | undefined>;
+  keepNote(note: Note): Promise<void>;
+  ledger(): Promise<MirrorLedger>;
   /** Replaces the rows of one of the comparison's `copies`. Returns warnings. */
   copy(name: string): Promise<readonly string[]>;
   /** Fills one of the comparison's `views`. */
@@ -71,6 +85,30 @@ export interface Move {
 export interface MirroredTable extends SourceTable {
   /** The rows of old partitions that the mirror keeps, although the source has removed them. */
   readonly kept: readonly RowSet[];
+}
+
+export interface Note {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** What the target knows about the mirror. */
+export interface MirrorLedger {
+  /** Changes with each change that the mirror writes. */
+  readonly position: string;
+  /** For each table, a text that changes with each new copy and each gap. */
+  readonly copies: Snapshot;
+  /** For each table, a text that changes with each migration of its columns. */
+  readonly shapes: Snapshot;
+}
+
+export interface Freezing {
+  readonly isFrozen: boolean;
+  /** The statement that opens a frozen source. */
+  readonly undo: string;
+  /** Why the source cannot be frozen. */
+  readonly obstacles: readonly Obstacle[];
+  readonly warnings: readonly string[];
 }
 
 export interface Seal {

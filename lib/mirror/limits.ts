@@ -89,6 +89,8 @@ export const verifyStallMs = 60_000;
 export const verifyProgressMs = 1_000;
 /** Rows that one response names. */
 export const verifyResponseRows = 200;
+/** Busy rows of a table that a proof of `cutover` lists. With more, the switch verifies the whole table. */
+export const cutoverBusyKeysMax = 10_000;
 /** Times that `cutover` compares the schemas and mends them. Then it fails with what still differs. */
 export const cutoverRoundsMax = 8;
 /** `cutover` also gives up after this many rounds in which the target has refused every statement. */

@@ -843,6 +843,21 @@ export interface CutoverRequest {
   partial: boolean;
   /** Leaves owners and grants as the target has them. */
   noOwner: boolean;
+  /**
+   * Replaces pipeline_id. Use it with any later field: a router that would
+   * ignore them then refuses the call.
+   */
+  guardedId: string;
+  /**
+   * When the rows are verified: "during" the switch (also if empty), or
+   * "before" it, by "prepare".
+   */
+  verify: string;
+  /**
+   * Makes the source refuse the application's writes. With "check" or
+   * "prepare", only tests the rights for it.
+   */
+  freeze: boolean;
   /** Patterns for objects of the source that stay behind. */
   leaveOut: string[];
 }
@@ -895,6 +910,38 @@ export interface CutoverResult {
   sequences: number;
   /** Materialized views that were refreshed. */
   views: number;
+  /** Set if the rows were verified before the switch. */
+  proof?: CutoverProof | undefined;
+  /**
+   * With "check" or "prepare", the work of the switch that grows with the data.
+   */
+  downtime: CutoverWork[];
+  /** The statement that opens the source. Empty unless it is frozen. */
+  undoFreeze: string;
+}
+
+/** What "prepare" has verified. */
+export interface CutoverProof {
+  /** When it began. */
+  provenAt?: Timestamp | undefined;
+  /** Tables that are proven. */
+  tables: number;
+  /** Rows that are proven. */
+  rows: bigint;
+  /** Rows of these tables that kept changing, and that the switch verifies. */
+  busy: number;
+}
+
+/** Work of the switch on one table or view. */
+export interface CutoverWork {
+  /** "copy", "refresh" or "verify". */
+  action: string;
+  /** Name of the table or view. */
+  name: string;
+  /** Its size at the source. Not for "verify". */
+  bytes: bigint;
+  /** Its estimated rows. Only for "verify". */
+  rows: bigint;
 }
 
 /** The gaps of one source stage. */

@@ -174,8 +174,16 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "lib/mirror/cutover/cutover",
   edits: [{
     file: "lib/mirror/cutover/cutover.ts",
-    from: "await this.#requireUnchanged(before);\n    yield",
-    to: "yield",
+    from: "yield* watch.requireUnchanged(before, only);",
+    to: "",
+  }],
+}, {
+  name: "cutover with a proof misses a write to a mirrored table",
+  job: "lib/mirror/cutover/cutover",
+  edits: [{
+    file: "lib/mirror/cutover/source_watch.ts",
+    from: "(await move.ledger()).position",
+    to: '""',
   }],
 }, {
   name: "cutover lets a sequence give its last number again",

@@ -46,6 +46,15 @@ export const sourceCommands: readonly Command[] = [
     flags: [
       { name: "check", help: "only list what differs, with the statements" },
       { name: "prepare", help: "only give the target the source's schema" },
+      {
+        name: "verify",
+        value: "during|before",
+        help: "verify the rows during the switch (default), or in --prepare",
+      },
+      {
+        name: "freeze",
+        help: "make the source refuse the application's writes",
+      },
       { name: "partial", help: "go on without the data that is not mirrored" },
       { name: "no-owner", help: "do not copy owners and grants" },
       {

@@ -5,12 +5,14 @@ import {
   Code,
   ConveyorError,
 } from "../../../lib/base/errors.ts";
+import { msOf } from "../../../lib/base/wire_time.ts";
 import type {
   CutoverDifference,
   CutoverResult,
 } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";
 import { printable } from "../output.ts";
+import { sizeText } from "../status/lag_text.ts";
 
 /** Pause between two lines of progress that differ only in their details. */
 const progressMs = 2_000;
@@ -22,6 +24,8 @@ export async function cutover(call: Call): Promise<void> {
     stageId: flags.text("stage"),
     check: flags.isSet("check"),
     prepare: flags.isSet("prepare"),
+    verify: flags.text("verify"),
+    freeze: flags.isSet("freeze"),
     partial: flags.isSet("partial"),
     noOwner: flags.isSet("no-owner"),
     leaveOut: [...flags.texts("leave-out")],
@@ -41,13 +45,51 @@ export async function cutover(call: Call): Promise<void> {
   } catch (error) {
     failure = explained(error);
   }
-  const { phase = "failed", rows = 0n, ...counts } = result ?? {};
+  const {
+    phase = "failed",
+    rows = 0n,
+    proof,
+    downtime = [],
+    undoFreeze,
+    ...counts
+  } = result ?? {};
+  const proven = proof && {
+    at: new Date(msOf(proof.provenAt)!).toISOString(),
+    tables: proof.tables,
+    rows: Number(proof.rows),
+    busy: proof.busy,
+  };
+  const work = downtime.map((each) => ({
+    ...each,
+    bytes: Number(each.bytes),
+    rows: Number(each.rows),
+  }));
+  const facts = [
+    ...proven
+      ? [
+        `Proven at ${proven.at}: ${proven.rows} rows of ${proven.tables} tables. Busy rows for the switch: ${proven.busy}`,
+      ]
+      : [],
+    ...work.map(({ action, name, bytes, rows }) =>
+      `In the downtime: ${action} ${name} (${
+        action === "verify" ? `about ${rows} rows` : sizeText(bytes)
+      })`
+    ),
+    ...undoFreeze
+      ? [`To open the frozen source, run there: ${undoFreeze}`]
+      : [],
+  ].map((text) => request.check ? comment(text) : printable(text));
+  const next = pipelineId + (proven ? " --verify before" : "") +
+    (request.freeze ? " --freeze" : "");
   const due = differences.filter(({ atSwitch }) => !atSwitch).length;
   show({
     forms: {
       phase,
       ...counts,
       rows: Number(rows),
+      ...proven && { proof: proven },
+      ...work.length > 0 && { downtime: work },
+      ...undoFreeze && { undo_freeze: undoFreeze },
       differences: differences.map(({ atSwitch, ...rest }) => ({
         ...rest,
         at_switch: atSwitch,
@@ -57,7 +99,8 @@ export async function cutover(call: Call): Promise<void> {
     table: () => [],
     below: [
       ...differences.map(scriptOf),
-      ...result && due === 0 ? [summaryOf(pipelineId!, result)] : [],
+      ...facts,
+      ...result && due === 0 ? [summaryOf(pipelineId!, next, result)] : [],
     ],
   });
   if (failure) fail(failure);
@@ -80,7 +123,6 @@ function progressOf(note: (text: string) => void): (text: string) => void {
 function scriptOf(
   { object, state, statement, reason, atSwitch }: CutoverDifference,
 ): string {
-  const comment = (text: string) => printable(text).replace(/^/gm, "-- ");
   return [
     comment(`${object}: ${state}${atSwitch ? " until the switch" : ""}`),
     ...reason ? [comment(reason)] : [],
@@ -89,12 +131,17 @@ function scriptOf(
   ].join("\n");
 }
 
-function summaryOf(id: string, result: CutoverResult): string {
+function comment(text: string): string {
+  return printable(text).replace(/^/gm, "-- ");
+}
+
+/** `next` has the words of the switch. */
+function summaryOf(id: string, next: string, result: CutoverResult): string {
   const { phase, changes, tables, rows, copies, sequences, views } = result;
   if (phase === "checked") return "-- The target is ready for the switch";
   if (phase === "prepared") {
     return `The target has the source's schema. Changes: ${changes}\n` +
-      `Stop the application, and run: conveyor cutover ${id}`;
+      `Stop the application, and run: conveyor cutover ${next}`;
   }
   const counts = [
     ["Changes of the schema", changes],
@@ -104,12 +151,22 @@ function summaryOf(id: string, result: CutoverResult): string {
     ["Sequences set", sequences],
     ["Materialized views refreshed", views],
   ].map(([name, value]) => `${name}: ${value}\n`);
-  return `${tables > 0 ? counts.join("") : ""}Pipeline "${id}" is cut over. ` +
+  return `${
+    tables > 0 || result.proof ? counts.join("") : ""
+  }Pipeline "${id}" is cut over. ` +
     `Start the application at the target, and run: conveyor delete ${id}`;
 }
 
 function explained(error: unknown): unknown {
-  switch (asConveyorError(error).code) {
+  const { code, message } = asConveyorError(error);
+  // The id was sent as `guardedId`, which this router does not know.
+  if (code === Code.InvalidArgument && message.includes("pipeline_id")) {
+    return new ConveyorError(
+      Code.FailedPrecondition,
+      "Cannot cut over: the version of this router would ignore one of these flags; update it",
+    );
+  }
+  switch (code) {
     case Code.Canceled:
       return new ConveyorError(
         Code.Unavailable,

@@ -30,7 +30,7 @@ export interface SchemaSides {
   tables(): Promise<readonly MirroredTable[]>;
 }
 
-type Refusal = (reason: string, code?: Code) => ConveyorError;
+export type Refusal = (reason: string, code?: Code) => ConveyorError;
 
 export class SchemaRounds {
   /** The differences that were mended. */

@@ -6,7 +6,7 @@ import type {
 } from "../../../proto/messages/router.ts";
 import { systemClock } from "../../base/clock.ts";
 import type { Recopy, TableName } from "../../connector/contract.ts";
-import type { InspectedTable } from "../../connector/inspection.ts";
+import type { InspectedTable, RowKey } from "../../connector/inspection.ts";
 import type { StoredWait } from "../copy_report.ts";
 import { idOf } from "../migrations/descriptions.ts";
 import { verifyProgressMs, verifyResponseRows } from "../limits.ts";
@@ -28,6 +28,7 @@ export interface MirrorParts extends Sides, Remembered {
 }
 
 type Tallies = Map<InspectedTable, Tally>;
+type KeysByTable = ReadonlyMap<string, readonly RowKey[]>;
 type Events = AsyncGenerator<ComparisonEvent, void>;
 
 export async function* checkMirror(
@@ -57,8 +58,25 @@ export async function* checkMirror(
   };
 }
 
+/** Yields only progress. Of a table that is in `only`, it compares just these rows. */
+export async function* checkRows(
+  parts: MirrorParts,
+  only?: KeysByTable,
+): AsyncGenerator<{ activity: string }, Tallies> {
+  const found: Tallies = new Map();
+  const events = compareAll(parts, found, only);
+  for await (const { activity } of responses(events, found, false)) {
+    if (activity) yield { activity };
+  }
+  return found;
+}
+
 /** A migration can bring a table or a copy meanwhile, so the last step is a wait that finds none. */
-async function* compareAll(parts: MirrorParts, found: Tallies): Events {
+async function* compareAll(
+  parts: MirrorParts,
+  found: Tallies,
+  only?: KeysByTable,
+): Events {
   const comparison = new Comparison(parts);
   for (;;) {
     yield* parts.catchUp(false);
@@ -72,8 +90,12 @@ async function* compareAll(parts: MirrorParts, found: Tallies): Events {
     const due = (await parts.tables())
       .filter((table) => !passed.has(nameOf(table)));
     if (due.length === 0) return;
-    for (const table of due) found.set(table, new Tally());
-    for (const table of yield* passSmallTables(parts, due)) {
+    for (const table of due) {
+      found.set(table, new Tally());
+      await comparison.keys(table, only?.get(nameOf(table)) ?? []);
+    }
+    const whole = due.filter((table) => !only?.has(nameOf(table)));
+    for (const table of yield* passSmallTables(parts, whole)) {
       yield* comparison.table(table);
     }
     yield* comparison.settle();
@@ -160,6 +182,6 @@ async function* responses(
   if (rows.length > 0) yield { rows };
 }
 
-function nameOf({ schema, name }: TableName): string {
+export function nameOf({ schema, name }: TableName): string {
   return `${schema}.${name}`;
 }

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Counts the findings of one table, and decides how to repair it. */
 import type { RowKey } from "../../connector/inspection.ts";
-import { verifyRepairKeysMax } from "../limits.ts";
+import { cutoverBusyKeysMax, verifyRepairKeysMax } from "../limits.ts";
 import type { ComparisonEvent } from "./comparison.ts";
 
 export type Repair =
@@ -11,12 +11,18 @@ export type Repair =
 export class Tally {
   readonly counts = { rows: 0, missing: 0, extra: 0, different: 0, busy: 0 };
   readonly #keys: RowKey[] = [];
+  readonly #busy: RowKey[] = [];
   #needsCopy = false;
   #isTargetEmpty = false;
 
   get wrong(): number {
     const { missing, extra, different } = this.counts;
     return missing + extra + different;
+  }
+
+  /** The keys of the busy rows. Undefined if they are too many. */
+  get busy(): readonly RowKey[] | undefined {
+    return this.counts.busy > cutoverBusyKeysMax ? undefined : this.#busy;
   }
 
   /** An empty target may have lost its table, which only a copy creates. */
@@ -34,7 +40,9 @@ export class Tally {
       return;
     }
     this.counts[event.verdict]++;
-    if (event.verdict === "busy") return;
+    if (event.verdict === "busy") {
+      return void (this.busy && this.#busy.push(event.key));
+    }
     this.#needsCopy ||= event.needsCopy || this.wrong > verifyRepairKeysMax;
     if (!this.#needsCopy) this.#keys.push(event.key);
   }

@@ -7,13 +7,14 @@ import type {
   VerifyRequest,
   VerifyResponse,
 } from "../../../proto/messages/router.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
-import { gapsByStage } from "../hosted/open_gaps.ts";
+import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
 import { noPipeline } from "../hosted/replicated_gaps.ts";
 import { audit, authorOf } from "./audit.ts";
 
@@ -59,10 +60,15 @@ export class SourceAdminHandler implements SourceAdminHandlers {
   }
 
   async *cutover(
-    request: CutoverRequest,
+    given: CutoverRequest,
     context: CallContext,
   ): AsyncGenerator<MessageInit<CutoverResponse>> {
-    const { pipelineId, check } = request, { signal } = context;
+    const pipelineId = given.guardedId || given.pipelineId;
+    const request = { ...given, pipelineId };
+    const { check, verify } = request, { signal } = context;
+    if (!["", "during", "before"].includes(verify)) {
+      throw invalidArgument("verify", 'must be "during" or "before"', verify);
+    }
     const plan = await this.#planOf(pipelineId, signal);
     if (!check) audit(context, "cutover", { pipeline: pipelineId });
     const setEnabled = async (enabled: boolean): Promise<void> => {
@@ -80,7 +86,16 @@ export class SourceAdminHandler implements SourceAdminHandlers {
         signal,
       );
     };
-    yield* this.#hosted.cutover(plan, request, setEnabled, signal);
+    const { state } = this.#replicated;
+    const { createdAtMs, version } = state.pipelines.get(pipelineId) ??
+      noPipeline(pipelineId);
+    const waiting = openGaps(state, pipelineId).find(({ gaps }) => gaps.waits);
+    const known = {
+      pipeline: `${createdAtMs}/${version}`,
+      gap: waiting?.gaps.summary,
+      setEnabled,
+    };
+    yield* this.#hosted.cutover(plan, request, known, signal);
   }
 
   async #planOf(pipelineId: string, signal: AbortSignal): Promise<Plan> {

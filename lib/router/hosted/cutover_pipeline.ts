@@ -16,10 +16,8 @@ import {
 } from "../../connector/builtin/connectors.ts";
 import type { Move } from "../../connector/move.ts";
 import { cutover, type CutoverParts } from "../../mirror/cutover/cutover.ts";
-import {
-  checkMirror,
-  waitingTables,
-} from "../../mirror/verify/mirror_check.ts";
+import { lateWrites } from "../../mirror/cutover/source_watch.ts";
+import { waitingTables } from "../../mirror/verify/mirror_check.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
@@ -34,8 +32,11 @@ import { remoteMethods } from "./remote_methods.ts";
 import { resolveConnector } from "./secrets.ts";
 import { partsOf, type Run } from "./verify_pipeline.ts";
 
-/** What a cutover does to its pipeline. */
-export type PipelineControl = Pick<CutoverParts, "setEnabled" | "release">;
+/** What a cutover knows about its pipeline, and does to it. */
+export type PipelineControl = Pick<
+  CutoverParts,
+  "pipeline" | "gap" | "setEnabled" | "release"
+>;
 
 type Path = readonly CompiledStage[];
 
@@ -65,7 +66,7 @@ export async function* cutoverPipeline(
             rows ? [rows] : []
           ),
         })),
-      verify: () => checkMirror(mirror, false),
+      mirror,
     }, request);
   } finally {
     await Promise.all(run.stops.map((stop) => stop()));
@@ -83,8 +84,10 @@ export async function shortfallsOf(
   const found = await Promise.all(
     paths.filter(canMove).map((path) =>
       moveOf(path, { noOwner: true, leaveOut: [] }, run)
-        .then((move) => inTime(shortfallsMs, move.shortfalls()))
-        .then((found) => found ?? [], () => [])
+        .then(async (move) => {
+          const found = await inTime(shortfallsMs, move.shortfalls());
+          return found ? [...found, ...await lateWrites(move)] : [];
+        }).catch(() => [])
     ),
   );
   await Promise.all(run.stops.map((stop) => stop()));
@@ -166,5 +169,8 @@ async function moveOf(
   const settings = { hasOwners: !noOwner, hasFunctions, leaveOut };
   const stage = { ...source.stage, folder: connectorNamed(from.name)!.name };
   await driver.call("openMove", { source: stage, settings }, signal);
-  return remoteMethods<Move>((call) => driver.call("move", call, signal));
+  // The source must be opened again, also if the caller has left.
+  return remoteMethods<Move>((call) =>
+    driver.call("move", call, call.name === "setFrozen" ? undefined : signal)
+  );
 }

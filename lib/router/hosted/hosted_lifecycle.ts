@@ -40,6 +40,7 @@ import { placedStep } from "../placement/placed_step.ts";
 import { tablesFor } from "../placement/stage_checks.ts";
 import { defaultBounds, type HostedBounds } from "./hosted_bounds.ts";
 import { acceptGaps, recopy } from "./mirror_copies.ts";
+import type { PipelineControl } from "./cutover_pipeline.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { resumedSources } from "./replicated_cursors.ts";
@@ -160,7 +161,7 @@ export class HostedLifecycle {
   async *cutover(
     plan: Plan,
     request: CutoverRequest,
-    setEnabled: (enabled: boolean) => Promise<void>,
+    known: Omit<PipelineControl, "release">,
     signal: AbortSignal,
   ): AsyncGenerator<MessageInit<CutoverResponse>> {
     using _run = this.#comparison("cut over");
@@ -170,7 +171,7 @@ export class HostedLifecycle {
         plan,
         (stage) => placedStep(this.#host, plan, stage, "remove"),
       );
-    const control = { setEnabled, release };
+    const control = { ...known, release };
     yield* cutoverPipeline(plan, request, this.#host, control, signal);
   }
 

@@ -2,7 +2,7 @@
  * Goal: this version finishes a `cutover` that the fourth release has prepared, and respects one that the
  * release has finished. Method: the release comes from the Git history, and `pg_dump` reads both sides.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   fourthRelease,
@@ -50,6 +50,10 @@ testOrSkip(
         await moving.mirror();
       }
       await prepared.cutover(0, "--prepare");
+      assertStringIncludes(
+        (await finished.cutover(78, "--freeze")).stderr,
+        "would ignore one of these flags",
+      );
       await finished.cutover(0);
       old.process.signal("SIGTERM");
       await old.process.ended();

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { Code } from "../../../../lib/base/errors.ts";
-import type { Move } from "../../../../lib/connector/move.ts";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import type { Move, Snapshot } from "../../../../lib/connector/move.ts";
 import {
   cutover,
   type CutoverParts,
@@ -14,19 +14,34 @@ class Databases {
   readonly writers: string[] = [];
   /** The steps that have ended the mirror. */
   readonly ended: string[] = [];
+  isFrozen = false;
+  /** The step that fails. */
+  failing = "";
+  readonly #notes = new Map<string, string>();
 
-  /** The application calls `meanwhile` when the rows are verified. */
-  async switch(meanwhile: () => unknown): Promise<void> {
-    const request = { pipelineId: "shop" } as CutoverRequest;
+  /** The application calls `meanwhile` when the rows are verified. If that gives "leave", the caller leaves. */
+  async switch(
+    meanwhile: () => unknown,
+    flags: Partial<CutoverRequest> = {},
+  ): Promise<void> {
+    const request = { pipelineId: "shop", ...flags } as CutoverRequest;
     for await (const { activity } of cutover(this.#parts(), request)) {
-      if (activity === "verified") meanwhile();
+      if (activity === "verifying the rows" && meanwhile() === "leave") return;
     }
   }
 
   #parts(): CutoverParts {
     const nothing = () => Promise.resolve(undefined);
     const none = () => Promise.resolve([]);
-    const end = (step: string) => Promise.resolve(this.ended.push(step));
+    const end = (step: string) =>
+      step === this.failing
+        ? Promise.reject(new ConveyorError(Code.Unavailable, step))
+        : Promise.resolve(this.ended.push(step));
+    const mirror = {
+      catchUp: () => ReadableStream.from([]),
+      waits: none,
+      tables: none,
+    };
     const move: Partial<Move> = {
       lock: nothing,
       sealed: nothing,
@@ -44,7 +59,23 @@ class Databases {
         }),
       activity: () =>
         Promise.resolve({ counts: {}, writers: this.writers, users: [] }),
-      snapshot: () => Promise.resolve({ "table orders": this.orders }),
+      snapshot: (only) =>
+        Promise.resolve<Snapshot>(only ? {} : { "table orders": this.orders }),
+      ledger: () =>
+        Promise.resolve({ position: this.orders, copies: {}, shapes: {} }),
+      mark: () => Promise.resolve("now"),
+      sizes: none,
+      note: (name) => Promise.resolve(this.#notes.get(name)),
+      keepNote: ({ name, text }) =>
+        Promise.resolve(void this.#notes.set(name, text)),
+      freezing: () =>
+        Promise.resolve({
+          isFrozen: this.isFrozen,
+          undo: "OPEN",
+          obstacles: [],
+          warnings: [],
+        }),
+      setFrozen: (isFrozen) => Promise.resolve(void (this.isFrozen = isFrozen)),
       seal: () => end("seal"),
       finish: () => end("finish").then(nothing),
     };
@@ -53,10 +84,9 @@ class Databases {
       signal: new AbortController().signal,
       isEnabled: true,
       quietMs: 0,
-      catchUp: () => ReadableStream.from([]),
-      waits: none,
-      tables: none,
-      verify: () => ReadableStream.from([{ activity: "verified" }]),
+      ...mirror,
+      mirror: mirror as unknown as CutoverParts["mirror"],
+      pipeline: "1",
       setEnabled: () => end("disable").then(nothing),
       release: () => end("release").then(none),
     };
@@ -83,4 +113,35 @@ Deno.test("cutover() keeps the mirror if the source is written after the rows we
     assertStringIncludes(message, `still written: ${name}`);
     assertEquals(databases.ended, []);
   }
+});
+
+Deno.test("cutover() with a proof reads no rows, and notices a write by the mirror", async () => {
+  const databases = new Databases(), verify = "before";
+  await databases.switch(() => {}, { verify, prepare: true });
+  const { message } = await rejection(
+    databases.switch(() => databases.orders = "2 rows", { verify }),
+    Code.Unavailable,
+  );
+  assertStringIncludes(message, "still written: the mirrored tables.");
+  assertEquals(databases.ended, []);
+});
+
+Deno.test("cutover() opens a frozen source after a failure, unless the slot may be gone", async () => {
+  const staysFrozen = { seal: false, disable: false, release: true };
+  for (const [failing, isFrozen] of Object.entries(staysFrozen)) {
+    const databases = Object.assign(new Databases(), { failing });
+    await rejection(
+      databases.switch(() => assertEquals(databases.isFrozen, true), {
+        freeze: true,
+      }),
+      Code.Unavailable,
+    );
+    assertEquals(databases.isFrozen, isFrozen);
+  }
+});
+
+Deno.test("cutover() opens a frozen source if its caller leaves", async () => {
+  const databases = new Databases();
+  await databases.switch(() => "leave", { freeze: true });
+  assertEquals([databases.isFrozen, databases.ended], [false, []]);
 });

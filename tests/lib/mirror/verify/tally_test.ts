@@ -1,6 +1,9 @@
 import { assertEquals } from "@std/assert";
 import type { InspectedTable } from "../../../../lib/connector/inspection.ts";
-import { verifyRepairKeysMax } from "../../../../lib/mirror/limits.ts";
+import {
+  cutoverBusyKeysMax,
+  verifyRepairKeysMax,
+} from "../../../../lib/mirror/limits.ts";
 import type { Finding } from "../../../../lib/mirror/verify/comparison.ts";
 import { Tally } from "../../../../lib/mirror/verify/tally.ts";
 
@@ -25,12 +28,19 @@ function tallyOf(findings: readonly Partial<Finding>[], targetRows = 9): Tally {
 }
 
 Deno.test("Tally repairs wrong rows by their keys, and leaves busy rows alone", () => {
-  const { wrong, counts, repair } = tallyOf([{}, { verdict: "busy" }, {
+  const { wrong, counts, repair, busy } = tallyOf([{}, { verdict: "busy" }, {
     verdict: "extra",
   }]);
   assertEquals([wrong, counts.busy, counts.rows], [2, 1, 9]);
+  assertEquals(busy, [["1"]]);
   assertEquals(repair, { kind: "keys", keys: [["0"], ["2"]] });
   assertEquals(tallyOf([{ verdict: "busy" }], 0).repair, { kind: "none" });
+});
+
+Deno.test("Tally lists no busy rows if they are too many", () => {
+  const many = Array(cutoverBusyKeysMax + 1).fill({ verdict: "busy" });
+  assertEquals(tallyOf(many).busy, undefined);
+  assertEquals(tallyOf(many.slice(1)).busy?.length, cutoverBusyKeysMax);
 });
 
 Deno.test("Tally asks for a copy if keys cannot mend the table", () => {

@@ -1,18 +1,22 @@
 /** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
 import type postgres from "postgres";
-import { listed } from "../../../../mirror/cutover/names.ts";
+import { changedNames, listed } from "../../../../mirror/cutover/names.ts";
 import type {
   Activity,
   Comparison,
+  Freezing,
   MirroredTable,
+  MirrorLedger,
   Move,
   MoveEnd,
   MoveSettings,
+  Note,
   Obstacle,
   OpenMove,
   Seal,
   Snapshot,
 } from "../../../move.ts";
+import { Notes } from "../../postgres/cutover/notes.ts";
 import type { Step } from "../../postgres/cutover/schema/types.ts";
 import {
   type SequenceValue,
@@ -126,7 +130,48 @@ class MySqlMove implements Move {
     return { ...await this.#source.writes(), "the schema": schema };
   }
 
+  async mark(): Promise<string> {
+    return JSON.stringify(await this.#source.writes());
+  }
+
+  async writtenSince(mark: string): Promise<readonly string[]> {
+    const before: Snapshot = JSON.parse(mark);
+    this.#source.written.countAs(before);
+    return changedNames(before, await this.#source.writes());
+  }
+
+  freezing(): Promise<Freezing> {
+    const reason = "Stop the application's writes yourself";
+    const obstacles = [{ object: "freeze of the source", reason }];
+    return Promise.resolve({
+      isFrozen: false,
+      undo: "",
+      obstacles,
+      warnings: [],
+    });
+  }
+
+  setFrozen(): Promise<void> {
+    return Promise.reject(misfit("Cannot freeze MySQL"));
+  }
+
+  note(name: string): Promise<string | undefined> {
+    return new Notes(this.#target).note(name);
+  }
+
+  keepNote(note: Note): Promise<void> {
+    return new Notes(this.#target).keepNote(note);
+  }
+
+  ledger(): Promise<MirrorLedger> {
+    return new Notes(this.#target).ledger();
+  }
+
   /** No comparison has copies or views. */
+  sizes(): Promise<readonly number[]> {
+    return Promise.resolve([]);
+  }
+
   copy(name: string): Promise<never> {
     return Promise.reject(misfit(`Cannot fill ${name} from MySQL`));
   }

@@ -4,10 +4,13 @@ import { listed } from "../../../../mirror/cutover/names.ts";
 import type {
   Activity,
   Comparison,
+  Freezing,
   MirroredTable,
+  MirrorLedger,
   Move,
   MoveEnd,
   MoveSettings,
+  Note,
   Obstacle,
   OpenMove,
   Seal,
@@ -20,7 +23,9 @@ import { hasSlot } from "../changes/slot.ts";
 import { copyLargeObjects, copyTable } from "./copies.ts";
 import { type Coverage, coverageOf, hidesData } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
+import { freezing, setFrozen } from "./freeze.ts";
 import { withLateSteps } from "./late_objects.ts";
+import { Notes } from "./notes.ts";
 import { oldRows } from "./old_rows.ts";
 import { keptName } from "./schema/plan.ts";
 import { plainName } from "./schema/sql_text.ts";
@@ -35,6 +40,7 @@ import { differenceOf, keptWarning } from "./steps.ts";
 import { TargetSide } from "./target_side.ts";
 import { TargetSwitch } from "./target_switch.ts";
 import { copyTrial } from "./trials.ts";
+import { writeMark, writtenSince } from "./write_marks.ts";
 
 const largeObjects = "large objects";
 
@@ -166,13 +172,47 @@ class PostgresMove implements Move {
     return this.#source.answer(this.#source.activity());
   }
 
-  async snapshot(): Promise<Snapshot> {
+  async snapshot(only?: readonly string[]): Promise<Snapshot> {
     const schema = await this.#dumps.sourceSum();
-    const rest = await this.#source.answer(this.#source.snapshot());
+    const rest = await this.#source.answer(this.#source.snapshot(only));
     const large = this.#hidesData
       ? ""
       : await this.#source.answer(this.#source.largeObjectSum());
     return { ...rest, [largeObjects]: large, "the schema": schema };
+  }
+
+  mark(): Promise<string> {
+    return this.#source.answer(writeMark(this.#source.sql));
+  }
+
+  writtenSince(mark: string): Promise<readonly string[]> {
+    return this.#source.answer(writtenSince(this.#source.sql, mark));
+  }
+
+  freezing(): Promise<Freezing> {
+    return this.#source.answer(freezing(this.#source.sql));
+  }
+
+  setFrozen(isFrozen: boolean): Promise<void> {
+    return setFrozen(this.#source.options, isFrozen);
+  }
+
+  sizes(names: readonly string[]): Promise<readonly number[]> {
+    return this.#source.answer(this.#source.sizes(
+      names.map((name) => name === largeObjects ? "pg_largeobject" : name),
+    ));
+  }
+
+  note(name: string): Promise<string | undefined> {
+    return new Notes(this.#target).note(name);
+  }
+
+  keepNote(note: Note): Promise<void> {
+    return new Notes(this.#target).keepNote(note);
+  }
+
+  ledger(): Promise<MirrorLedger> {
+    return new Notes(this.#target).ledger();
   }
 
   copy(name: string): Promise<readonly string[]> {

@@ -152,22 +152,23 @@ export class SourceSide {
     };
   }
 
-  /** Each write gives a row another `xmin`, or changes the count. */
-  async snapshot(): Promise<Snapshot> {
-    const tables = await this.tables();
-    const sums = await unionOf<{ n: number; sum: string }>(
-      this.sql,
-      tables.map(({ from }, n) =>
-        `select ${n} as n, count(*) || '/' || coalesce(sum(hashtext(xmin::text)), 0) as sum from ${from}`
-      ),
-    );
-    const entries = sums.map((
-      { n, sum },
-    ) => [`table ${tables[n]!.sqlName}`, sum]);
-    for (const { name, value, isCalled } of await sequenceValues(this.sql)) {
-      entries.push([`sequence ${name}`, `${value}/${isCalled}`]);
-    }
-    return Object.fromEntries(entries);
+  /** `only` has the names in SQL of the tables to read. */
+  async snapshot(only?: readonly string[]): Promise<Snapshot> {
+    const { sql } = this;
+    const tables = (await this.tables())
+      .filter(({ sqlName }) => only?.includes(sqlName) ?? true);
+    return { ...await tableSums(sql, tables), ...await sequenceSums(sql) };
+  }
+
+  /** The bytes of each of these relations with its partitions, and without indexes. */
+  async sizes(names: readonly string[]): Promise<number[]> {
+    const rows = await this.sql`
+      select coalesce((select sum(pg_table_size(relid)) from pg_partition_tree(name::regclass)),
+        pg_table_size(name::regclass))::float8 as bytes
+      from json_array_elements_text(${
+      JSON.stringify(names)
+    }::text::json) with ordinality as given (name, n) order by n`;
+    return rows.map(({ bytes }) => bytes);
   }
 
   /** Only a superuser can see the versions of their rows, so this reads their content. */
@@ -182,6 +183,28 @@ export class SourceSide {
       ) select coalesce(sum(sum), 0)::text as sum from pieces`);
     return row!.sum;
   }
+}
+
+/** Each write gives a row another `xmin`, or changes the count. */
+export async function tableSums(
+  sql: Sql,
+  tables: readonly Pick<SourceRelation, "sqlName" | "from">[],
+): Promise<Snapshot> {
+  const sums = await unionOf<{ n: number; sum: string }>(
+    sql,
+    tables.map(({ from }, n) =>
+      `select ${n} as n, count(*) || '/' || coalesce(sum(hashtext(xmin::text)), 0) as sum from ${from}`
+    ),
+  );
+  return Object.fromEntries(
+    sums.map(({ n, sum }) => [`table ${tables[n]!.sqlName}`, sum]),
+  );
+}
+
+export async function sequenceSums(sql: Sql): Promise<Snapshot> {
+  return Object.fromEntries((await sequenceValues(sql)).map((
+    { name, value, isCalled },
+  ) => [`sequence ${name}`, `${value}/${isCalled}`]));
 }
 
 export async function sequenceValues(sql: Sql): Promise<SequenceValue[]> {
