@@ -1437,6 +1437,14 @@ export type PipelineConnector = {
     mirror?: boolean | undefined;
     /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
     replace_rows?: boolean | undefined;
+    /** Writes A to Z in names from MySQL in lower case. @default false */
+    lower_case?: boolean | undefined;
+    /** The type of new columns for MySQL's `tinyint(1)`. Default: `smallint`. */
+    tinyint1?: "boolean" | undefined;
+    /** The type for MySQL's `bigint unsigned`, `bit(64)` and `decimal(20,0)`. Default: `numeric(20,0)`. */
+    unsigned_bigint?: "bigint" | undefined;
+    /** The [zone](../mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`. */
+    time_zone?: string | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */

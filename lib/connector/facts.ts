@@ -122,6 +122,8 @@ interface SinkFacts {
   readonly needsJson?: boolean;
   /** True if its mirror writes several tables in one transaction of SQL. */
   readonly hasTransactions?: boolean;
+  /** The only connector that may feed its mirror, and the options that are the reason. */
+  readonly needsSource?: { readonly name: string; readonly options: string };
   /** True if it writes all metadata, though no option names it. */
   readonly writesMetadata?: boolean;
   /** Names the only payloads that it takes. */

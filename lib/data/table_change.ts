@@ -115,6 +115,8 @@ export interface ColumnDetail {
   readonly fill?: string;
   /** The type with the size that the source has declared, if the column's type lacks that: `character varying(20)`. */
   readonly declared?: string;
+  /** True for a `tinyint(1)` of MySQL. It is sure only in the first notice that has the column. */
+  readonly isFlag?: boolean;
   /** True if the column refuses NULL. */
   readonly isRequired?: boolean;
   /** True if its collation takes different texts as equal, such as `a` and `A`. */

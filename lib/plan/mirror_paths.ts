@@ -72,7 +72,17 @@ export function mirrorFaults(plan: Plan): readonly FieldViolation[] {
     const ids = new Set(path.map(({ id }) => id));
     for (const stage of path) {
       checkStage(stage, why, faults);
-      if (isSource(stage)) checkSource(stages[stage.index]!, mirror, faults);
+      if (!isSource(stage)) continue;
+      const source = stages[stage.index]!;
+      checkSource(source, mirror, faults);
+      const { name, options } = stages[mirror.index]!.facts.needsSource ?? {};
+      if (!name || source.config.connector?.name === name) {
+        continue;
+      }
+      faults.addDescription(
+        `stages[${mirror.index}]`,
+        `has {${options}}, which only a mirror of a "${name}" source takes: remove that`,
+      );
     }
     let edges = 0;
     config.edges.forEach(({ toStage, condition }, at) => {

@@ -46,6 +46,7 @@ import {
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
 import { UrlFault } from "./login/url.ts";
+import { fittingFacts, fittingFields } from "./mirror/fitting.ts";
 
 /** Routers before level 4 take only one host in its usual place, and send these parameters to the server. */
 const urlOfLevel4 =
@@ -76,6 +77,7 @@ const server = {
 
 /** The options that need `mirror`. */
 const targetFields = {
+  ...fittingFields,
   on_misfit: optional(
     choice("continue", "stop"),
     "With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait.",
@@ -250,6 +252,7 @@ export const postgresSink: Spec<SinkOptions> = {
       ...serverFacts(options),
       replacesBy: [],
       hasTransactions: true,
+      ...fittingFacts(options),
       ...!mirror && { batch: { maxRecords: postgresBatchRecords, maxBytes } },
       // A mirror asks the servers whether it is in a loop.
       writes: mirror ? undefined : { servers: databasesOf(url), name: table },

@@ -27,6 +27,8 @@ export interface ColumnChange {
   readonly from?: string;
   readonly to?: string;
   readonly fill?: string;
+  /** True for a new `tinyint(1)`. */
+  readonly isFlag?: true;
 }
 
 const wait = String.raw`(?:wait \d+ |nowait )?`;
@@ -64,6 +66,7 @@ const plainColumn = start(
     .raw`(?!serial )(\w+) (?:\( [^()]*\) )?(?:(?:unsigned|signed|first|(?:in)?visible|(?:not )?null) |` +
     `(?:default(?: -)?|comment|after|collate|charset|character set) (?!binary )${name})*$`,
 );
+const flagType = start(String.raw`(?:bool|boolean|tinyint \( 1 \)) `);
 const integers = /^(tiny|small|medium|big)?int$|^(integer|bool|boolean)$/i;
 
 export function alterationOf(words: Words): Alteration {
@@ -108,6 +111,7 @@ function altered(words: Words, table: TableName, text: string): Alteration {
       columns.push({
         to: words.name(first),
         ...typeof fill === "string" && { fill },
+        ...flagType.test(second) && { isFlag: true },
       });
       if (fill === undefined) rewritten.push(table);
     } else if (!kind) {

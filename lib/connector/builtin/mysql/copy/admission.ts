@@ -30,6 +30,8 @@ export interface Shape extends TableName {
     readonly name: string;
     readonly type: string;
     readonly size?: number | undefined;
+    /** Only the catalog has it. */
+    readonly definition?: string;
   }[];
   readonly key: readonly string[];
   /** Why it cannot be copied. */

@@ -57,6 +57,7 @@ export interface ColumnNote {
   readonly name: string;
   readonly id: string;
   readonly fill?: string | undefined;
+  readonly isFlag?: true;
   /** The entry of `exclude_columns` that an earlier name has matched. */
   readonly hiddenBy?: string | undefined;
 }
@@ -193,10 +194,12 @@ function notesAfter(
   );
   return [
     ...seen.columns?.filter(({ name }) => !gone.has(name)) ?? [],
-    ...changes.flatMap(({ from, to, fill }): ColumnNote[] => {
+    ...changes.flatMap(({ from, to, fill, isFlag }): ColumnNote[] => {
       const name = to?.toLowerCase();
       if (name === undefined) return [];
-      if (from === undefined) return [{ name, id: `${name}@${tag}`, fill }];
+      if (from === undefined) {
+        return [{ name, id: `${name}@${tag}`, fill, ...isFlag && { isFlag } }];
+      }
       const note = noteOf(seen, from);
       const hiddenBy = rules.exclude_columns?.find((it) =>
         matcherOf([it], "any")(seen.schema, seen.name, from)

@@ -6,7 +6,7 @@ import {
   tableText,
 } from "../../../../data/table_change.ts";
 import type { Admitted, Shape } from "./admission.ts";
-import { declaredType } from "../type_names.ts";
+import { declaredType, typeNames } from "../type_names.ts";
 import { type CopyState, noteOf } from "./copy_state.ts";
 
 export interface DescribedTable extends CopiedTable {
@@ -39,13 +39,16 @@ export function describeTable(
     notice: {
       kind: "table",
       types: [],
-      details: columns.map(({ name, type, size }) => {
-        const { id, fill } = noteOf(seen, name),
+      details: columns.map(({ name, type, size, definition }) => {
+        const { id, fill, isFlag: wasAddedAsFlag } = noteOf(seen, name),
           declared = declaredType(type, size);
+        const isFlag = definition?.startsWith("tinyint(1)") ??
+          (wasAddedAsFlag && type === typeNames.short);
         return {
           id,
           ...fill !== undefined && { fill },
           ...declared && { declared },
+          ...isFlag && { isFlag },
         };
       }),
       excluded: excluded.map((name) => ({ id: noteOf(seen, name).id, name })),

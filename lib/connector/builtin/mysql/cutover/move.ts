@@ -240,8 +240,8 @@ class MySqlMove implements Move {
     return sequencesOf(
       sql,
       found.filter((it) => it.isSelected).map(({ counter, ...table }) => ({
-        target: sqlNameOf(targetOf(this.#target.options.table, table)),
-        column: counter && usableName(counter[0]),
+        target: sqlNameOf(targetOf(this.#target.options, table)),
+        column: counter && usableName(counter[0], this.#target.options),
         next: counter?.[1],
       })),
     );
@@ -250,7 +250,7 @@ class MySqlMove implements Move {
   /** The application does not know the column that numbers the rows of a table without a key. */
   #unnumbering(table: MirroredTable): Step[] {
     if (table.key[0] !== numberColumn.name) return [];
-    const target = targetOf(this.#target.options.table, table);
+    const target = targetOf(this.#target.options, table);
     const key = `column ${target.schema}.${target.name}.${numberColumn.name}`;
     const drop = `ALTER TABLE ${sqlNameOf(target)} DROP ${numberColumn.name}`;
     return [{ ...removal(key, [drop]), isLate: true }];

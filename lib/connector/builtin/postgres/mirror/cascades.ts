@@ -51,11 +51,13 @@ function changeOf(
   ].map((texts) => encoder.encode(`{${JSON.stringify(texts).slice(1, -1)}}`));
   const given = key.map(({ column, referenced }, n) =>
     `${valueOf(pairs[0]!, column, `unnest($${n + 1})`)} as ${
-      nameOf(referenced)
+      nameOf(last, referenced)
     }`
   );
   const settings = set.map(([name], n) =>
-    `${nameOf(name)} = ${valueOf(last, name, `($${arrays.length})[${n + 1}]`)}`
+    `${nameOf(last, name)} = ${
+      valueOf(last, name, `($${arrays.length})[${n + 1}]`)
+    }`
   );
   const { isPartitioned } = last.target;
   const rowId = isPartitioned
@@ -80,7 +82,7 @@ function changeOf(
 
 function stepTable(pair: TablePair): StepTable {
   return {
-    column: nameOf,
+    column: (name) => nameOf(pair, name),
     compared: ({ column, ignoresCase }, value) =>
       ignoresCase && kindOf(pair, column) === "text"
         ? `lower(${value}::text collate "C")`
@@ -146,12 +148,12 @@ async function missingIndex(
   return isOwned ? [{ text: statement }] : [];
 }
 
-function nameOf(column: string): string {
-  return identifier(usableName(column));
+function nameOf({ fitting }: TablePair, column: string): string {
+  return identifier(usableName(column, fitting));
 }
 
-function kindOf({ target }: TablePair, column: string): string {
-  return familyOf(columnOf(target, usableName(column))!.plainType);
+function kindOf({ target, fitting }: TablePair, column: string): string {
+  return familyOf(columnOf(target, usableName(column, fitting))!.plainType);
 }
 
 function conversionOf({ reader, conversions }: TablePair, column: string) {
@@ -159,6 +161,6 @@ function conversionOf({ reader, conversions }: TablePair, column: string) {
 }
 
 function valueOf(pair: TablePair, name: string, text: string): string {
-  const column = columnOf(pair.target, usableName(name))!;
+  const column = columnOf(pair.target, usableName(name, pair.fitting))!;
   return valueSql(text, column, conversionOf(pair, name));
 }

@@ -16,6 +16,7 @@ import {
 import { withoutZeros } from "../../../../table/number_text.ts";
 import { otherForms, typeNamed } from "../../../../table/postgres_types.ts";
 import { floatKeeps, significand } from "../../../sql/precision.ts";
+import { isSkipped } from "./skipped_times.ts";
 import type { TargetColumn } from "./target_table.ts";
 
 export interface Conversion {
@@ -23,8 +24,10 @@ export interface Conversion {
   readonly takes: (text: string) => boolean;
   /** SQL for the value of a text. Without it, the column's type reads the text. */
   readonly cast?: ((text: string) => string) | undefined;
-  /** True if the type reads the text too, in a session with the time zone UTC. */
-  readonly isUtc?: boolean;
+  /** Set if the type reads the text too, in a session with this time zone. */
+  readonly zone?: string | undefined;
+  /** SQL for the source's value of a stored one, if only the server knows it. */
+  readonly back?: ((value: string) => string) | undefined;
   /** The texts that the source may have for the stored text of a key. */
   readonly spellings?: (stored: string) => readonly string[];
 }
@@ -35,6 +38,8 @@ interface Pair {
   readonly to: DataType;
   readonly column: TargetColumn;
   readonly isKey: boolean;
+  /** Of the times that have none. */
+  readonly zone: string;
 }
 
 /** Undefined if the column takes all values as they are. */
@@ -42,6 +47,7 @@ export function conversionOf(
   source: SourceColumn,
   column: TargetColumn,
   isKey: boolean,
+  zone = "UTC",
 ): Conversion | undefined {
   const [, own, base = own] = source;
   if (takesAll(column.type, source) || takesAll(column.baseType, source)) {
@@ -53,7 +59,7 @@ export function conversionOf(
     to.kind === "other" && !/^(character|interval)$/.test(to.name) &&
     to.name === own.replace(/\(.*\)/, "")
   ) return undefined;
-  return ruleFor({ from, to, column, isKey }) || { takes: () => false };
+  return ruleFor({ from, to, column, isKey, zone }) || { takes: () => false };
 }
 
 /** SQL for the value that a column gets for a text. */
@@ -71,7 +77,7 @@ export function valueSql(
 export function canCopy(
   conversions: readonly (Conversion | undefined)[],
 ): boolean {
-  return conversions.every((it) => !it?.cast || it.isUtc);
+  return conversions.every((it) => !it?.cast || it.zone);
 }
 
 /** True if an interval takes the source's integers as soon as its comment names their unit. */
@@ -170,9 +176,12 @@ function uuidRule({ from, isKey }: Pair): Rule {
 const day = String.raw`\d{4,}-\d\d-\d\d`;
 const clock = String.raw`([01]\d|2[0-3]):[0-5]\d:[0-5]\d`;
 
-/** A time without a zone counts as UTC, as the frameworks store it. */
+/**
+ * By default a time without a zone counts as UTC, as the frameworks store it. The server moves a time that the clocks
+ * skip, so that two keys could become one. Of two instants with the same local time it always takes the later one.
+ */
 function timeRule(
-  { from, isKey }: Pair,
+  { from, isKey, zone }: Pair,
   { form, digits }: DataType & { kind: "time" },
 ): Rule {
   if (from.kind !== "time" && (isKey || !isString(from))) return undefined;
@@ -181,13 +190,18 @@ function timeRule(
   }
   const time = (form === "date" ? "00:00:00" : clock) + fraction(digits);
   const isDay = from.kind === "time" && from.form === "date";
-  const isUtc = form === "instant";
+  const isLocal = form === "instant" && zone !== "UTC" &&
+    !(from.kind === "time" && from.form === "instant");
+  const suffix = isLocal ? "" : String.raw`(Z|\+00)?`;
+  const pattern = new RegExp(
+    `^(${day}([T ]${time}${suffix})?( BC)?|-?infinity)$`,
+  );
+  const at = `at time zone '${isLocal ? zone : "UTC"}'`;
   return {
-    ...matching(
-      new RegExp(`^(${day}([T ]${time}(Z|\\+00)?)?( BC)?|-?infinity)$`),
-    ),
-    isUtc,
-    cast: isUtc ? (text) => `${text}::timestamp at time zone 'UTC'` : undefined,
+    takes: (text) => pattern.test(text) && !(isLocal && isSkipped(text, zone)),
+    ...form === "instant" &&
+      { zone, cast: (text) => `${text}::timestamp ${at}` },
+    back: isLocal ? (value) => `(${value} ${at})` : undefined,
     spellings: (it) => [
       isDay
         ? it.replace(/ 00:00:00(\+00)?/, "")
@@ -231,11 +245,11 @@ function otherRule(
   return form && { takes: (text) => form.test(`"${text.toLowerCase()}"`) };
 }
 
-function listRule({ from, to, column, isKey }: Pair): Rule {
+function listRule({ from, to, column, isKey, zone }: Pair): Rule {
   if (from.kind !== "list" || to.kind !== "list" || isKey) return undefined;
   const plainType = column.plainType.slice(0, -2);
   const item = ruleFor({
-    ...{ from: from.item, to: to.item, isKey },
+    ...{ from: from.item, to: to.item, isKey, zone },
     column: { ...column, plainType },
   });
   if (!item || item.cast) return undefined;

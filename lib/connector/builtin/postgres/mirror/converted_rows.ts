@@ -10,8 +10,9 @@ import { mirrorStop } from "../../../../mirror/stops.ts";
 import { isNumeric } from "../../../../table/data_type.ts";
 import { typeNamed } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { conversionOf, needsUnit } from "./conversions.ts";
+import { type Conversion, conversionOf, needsUnit } from "./conversions.ts";
 import type { Place } from "./place.ts";
+import { isSkipped } from "./skipped_times.ts";
 import { literal, shortName } from "./sql_names.ts";
 import type { TablePair } from "./table_statements.ts";
 import type { PostgresTarget } from "./target.ts";
@@ -20,7 +21,7 @@ import {
   type TargetColumn,
   type TargetTable,
 } from "./target_table.ts";
-import { usableTable } from "./usable_names.ts";
+import { usableName } from "./usable_names.ts";
 
 /** `fields` are the columns that a function fills. */
 export function convertingReader(
@@ -29,22 +30,30 @@ export function convertingReader(
   changes: ChangeCursor,
   fields: readonly SourceColumn[],
 ): Pick<TablePair, "reader" | "conversions"> {
-  const { columns, key } = usableTable(changes.table);
+  const { options } = target, { columns, key } = changes.table;
+  const names = columns.map(([name]) => usableName(name, options));
   const conversionAt = (n: number, table?: TargetTable, next = table) => {
-    const [name] = columns[n]!, column = next && columnOf(next, name);
+    const name = names[n]!, column = next && columnOf(next, name);
     // The next table has the types that stay, but not their comments.
     const comment = table && columnOf(table, name)?.comment || null;
     return column &&
-      conversionOf(columns[n]!, { ...column, comment }, key.includes(name));
+      conversionOf(
+        columns[n]!,
+        { ...column, comment },
+        key.includes(columns[n]![0]),
+        options.time_zone,
+      );
   };
   const refuse: Refuse = (record, n, text) => {
-    const [name, type] = columns[n]!, column = columnOf(table!, name)!;
+    const name = names[n]!,
+      [, type] = columns[n]!,
+      column = columnOf(table!, name)!;
     const wait = changes.moveTo(record).misfit(
       {
         column: name,
         type: column.type,
         text,
-        wayOut: wayOut(table!.sqlName, column, type, text),
+        wayOut: wayOut(table!.sqlName, column, type, text, conversions[n]!),
       },
       target.session.stage.pipelineId,
     );
@@ -105,6 +114,7 @@ function wayOut(
   column: TargetColumn,
   type: string,
   text: string,
+  { zone }: Conversion,
 ): string {
   const name = identifier(column.name), run = "run at the target:";
   if (needsUnit(type, column)) {
@@ -125,7 +135,10 @@ function wayOut(
     : `${name}::text::${type}`;
   // The server would not convert the default of another kind of type.
   const isKin = !old || typeNamed(type).kind === typeNamed(plainType).kind;
-  return `Or ${run} alter table ${table} ${
+  const cause = zone && isSkipped(text, zone)
+    ? `The clocks of ${zone} skip that time. `
+    : "";
+  return `${cause}Or ${run} alter table ${table} ${
     isKin ? "" : `alter ${name} drop default, `
   }alter ${name} type ${type}${old && ` using ${old}`}`;
 }

@@ -47,6 +47,7 @@ import { usableName, usableTable } from "./usable_names.ts";
 interface Target {
   readonly target: TargetTable;
   readonly keyIndex: UniqueKey;
+  readonly options: SinkOptions;
 }
 
 /** The settings are local, so they also hold behind a pooler. */
@@ -62,7 +63,7 @@ export function mirrorInspector(options: SinkOptions): MirrorInspector {
   const fail = (error: unknown): never => {
     throw serverFault(options, error);
   };
-  const find = (table: SourceTable) => findTarget(sql, options.table, table);
+  const find = (table: SourceTable) => findTarget(sql, options, table);
   return {
     compare: (batch) => {
       const rows = new ExpectedRows(batch);
@@ -93,13 +94,13 @@ export function mirrorInspector(options: SinkOptions): MirrorInspector {
 
 async function findTarget(
   sql: Sql,
-  template: string,
+  options: SinkOptions,
   table: SourceTable,
 ): Promise<Target | undefined> {
-  const target = await readTarget(sql, sqlNameOf(targetOf(template, table)));
+  const target = await readTarget(sql, sqlNameOf(targetOf(options, table)));
   if (!target) return undefined;
-  const keyIndex = keyIndexOf(target, table.key.map(usableName));
-  if (keyIndex) return { target, keyIndex };
+  const keyIndex = keyIndexOf(target, usableTable(table, options).key);
+  if (keyIndex) return { target, keyIndex, options };
   throw mirrorStop(
     `Cannot compare table ${target.sqlName}: it has no unique index on (${
       table.key.join(", ")
@@ -109,7 +110,7 @@ async function findTarget(
 
 async function compare(
   sql: Sql,
-  { target, keyIndex }: Target,
+  { target, keyIndex, options }: Target,
   batch: BatchView,
   rows: ExpectedRows,
 ): Promise<Difference[]> {
@@ -117,10 +118,12 @@ async function compare(
   const arrays: Uint8Array[] = [];
   const texts: string[] = [], keys: string[] = [];
   const checks = rows.table.columns.map((source, n) => {
-    const column = columnOf(target, usableName(source[0]));
+    // A function's field keeps its name.
+    const column = columnOf(target, usableName(source[0], options)) ??
+      columnOf(target, source[0]);
     if (!column) return `${n}`;
     const isKey = rows.reader.key.includes(n);
-    const conversion = conversionOf(source, column, isKey);
+    const conversion = conversionOf(source, column, isKey, options.time_zone);
     const misfits = conversion ? rows.withhold(n, conversion.takes) : [];
     const out = new ByteWriter(), own = identifier(column.name);
     writeArray(out, batch, rows, all, n, isJson[n]!);
@@ -132,7 +135,13 @@ async function compare(
     const isSame = conversion
       ? `t.${own}::${type} is not distinct from (${value})::${type} and v.index <> all('{${misfits}}')`
       : sameValue(source, `v.c${n}`, column, `t.${own}`);
-    return `case when (${isSame}) is not true then ${n} end`;
+    // The server's rules for a zone can differ from the router's.
+    const isKept = conversion?.back
+      ? ` and ${
+        conversion.back(`t.${own}`)
+      } is not distinct from v.c${n}::timestamp`
+      : "";
+    return `case when (${isSame}${isKept}) is not true then ${n} end`;
   });
   // OFFSET keeps the server from reading the whole table.
   const text = `
@@ -186,11 +195,27 @@ function sameValue(
 
 async function keysAfter(
   sql: Sql,
-  { target, keyIndex: { parts } }: Target,
+  { target, keyIndex: { parts }, options }: Target,
   table: SourceTable,
   after: string | undefined,
 ): Promise<KeyPage> {
-  const { key, columns: sources } = usableTable(table);
+  const { key } = usableTable(table, options);
+  const conversions = table.key.map((name, k) =>
+    conversionOf(
+      table.columns.find(([it]) => it === name)!,
+      columnOf(target, key[k]!)!,
+      true,
+      options.time_zone,
+    )
+  );
+  // No local time stands for the first pass of an hour that the clocks repeat.
+  const texts = key.map((name, k) => {
+    const own = `t.${identifier(name)}`, { back, cast } = conversions[k] ?? {};
+    return back
+      ? `case when ${cast!(back(own))} = ${own} then ${back(own)}::text end`
+      : `${own}::text`;
+  });
+  const hasBack = conversions.some((it) => it?.back);
   const last: readonly string[] = after ? JSON.parse(after) : [];
   const columns = parts.map(({ column }) =>
     target.columns.find(({ name }) => name === column)!
@@ -208,22 +233,16 @@ async function keysAfter(
     sql.unsafe(
       `select to_json(array[${
         key.map((name) => `t.${identifier(name)}::text`)
-      }]) as key
+      }]) as stored ${hasBack ? `, to_json(array[${texts}]) as key` : ""}
         from ${alone(target)} t ${after ? `where (${order}) > (${bounds})` : ""}
         order by ${order} limit ${inspectionKeys}`,
       last.map((text) => textParameter(sql, text)),
     ),
   ]);
   // A unique index allows NULL, which no key of the source has.
-  const all = rows.map(({ key }) => key);
+  const all = rows.map(({ stored, key = stored }) => key);
   const isLast = all.length < inspectionKeys;
-  const spellers = key.map((name) =>
-    conversionOf(
-      sources.find(([it]) => it === name)!,
-      columnOf(target, name)!,
-      true,
-    )?.spellings
-  );
+  const spellers = conversions.map((it) => it?.spellings);
   const spelled = all.filter((key) => !key.includes(null)).map((key) =>
     spellers.reduce<string[][]>(
       (starts, spell, k) =>
@@ -236,9 +255,9 @@ async function keysAfter(
   return {
     keys: spelled.map(([first]) => first!),
     spellings: spelled.map((each) => each.slice(1)),
-    strays: all.filter((key) => key.includes(null)).map((key) =>
-      JSON.stringify(key)
+    strays: rows.filter((_, i) => all[i].includes(null)).map(({ stored }) =>
+      JSON.stringify(stored)
     ),
-    next: isLast ? undefined : JSON.stringify(all.at(-1)),
+    next: isLast ? undefined : JSON.stringify(rows.at(-1)!.stored),
   };
 }

@@ -44,7 +44,7 @@ export async function makeWay(
   statements: readonly Statement[],
 ): Promise<void> {
   if (isOfGuard(refusal)) return target.forgetTables();
-  const source = usableTable(changes.table);
+  const source = usableTable(changes.table, target.options);
   const { isCopied } = changes, { session } = target;
   if (target.stopsAtMisfit) throw changes.refusal(reasonOf(refusal));
   const place = await target.placeOf(source);

@@ -4,17 +4,25 @@ import { mirrorStop, tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { digest } from "../../../digest.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { type Fitting, folded } from "./fitting.ts";
 
 export const defaultTemplate = "{{schema}}.{{table}}";
 /** The server cuts longer names without an error. */
 const nameBytesMax = 63;
 
 /** The target of a source's table. The first dot of the template ends the schema. */
-export function targetOf(template: string, source: TableName): TableName {
-  const [schema, ...rest] = (template || defaultTemplate).split(".");
+export function targetOf(
+  options: Fitting & { readonly table: string },
+  source: TableName,
+): TableName {
+  const [schema, ...rest] = (options.table || defaultTemplate).split(".");
+  const parts = {
+    schema: folded(source.schema, options),
+    name: folded(source.name, options),
+  };
   const target = {
-    schema: shortName(targetName(schema!, source)),
-    name: shortName(targetName(rest.join("."), source)),
+    schema: shortName(targetName(schema!, parts)),
+    name: shortName(targetName(rest.join("."), parts)),
   };
   if (target.schema !== "conveyor") return target;
   throw mirrorStop(

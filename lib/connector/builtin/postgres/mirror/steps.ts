@@ -9,6 +9,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import type { Alteration } from "./alteration.ts";
 import { releaseColumn, widenColumn } from "./columns.ts";
 import { requireRightToDrop } from "./dependents.ts";
+import { createdColumns, type Fitting } from "./fitting.ts";
 import { dropPartition, type Namer } from "./partitions.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import { relax, writeRelaxed } from "./rules.ts";
@@ -33,6 +34,7 @@ interface Scene {
   readonly notice: TableNotice;
   readonly table: TargetTable;
   readonly nameOf: Namer;
+  readonly options: Fitting;
   /** True if a dropped column keeps its default and its NOT NULL. */
   readonly keepsRules: boolean;
 }
@@ -44,8 +46,8 @@ export async function runStep(
 ): Promise<Outcome> {
   const outcome = await outcomeOf(alteration, {
     ...scene,
-    source: usableTable(scene.source),
-  }, usableStep(step));
+    source: usableTable(scene.source, scene.options),
+  }, usableStep(step, scene.options));
   // The next table lacks this step, so it starts over.
   return alteration.state.rebuild ? awaitRebuild(alteration) : outcome;
 }
@@ -172,15 +174,17 @@ async function retype(
 /** The server gives old rows a constant without a rewrite. A column that exists may have any values. */
 async function addColumn(
   alteration: Alteration,
-  { table, source, notice }: Scene,
-  { column, value }: Step<"add column">,
+  { table, source, notice, options }: Scene,
+  { column: [name], value }: Step<"add column">,
 ): Promise<Outcome> {
-  if (columnOf(table, column[0])) return "copy";
+  if (columnOf(table, name)) return "copy";
+  const column = createdColumns(source.columns, notice, options)
+    .find(([it]) => it === name)!;
   const alter = `alter table ${table.sqlName}`;
   const text = value === null
     ? `${alter} add ${columnSql(column, notice.serials ?? [])}`
     : `${alter} add ${columnSql(column, [])} default ${literal(value)}; ` +
-      `${alter} alter ${identifier(column[0])} drop default`;
+      `${alter} alter ${identifier(name)} drop default`;
   const refusal = await alteration.attempt(text);
   if (!refusal) return "done";
   // A domain can refuse the value, and an enum can have lost the label.

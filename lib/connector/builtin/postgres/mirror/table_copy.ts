@@ -128,7 +128,8 @@ export class PostgresCopy implements TableCopy {
   }
 
   async beginCopy(changes: ChangeCursor): Promise<void> {
-    const source = usableTable(changes.table), { position } = changes;
+    const source = usableTable(changes.table, this.#target.options),
+      { position } = changes;
     const place = this.#place, table = place.table!, claim = place.claim!;
     const isRepeat = claim.origin === source.origin && position <= claim.since!;
     if (
@@ -178,7 +179,8 @@ export class PostgresCopy implements TableCopy {
     kept: readonly RowSet[] = [],
     present?: readonly RowSet[],
   ): Promise<void> {
-    const source = usableTable(changes.table), { position } = changes;
+    const source = usableTable(changes.table, this.#target.options),
+      { position } = changes;
     const place = this.#place, table = place.table!, claim = place.claim!;
     const { rebuild } = place.state, isOfThisCopy = since === claim.since;
     if (claim.origin !== source.origin) return;
@@ -222,7 +224,7 @@ export class PostgresCopy implements TableCopy {
 
   async open(changes: ChangeCursor): Promise<TableWriter> {
     const target = this.#target, place = this.#place;
-    const source = usableTable(changes.table);
+    const source = usableTable(changes.table, this.#target.options);
     const { state } = place, claim = place.claim!;
     const table = place.next ?? place.table!;
     const keyIndex = keyIndexOf(table, source.key);
@@ -248,6 +250,7 @@ export class PostgresCopy implements TableCopy {
       );
     const writer: Mutable<TableWriter & TablePair> = {
       ...newReader(),
+      fitting: target.options,
       target: table,
       keyIndex,
       oldKeys: tracksKey(claim, source) ? oldKeysOf(claim) : undefined,

@@ -12,6 +12,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import { ownerAdvice } from "./advice.ts";
 import type { Alteration } from "./alteration.ts";
 import { resetCollation, widenColumn } from "./columns.ts";
+import { createdColumns, fittingText, folded } from "./fitting.ts";
 import { claimUpdate } from "./ledger.ts";
 import { fitPartitions, hasPartitions } from "./partitions.ts";
 import { type Place, schemaCreation } from "./place.ts";
@@ -41,7 +42,7 @@ export async function fitTable(
   changes: ChangeCursor,
   notice: TableNotice,
 ): Promise<void | "copy"> {
-  const source = usableTable(changes.table),
+  const source = usableTable(changes.table, target.options),
     transactions = target.transactions!;
   logNames(target, place, changes.table);
   // The target has seen later changes, so it may rightly differ.
@@ -52,20 +53,25 @@ export async function fitTable(
   if (await provideTypes(target, place, notice.types, goal, mayShare)) {
     place = await target.placeOf(source);
   }
+  const columns = createdColumns(source.columns, notice, target.options);
+  const made = { ...source, columns };
   let lacksValues = false;
   const state = await stateWithoutAlter(target, place, source, notice, isOld);
   const isSettled = place.table && place.claim && !place.claim.lost_changes &&
     JSON.stringify(state) === JSON.stringify(place.state);
   if (!isSettled && state && mayShare) {
     target.known.forget(place);
-    await transactions.addNotice(taking(target, place, source, notice, state));
+    await transactions.addNotice(taking(target, place, made, notice, state));
   } else if (!isSettled) {
     // A new partition can move rows.
     if (place.table?.isPartitioned) await target.requireNoTriggers(place.table);
     lacksValues = await target.alter(place, "", async (alteration) => {
       const { sql, claim } = alteration;
       await sql`update conveyor.mirror_tables set lost_changes = false where id = ${claim.id}`;
-      if (!place.table) await create(alteration, place, source, notice);
+      if (!place.table) {
+        await create(alteration, place, made, notice);
+        alteration.state = withTypes(alteration.state, source, undefined);
+      }
       return await alter(target, alteration, place, source, notice, isOld);
     });
   }
@@ -77,7 +83,7 @@ export async function fitTable(
 
 /** Logs the names that differ from the source's. Throws if two columns would share a name. */
 function logNames(
-  { session: { stage: { log } } }: PostgresTarget,
+  { session: { stage: { log } }, options }: PostgresTarget,
   { name, table, state }: Place,
   source: SourceTable,
 ): void {
@@ -88,10 +94,11 @@ function logNames(
       target,
     });
   }
-  const columns = source.columns.map(([column]) => column);
-  for (const column of columns.filter((it) => usableName(it) !== it)) {
-    const usable = usableName(column);
-    if (columns.includes(usable)) {
+  const names = source.columns.map(([column]) => usableName(column, options));
+  for (const [at, [column]] of source.columns.entries()) {
+    const usable = names[at]!;
+    if (usable === column) continue;
+    if (names.indexOf(usable) !== names.lastIndexOf(usable)) {
       throw new TableWait(
         source,
         `the column ${identifier(column)} needs the name ${
@@ -99,6 +106,7 @@ function logNames(
         } at the target, which another column has. Rename or exclude one of them`,
       );
     }
+    if (usable === folded(column, options)) continue;
     const isNew = !state.types?.some(([each]) => each === usable);
     log[isNew ? "warn" : "info"]("Column has another name at the target", {
       table: label,
@@ -142,6 +150,7 @@ async function stateWithoutAlter(
     table,
     state,
     isOld || target.keepsRules(state),
+    target.options,
   );
   if (dropped.length + renamed.length + optional.length > 0) return undefined;
   if (!table) return isPartition ? undefined : after;
@@ -168,7 +177,7 @@ async function stateWithoutAlter(
 
 /** The statements that claim a place, and create its table if it is missing. They fail if another mirror was faster. */
 function taking(
-  { session }: PostgresTarget,
+  { session, options }: PostgresTarget,
   place: Place,
   source: SourceTable,
   { serials = [] }: TableNotice,
@@ -182,7 +191,7 @@ function taking(
   return [
     `with claim as (${claiming} returning id)
       insert into conveyor.table_states select id, ${
-      literal(JSON.stringify(state))
+      literal(JSON.stringify({ ...state, fitting: fittingText(options) }))
     } from claim
       on conflict (id) do update set state = excluded.state`,
     ...schemaCreation(place),
@@ -202,7 +211,6 @@ async function create(
   }
   await alteration.requireSchema(name.schema);
   await alteration.run(tableCreation(sqlNameOf(name), source, serials));
-  alteration.state = withTypes(alteration.state, source, undefined);
   if (alteration.state.rebuild) await awaitRebuild(alteration);
 }
 
@@ -220,7 +228,14 @@ async function alter(
   const keepsAll = isOld || target.keepsRules(alteration.state);
   await followRules(
     alteration,
-    planRules(source, notice, table, alteration.state, keepsAll),
+    planRules(
+      source,
+      notice,
+      table,
+      alteration.state,
+      keepsAll,
+      target.options,
+    ),
     keyIndex?.name,
   );
   const { added, widened, freed, misfits, loose } = planColumns(
@@ -230,7 +245,8 @@ async function alter(
     before,
   );
   for (const name of loose) await resetCollation(alteration, name);
-  for (const column of added) {
+  for (const column of createdColumns(source.columns, notice, target.options)) {
+    if (!added.some(([name]) => name === column[0])) continue;
     const text = columnSql(column, notice.serials ?? []);
     await alteration.run(`alter table ${sqlName} add ${text}`);
   }

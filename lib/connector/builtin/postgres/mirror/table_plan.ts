@@ -13,6 +13,7 @@ import {
 import { isInteger } from "../../../../table/data_type.ts";
 import { typeNamed, withoutSize } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import type { Fitting } from "./fitting.ts";
 import { isReplacedType, literal, sqlNameOf } from "./sql_names.ts";
 import { including, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
@@ -140,6 +141,7 @@ export function planRules(
   found: Pick<TargetTable, "columns"> | undefined,
   state: TableState,
   keepsAll: boolean,
+  options: Fitting = {},
 ): RulesPlan {
   const { details, excluded = [], types, partitioning } = notice;
   const now = notice.constraints?.map(({ id, name }) => ({ id, name }));
@@ -161,7 +163,7 @@ export function planRules(
     renamed,
     optional: [
       ...isCurrent ? relaxed : [],
-      ...excluded.map(({ name }) => usableName(name)),
+      ...excluded.map(({ name }) => usableName(name, options)),
     ]
       .filter((name) =>
         found?.columns.some((it) => it.name === name && it.isRequired)

@@ -32,6 +32,8 @@ export interface TableState {
   readonly types:
     | readonly (readonly [name: string, type: string, declared?: string])[]
     | null;
+  /** The options with which the table was copied, as `fittingText` gives them. */
+  readonly fitting?: string | undefined;
 }
 
 export const newState: TableState = {

@@ -14,6 +14,8 @@ import { identifier } from "../../../sql/clauses.ts";
 import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
 import { type CellRows, copyPieces, writeArray } from "../sink/cell_texts.ts";
 import { canCopy, type Conversion, valueSql } from "./conversions.ts";
+import type { Fitting } from "./fitting.ts";
+import { literal } from "./sql_names.ts";
 import {
   alone,
   type ReplicaTrigger,
@@ -44,6 +46,7 @@ export interface TablePair {
   readonly reader: RowReader;
   /** By the reader's columns. */
   readonly conversions: readonly (Conversion | undefined)[];
+  readonly fitting: Fitting;
   readonly target: TargetTable;
   readonly keyIndex: UniqueKey;
   /** During a copy, the table with the keys of the rows that are older than the copy. */
@@ -76,8 +79,11 @@ export class TableStatements {
     this.#reader = pair.reader;
     this.#net = new NetRows(batch.view, this.#reader);
     const named = new Map(pair.target.columns.map((each) => [each.name, each]));
-    this.#columns = this.#reader.names.map((name) =>
-      named.get(usableName(name))!
+    // A function's field keeps its name.
+    this.#columns = this.#reader.names.map((name, n) =>
+      named.get(
+        n < pair.conversions.length ? usableName(name, pair.fitting) : name,
+      )!
     );
     this.#written = [...this.#columns.keys()].filter((n) =>
       !this.#columns[n]!.isGenerated
@@ -104,13 +110,12 @@ export class TableStatements {
     const text = `copy ${sqlName} (${this.#names(this.#written)}) from stdin`;
     const { after: cells, isJson } = this.#reader;
     const row = { source: this.#batch, cells, columns: this.#written, isJson };
+    const zone = pair.conversions.find((it) => it?.zone)?.zone;
     return {
       text,
       pieces: copyPieces(row, readNext, postgresCopyPieceBytes),
       statements: [
-        ...pair.conversions.some((it) => it?.isUtc)
-          ? [{ text: "set local time zone 'UTC'" }]
-          : [],
+        ...zone ? [{ text: `set local time zone ${literal(zone)}` }] : [],
         { text: `lock table only ${sqlName} in row exclusive mode`, pair },
         ...this.#statements,
       ],

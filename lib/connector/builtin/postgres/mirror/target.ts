@@ -26,9 +26,11 @@ import {
 import type { SinkOptions } from "../definition.ts";
 import { migrationAdvice, userOf } from "./advice.ts";
 import { Alteration, isRefusal, shownWords } from "./alteration.ts";
+import { fittingText } from "./fitting.ts";
+import { requireSameFitting, requireZone } from "./fitting_check.ts";
 import { KnownPlaces } from "./known_places.ts";
 import { claimOf, Ledger, mayBeReplica, takeClaim } from "./ledger.ts";
-import { hasLedger, requireLedgerRights } from "./ledger_tables.ts";
+import { hasLedger, hasTable, requireLedgerRights } from "./ledger_tables.ts";
 import { isWriting } from "./activity.ts";
 import { isClaimedBy, type Place, readPlaces } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
@@ -56,7 +58,7 @@ export type Stop = (reason: string, refusal: postgres.PostgresError) => Error;
 
 export class PostgresTarget implements MirrorTarget {
   readonly serverName: string;
-  readonly sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"';
+  readonly sharedWayOut: string;
   readonly setsRowsAside = true;
   /** Set from the first write on. */
   ledger!: Ledger;
@@ -71,7 +73,6 @@ export class PostgresTarget implements MirrorTarget {
   /** The batches that do without COPY, because the last one met an existing row. */
   copyPause = 0;
   readonly shelf: PostgresShelf = new PostgresShelf(this);
-  readonly #options: SinkOptions;
   readonly #client: Sql;
   #hasLedger = true;
   /** Set at `apply`. */
@@ -79,29 +80,30 @@ export class PostgresTarget implements MirrorTarget {
 
   constructor(
     readonly session: MirrorSession,
-    options: SinkOptions,
+    readonly options: SinkOptions,
     client: Sql,
     readonly refusals: Refusals = new Map(),
   ) {
-    this.#options = options;
     this.#client = client;
     this.serverName = serverOf(options);
+    this.sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"' +
+      (options.lower_case ? ', or remove "lower_case"' : "");
   }
 
   readonly nameOf = (source: TableName): TableName =>
-    targetOf(this.#options.table, source);
+    targetOf(this.options, source);
 
   get sql(): Queries {
     return this.ledger?.sql ?? this.#client;
   }
 
   get stopsAtMisfit(): boolean {
-    return this.#options.on_misfit === "stop";
+    return this.options.on_misfit === "stop";
   }
 
   /** True if a rule that the source has dropped stays until it refuses a row. */
   keepsRules({ isInherited }: TableState): boolean {
-    const { dropped_rules } = this.#options;
+    const { dropped_rules } = this.options;
     return dropped_rules ? dropped_rules === "keep" : isInherited;
   }
 
@@ -113,6 +115,10 @@ export class PostgresTarget implements MirrorTarget {
     const sql = this.#client;
     this.#hasLedger = await hasLedger(sql);
     if (!this.#hasLedger) await requireLedgerRights(sql);
+    else if (await hasTable(sql, "conveyor.table_states")) {
+      await requireSameFitting(sql, this.session.name, this.options);
+    }
+    await requireZone(sql, this.options);
     if (!source) return;
     this.#source = source;
     this.isReplica = await mayBeReplica(sql);
@@ -151,13 +157,15 @@ export class PostgresTarget implements MirrorTarget {
 
   async openLedger(origin: string): Promise<void> {
     if (this.ledger?.origin === origin) return;
-    this.ledger = await Ledger.open(this.#client, this.session, origin);
+    const ledger = await Ledger.open(this.#client, this.session, origin);
+    await requireSameFitting(ledger.sql, this.session.name, this.options);
+    this.ledger = ledger;
     this.isReplica = this.ledger.isReplica;
     this.forgetTables();
   }
 
   fault(error: unknown): Error {
-    return serverFault(this.#options, error);
+    return serverFault(this.options, error);
   }
 
   migrate(
@@ -215,6 +223,8 @@ export class PostgresTarget implements MirrorTarget {
           await takeClaim(sql, sqlNameOf(name), sqlNameOf(source), mirror);
         const state = await stateOf(sql, claim);
         alteration = new Alteration(sql, name, claim, state);
+        const fitting = fittingText(this.options);
+        if (state.fitting !== fitting) alteration.state = { ...state, fitting };
         const result = await work(alteration);
         const isNew = alteration.state.rebuild && !state.rebuild;
         if (isNew && this.stopsAtMisfit) throw misfitStop(source);
@@ -283,7 +293,7 @@ export class PostgresTarget implements MirrorTarget {
   }
 
   isWorking(): Promise<boolean> {
-    return isWriting(this.#options, this.session.name);
+    return isWriting(this.options, this.session.name);
   }
 
   close(): Promise<void> {
@@ -332,10 +342,10 @@ export class PostgresTarget implements MirrorTarget {
       );
       await provideTypes(this, place, types, isCopied ? "equal" : "hold");
     }
-    const { nameOf } = this, keepsRules = this.keepsRules(place.state);
+    const { nameOf, options } = this, keepsRules = this.keepsRules(place.state);
     return await this.alter(place, "", async (alteration) => {
       const table = await alteration.table();
-      const scene = { source, notice, table, nameOf, keepsRules };
+      const scene = { source, notice, table, nameOf, keepsRules, options };
       return runStep(alteration, scene, step);
     });
   }

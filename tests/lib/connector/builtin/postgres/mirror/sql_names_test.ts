@@ -6,13 +6,20 @@ import {
 
 Deno.test("targetOf() fills in the template, and shortens a name that the server would cut", () => {
   const source = { schema: "a.b", name: "c" };
-  assertEquals(targetOf("", source), source);
-  assertEquals(targetOf("x.{{table}}.y", source), { schema: "x", name: "c.y" });
+  assertEquals(targetOf({ table: "" }, source), source);
+  assertEquals(targetOf({ table: "x.{{table}}.y" }, source), {
+    schema: "x",
+    name: "c.y",
+  });
   assertEquals(
-    targetOf(`x.${"é".repeat(32)}`, source).name,
+    targetOf({ table: `x.${"é".repeat(32)}` }, source).name,
     `${"é".repeat(27)}_c0959039`,
   );
-  assertThrows(() => targetOf("conveyor.x", source), Error, "state of mirrors");
+  assertThrows(
+    () => targetOf({ table: "conveyor.x" }, source),
+    Error,
+    "state of mirrors",
+  );
 });
 
 Deno.test("stemOf() cuts between characters", () => {

@@ -7,7 +7,7 @@ import {
 Deno.test("usableName() gives the names that targets have stored", () => {
   const long = "a".repeat(63);
   const names = [long, `${long}1`, `${long}2`, "é".repeat(32), "xmin", "XMIN"];
-  const usable = names.map(usableName);
+  const usable = names.map((it) => usableName(it, {}));
   assertEquals(usable, [
     long,
     `${"a".repeat(54)}_bf848065`,
@@ -16,15 +16,15 @@ Deno.test("usableName() gives the names that targets have stored", () => {
     "source_xmin",
     "XMIN",
   ]);
-  assertEquals(usable.map(usableName), usable);
+  assertEquals(usable.map((it) => usableName(it, {})), usable);
 });
 
 Deno.test("usableStep() has the target's names", () => {
   assertEquals(
-    usableStep({ kind: "rename column", from: "xmin", to: "ctid" }),
+    usableStep({ kind: "rename column", from: "xmin", to: "ctid" }, {}),
     { kind: "rename column", from: "source_xmin", to: "source_ctid" },
   );
-  assertEquals(usableStep({ kind: "empty column", name: "cmax" }), {
+  assertEquals(usableStep({ kind: "empty column", name: "cmax" }, {}), {
     kind: "empty column",
     name: "source_cmax",
   });
