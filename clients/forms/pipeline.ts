@@ -1449,6 +1449,8 @@ export type PipelineConnector = {
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
     dropped_rules?: "drop" | "keep" | undefined;
+    /** With `at_switch`, a mirror that may not set `session_replication_role` drops the target's foreign keys, and [`cutover`](../cutover.md#from-mysql-and-mariadb) adds them again. Default: `keep`. */
+    foreign_keys?: "keep" | "at_switch" | undefined;
     /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */

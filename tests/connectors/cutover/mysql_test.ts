@@ -1,13 +1,184 @@
 /** An application leaves MySQL or MariaDB for tables that it has made itself. Nobody is a superuser. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { Connection } from "../../../lib/connector/builtin/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { MySqlMoving } from "./mysql_moving.ts";
 
 shortenPolls();
+
+const own = { replace_rows: true, foreign_keys: "at_switch" };
+
+/** The migrations have given the kinds other numbers at the target. */
+async function fill(moving: MySqlMoving): Promise<void> {
+  await moving.source(
+    "create table kinds (id int auto_increment primary key, label varchar(9) not null unique)",
+    "insert into kinds (label) values ('a'), ('b'), ('c')",
+    `create table items (id int auto_increment primary key, kind int not null,
+      foreign key (kind) references kinds (id) on delete cascade)`,
+    "insert into items (kind) values (1), (2), (3)",
+    "create table notes (text text)",
+    "insert into notes values ('x'), ('x')",
+    "create table history (id int primary key)",
+    "insert into history values (1)",
+  );
+  await moving.target.unsafe(`
+    create table kinds (id int generated always as identity primary key, label varchar(9) not null unique);
+    insert into kinds (label) values ('c'), ('a'), ('z'), ('b');
+    create table items (id smallserial primary key,
+      kind int not null constraint "Of kind" references kinds on delete cascade deferrable initially deferred);
+    insert into items (kind) values (4), (4), (4), (3);
+    create table notes (text text); create table history (id int); insert into history values (2)`);
+}
+
+async function moveOwnTables(t: Deno.TestContext, moving: MySqlMoving) {
+  const { router, from, target } = moving, source = { exclude: ["history"] };
+  const cutover = (code: number, ...flags: string[]) =>
+    moving.cutover(code, "--leave-out", "shop.history", ...flags);
+  await fill(moving);
+
+  await t.step("apply names the options that such tables need", async () => {
+    const refusal = async (options: object) =>
+      (await router.tryApply(moving.pipeline(source, options))).stderr;
+    assertStringIncludes(await refusal({}), "set replace_rows: true");
+    assertStringIncludes(
+      await refusal({ replace_rows: true }),
+      "set foreign_keys: at_switch",
+    );
+    await moving.mirror(source, own);
+  });
+
+  await t.step("the check names what would be lost or fail", async () => {
+    const objects = async (report: ReturnType<typeof cutover>) =>
+      (await report).differences.flatMap((it) => it.at_switch ? [] : it.object);
+    assertEquals(await objects(moving.cutover(1, "--check")), [
+      "table shop.history",
+    ]);
+    await moving.source("alter table items auto_increment = 40000");
+    assertEquals(await objects(cutover(1, "--check")), [
+      "sequence public.items_id_seq",
+    ]);
+    await target.unsafe(
+      "alter table items alter id type int; alter sequence items_id_seq as int",
+    );
+    await cutover(0, "--check");
+  });
+
+  await t.step("an open transaction stops the switch", async () => {
+    const application = new Connection({ url: moving.sourceUrl });
+    try {
+      await application.ready();
+      await application.query("begin");
+      await application.query("delete from kinds where id = 3");
+      assertStringIncludes(
+        (await cutover(69)).stderr,
+        "an open transaction of owner",
+      );
+      await application.query("commit");
+    } finally {
+      application.close();
+    }
+  });
+
+  await t.step(
+    "the switch sets the counters, and restores the keys",
+    async () => {
+      // MySQL keeps this answer for a day.
+      await moving.source(
+        "select auto_increment from information_schema.tables where table_schema = 'shop'",
+      );
+      await moving.source(
+        "insert into kinds values (70, 'd')",
+        "delete from kinds where id = 70",
+      );
+      await from.query(
+        "create database other",
+        "create table other.log (id serial)",
+      );
+      let isOver = false;
+      const switched = cutover(0).finally(() => isOver = true);
+      while (!isOver) {
+        await from.query(
+          "insert into other.log select sleep(0.1)",
+        );
+      }
+      await switched;
+      await target.unsafe(
+        `insert into items (kind) values (71); insert into kinds (label) values ('e');
+      insert into notes values ('y')`,
+      );
+      assertEquals(
+        await moving.texts(
+          "select concat(items.id, label) from items join kinds on kinds.id = kind order by 1",
+        ),
+        ["1a", "2b", "40000e"],
+      );
+      assertEquals(
+        await moving.texts(
+          "select notes::text from notes union all select id::text from history order by 1",
+        ),
+        ["(x)", "(x)", "(y)", "2"],
+      );
+      await assertRejects(
+        () => target`insert into items (kind) values (3)`,
+        Error,
+        "Of kind",
+      );
+    },
+  );
+
+  await t.step("a later write is named", async () => {
+    await cutover(0);
+    await moving.source(
+      "update kinds set label = 'f' where id = 1",
+      "truncate notes",
+    );
+    assertStringIncludes(
+      (await cutover(78)).stderr,
+      "lacks these changes: table shop.kinds, a statement TRUNCATE",
+    );
+  });
+
+  await t.step("a mirror that starts again leaves the keys", async () => {
+    await router.ctl("enable", "shop");
+    await until(
+      async () =>
+        (await router.ctl("status", "shop")).stdout.includes("(cut over)"),
+      100,
+    );
+    assertEquals(
+      await moving.texts(
+        "select conname from pg_constraint where contype = 'f'",
+      ),
+      ["Of kind"],
+    );
+    await router.ctl("delete", "shop", "--force");
+  });
+}
+
+async function endEarly(moving: MySqlMoving): Promise<void> {
+  const { from, router } = moving;
+  await fill(moving);
+  await from.query(
+    "create user reader identified by 'dolphin'",
+    "grant select on early.* to reader",
+    "grant replication slave, replication client on *.* to reader",
+  );
+  const url = moving.sourceUrl.replace("owner", "reader");
+  await moving.mirror({ url, exclude: ["history"] }, own);
+  const { warnings } = await moving.cutover(0, "--prepare", "--partial");
+  await from.query(/GRANT PROCESS.*/.exec(warnings.join("\n"))![0]);
+  const later = await moving.cutover(0, "--check", "--partial");
+  assertEquals(later.warnings.filter((it) => it.includes("PROCESS")), []);
+  await moving.source("insert into items values (50, 1)");
+  const { stdout, stderr } = await router.ctl("delete", "early", "--force");
+  assertStringIncludes(stdout + stderr, 'conveyor.lifted_keys: "Of kind"');
+  assertStringIncludes(stdout + stderr, "counters: public.items_id_seq");
+}
 
 for (const flavor of flavors) {
   testOrSkip(
@@ -17,51 +188,16 @@ for (const flavor of flavors) {
       await using from = await MySqlServer.start({ flavor, superuser: false });
       await using server = await PostgresServer.start({ superuser: false });
       await using router = await EmbeddedRouter.start();
-      await using moving = await MySqlMoving.create(
-        "shop",
-        router,
-        from,
-        server,
-      );
-      await moving.source(
-        "create table kinds (id int auto_increment primary key, label varchar(9) not null unique)",
-        "insert into kinds (label) values ('a'), ('b'), ('c')",
-        "create table notes (text text)",
-        "insert into notes values ('x'), ('x')",
-      );
-      await moving.target.unsafe(`
-        create table kinds (id int generated by default as identity primary key, label varchar(9) not null unique);
-        insert into kinds (label) values ('c'), ('a'), ('z'), ('b');
-        create table notes (text text)`);
-      await moving.mirror({}, { replace_rows: true });
-
-      await t.step("the switch sets the counters", async () => {
-        await moving.cutover(0, "--prepare");
-        await moving.source(
-          "insert into kinds values (70, 'd')",
-          "delete from kinds where id = 70",
+      await using shop = await MySqlMoving.create("shop", router, from, server);
+      await moveOwnTables(t, shop);
+      await t.step("a reader can prepare, and delete warns", async () => {
+        await using early = await MySqlMoving.create(
+          "early",
+          router,
+          from,
+          server,
         );
-        await moving.cutover(0);
-        await moving.target.unsafe(
-          "insert into kinds (label) values ('e'); insert into notes values ('y')",
-        );
-        assertEquals(
-          await moving.texts("select id || label from kinds order by id"),
-          ["1a", "2b", "3c", "71e"],
-        );
-        assertEquals(
-          await moving.texts("select notes::text from notes order by 1"),
-          ["(x)", "(x)", "(y)"],
-        );
-      });
-
-      await t.step("a later write is named", async () => {
-        await moving.cutover(0);
-        await moving.source("update kinds set label = 'f' where id = 1");
-        assertStringIncludes(
-          (await moving.cutover(78)).stderr,
-          "lacks these changes: table shop.kinds",
-        );
+        await endEarly(early);
       });
     },
   );

@@ -46,7 +46,8 @@ import {
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
 import { UrlFault } from "./login/url.ts";
-import { fittingFacts, fittingFields } from "./mirror/fitting.ts";
+import { fittingFacts } from "./mirror/fitting.ts";
+import { targetFields } from "./mirror/options.ts";
 
 /** Routers before level 4 take only one host in its usual place, and send these parameters to the server. */
 const urlOfLevel4 =
@@ -72,21 +73,6 @@ const server = {
       unset: `the URL's \`connection_limit\`, or ${poolConnectionsMax}`,
       since: 4,
     },
-  ),
-};
-
-/** The options that need `mirror`. */
-const targetFields = {
-  ...fittingFields,
-  on_misfit: optional(
-    choice("continue", "stop"),
-    "With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait.",
-    { unset: "`continue`", since: 4 },
-  ),
-  dropped_rules: optional(
-    choice("drop", "keep"),
-    "With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row.",
-    { unset: "`drop`, in a new mirror", since: 4 },
   ),
 };
 

@@ -1,5 +1,9 @@
 /** Gives the sequences of the target's tables the counters of the source. */
-import type { Queries } from "../../postgres/database.ts";
+import {
+  type SequenceValue,
+  unionOf,
+} from "../../postgres/cutover/source_side.ts";
+import type { Sql } from "../../postgres/database.ts";
 
 export interface CountedTable {
   /** The name in SQL at the target. */
@@ -9,27 +13,23 @@ export interface CountedTable {
   readonly next: string | undefined;
 }
 
-export interface Sequence {
-  readonly name: string;
-  /** A query of its `SequenceValue`. */
-  readonly query: string;
-  /** True if its next number would be below the source's counter. */
+export interface Sequence extends SequenceValue {
+  /** True if its next number is below `value` now. */
   readonly isBehind: boolean;
-  readonly isTooSmall: boolean;
 }
 
 /** Each sequence that a column owns or draws from. It goes past all values, also where the source has no counter. */
 export async function sequencesOf(
-  sql: Queries,
+  sql: Sql,
   tables: readonly CountedTable[],
 ): Promise<readonly Sequence[]> {
-  return await sql<Sequence[]>`
-    select name, coalesce(max(next) > seqmax, false) as "isTooSmall",
-      coalesce(max(next) - 1 > coalesce(pg_sequence_last_value(seqrelid), 0), false) as "isBehind",
-      format('select %L as name, greatest(%s, %s)::text as value, false as "isCalled"', name, greatest(max(next), seqmin),
-        string_agg(distinct format('(select max(%I)::numeric + 1 from %s)', attname, target), ', ')) as query
+  const queries = await sql`
+    select format(
+      'select %1$L as name, next::text as value, false as "isCalled", last_value < next - is_called::int as "isBehind"
+      from %1$s, greatest(%2$s, %3$s) as next', name, greatest(max(next), seqmin),
+      string_agg(distinct format('(select max(%I)::numeric + 1 from %s)', attname, target), ', ')) as text
     from (
-      select target, attname, seqrelid, seqmin, seqmax, format('%I.%I', nspname, relname) as name,
+      select target, attname, seqmin, format('%I.%I', nspname, relname) as name,
         case attname when given."column" then next end as next
       from json_to_recordset(${JSON.stringify(tables)}::text::json)
         as given (target text, "column" text, next numeric)
@@ -44,5 +44,6 @@ export async function sequencesOf(
       ) related (id) on true
       join pg_sequence on seqrelid = related.id and seqincrement > 0
       join pg_class c on c.oid = seqrelid join pg_namespace n on n.oid = relnamespace
-    ) used group by name, seqrelid, seqmin, seqmax order by name`;
+    ) used group by name, seqmin order by name`;
+  return await unionOf(sql, queries.map(({ text }) => text));
 }

@@ -1,5 +1,5 @@
 /** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
-import type postgres from "postgres";
+import { isLeftOut } from "../../../../mirror/cutover/leave_out.ts";
 import { changedNames, listed } from "../../../../mirror/cutover/names.ts";
 import type {
   Activity,
@@ -16,17 +16,18 @@ import type {
   Seal,
   Snapshot,
 } from "../../../move.ts";
+import { lateKey } from "../../postgres/cutover/late_objects.ts";
 import { Notes } from "../../postgres/cutover/notes.ts";
 import type { Step } from "../../postgres/cutover/schema/types.ts";
-import {
-  type SequenceValue,
-  unionOf,
-} from "../../postgres/cutover/source_side.ts";
 import { differenceOf, removal } from "../../postgres/cutover/steps.ts";
-import { TargetSide } from "../../postgres/cutover/target_side.ts";
+import {
+  sealedSuffix,
+  TargetSide,
+} from "../../postgres/cutover/target_side.ts";
 import { TargetSwitch } from "../../postgres/cutover/target_switch.ts";
 import { disconnect } from "../../postgres/database.ts";
 import type { SinkOptions } from "../../postgres/definition.ts";
+import { liftedKeys } from "../../postgres/mirror/lifted_keys.ts";
 import { sqlNameOf, targetOf } from "../../postgres/mirror/sql_names.ts";
 import { usableName } from "../../postgres/mirror/usable_names.ts";
 import { numberColumn } from "../copy/keyless.ts";
@@ -34,7 +35,8 @@ import { misfit } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { type Sequence, sequencesOf } from "./counters.ts";
 import { coverageOf } from "./coverage.ts";
-import { type FoundTable, grantOf, SourceSide } from "./source_side.ts";
+import { freezingOf, setFrozen } from "./freeze.ts";
+import { grantOf, SourceSide } from "./source_side.ts";
 
 export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
   new MySqlMove(...parts);
@@ -87,19 +89,15 @@ class MySqlMove implements Move {
     const found = await source.tables();
     if (await this.#schemaSum() !== this.#surveyed) return undefined;
     const coverage = coverageOf(found, tables, this.#settings.hasFunctions);
-    const sequences = await target.answer(this.#sequences(target.sql, found));
-    this.#steps = tables.flatMap((it) => this.#unnumbering(it));
+    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
+    this.#steps = lifted.map((it) =>
+      lateKey(`fk constraint ${it.table} ${it.name}`, it)
+    );
     return {
       differences: this.#steps.map(differenceOf),
-      obstacles: [
-        ...coverage.obstacles,
-        ...sequences.filter((it) => it.isTooSmall).map(({ name }) => ({
-          object: `sequence ${name}`,
-          reason:
-            "The counter of the source is above its largest value. Widen it and its column",
-        })),
-      ],
-      omissions: coverage.omissions,
+      obstacles: coverage.obstacles,
+      omissions: coverage.omissions
+        .filter(({ object }) => !isLeftOut(this.#settings.leaveOut, object)),
       copies: [],
       views: [],
       warnings: await source.sessions() ? [] : [
@@ -114,8 +112,9 @@ class MySqlMove implements Move {
   }
 
   async rehearse(): Promise<readonly Obstacle[]> {
-    const sequences = await this.#values();
-    return await this.#switch.rehearse({ steps: this.#steps, sequences });
+    const steps = [...this.#steps, ...await this.#unnumbering()];
+    const sequences = await this.#sequences();
+    return await this.#switch.rehearse({ steps, sequences });
   }
 
   async activity(): Promise<Activity> {
@@ -141,18 +140,14 @@ class MySqlMove implements Move {
   }
 
   freezing(): Promise<Freezing> {
-    const reason = "Stop the application's writes yourself";
-    const obstacles = [{ object: "freeze of the source", reason }];
-    return Promise.resolve({
-      isFrozen: false,
-      undo: "",
-      obstacles,
-      warnings: [],
-    });
+    const source = this.#source;
+    return source.ask((db) => freezingOf(db, [...source.schemas]));
   }
 
-  setFrozen(): Promise<void> {
-    return Promise.reject(misfit("Cannot freeze MySQL"));
+  /** The usual connection can be busy. */
+  async setFrozen(isFrozen: boolean): Promise<void> {
+    using source = new SourceSide(this.#source.end);
+    await source.ask((db) => setFrozen(db, [...source.schemas], isFrozen));
   }
 
   note(name: string): Promise<string | undefined> {
@@ -181,7 +176,7 @@ class MySqlMove implements Move {
   }
 
   async seal(snapshot: Snapshot): Promise<number> {
-    const values = await this.#values();
+    const values = await this.#sequences();
     await this.#switch.seal(this.#steps, values, snapshot);
     return values.length;
   }
@@ -198,25 +193,32 @@ class MySqlMove implements Move {
     return this.#switch.validate(key);
   }
 
-  finish(): Promise<void> {
-    return this.#target.answer(this.#target.finish());
+  /** No mirror can go on without the numbers of rows, so they stay until the seal is final. */
+  async finish(): Promise<void> {
+    await this.#target.answer(this.#target.finish());
+    for (const step of await this.#unnumbering()) await this.#switch.mend(step);
   }
 
   async shortfalls(): Promise<readonly string[]> {
     const target = this.#target, claims = await target.claims();
     if (!claims.some(({ mirror }) => mirror === target.mirror)) return [];
-    const found = await this.#source.tables();
-    const behind = (await this.#sequences(target.sql, found))
-      .flatMap(({ name, isBehind }) => isBehind ? name : []);
-    return behind.length === 0 ? [] : [
-      `If an application is to move to the target, set these sequences to the source's counters: ${
-        listed(behind)
-      }`,
-    ];
+    const keys = await liftedKeys(target.sql, target.mirror);
+    const behind = (await this.#sequences()).filter((it) => it.isBehind);
+    const advice = {
+      "add the foreign keys in conveyor.lifted_keys": keys,
+      "set these sequences to the source's counters": behind,
+    };
+    return Object.entries(advice).filter(([, [first]]) => first).map((
+      [text, all],
+    ) =>
+      `If an application is to move to the target, ${text}: ${
+        listed(all.map(({ name }) => name))
+      }`
+    );
   }
 
   async close(): Promise<void> {
-    this.#source.close();
+    this.#source[Symbol.dispose]();
     await disconnect(this.#target.sql);
   }
 
@@ -225,34 +227,30 @@ class MySqlMove implements Move {
     return JSON.stringify(tables.map((it) => [it.name, it.columns]));
   }
 
-  async #values(): Promise<readonly SequenceValue[]> {
+  async #sequences(): Promise<readonly Sequence[]> {
     const target = this.#target, found = await this.#source.tables();
-    const sequences = await target.answer(this.#sequences(target.sql, found));
-    return await target.answer(
-      unionOf<SequenceValue>(target.sql, sequences.map(({ query }) => query)),
-    );
-  }
-
-  #sequences(
-    sql: postgres.ISql,
-    found: readonly FoundTable[],
-  ): Promise<readonly Sequence[]> {
-    return sequencesOf(
-      sql,
+    return await target.answer(sequencesOf(
+      target.sql,
       found.filter((it) => it.isSelected).map(({ counter, ...table }) => ({
-        target: sqlNameOf(targetOf(this.#target.options, table)),
-        column: counter && usableName(counter[0], this.#target.options),
+        target: sqlNameOf(targetOf(target.options, table)),
+        column: counter && usableName(counter[0], target.options),
         next: counter?.[1],
       })),
-    );
+    ));
   }
 
   /** The application does not know the column that numbers the rows of a table without a key. */
-  #unnumbering(table: MirroredTable): Step[] {
-    if (table.key[0] !== numberColumn.name) return [];
-    const target = targetOf(this.#target.options, table);
-    const key = `column ${target.schema}.${target.name}.${numberColumn.name}`;
-    const drop = `ALTER TABLE ${sqlNameOf(target)} DROP ${numberColumn.name}`;
-    return [{ ...removal(key, [drop]), isLate: true }];
+  async #unnumbering(): Promise<Step[]> {
+    const target = this.#target, { name } = numberColumn;
+    const rows = await target.answer(target.sql`
+      select target from conveyor.mirror_tables join pg_attribute on attrelid = to_regclass(target)
+      where attname = ${name} and mirror in (${target.mirror}, ${
+      target.mirror + sealedSuffix
+    })`);
+    return rows.map(({ target }) =>
+      removal(`column ${target}.${name}`, [
+        `ALTER TABLE ${target} DROP ${name}`,
+      ])
+    );
   }
 }

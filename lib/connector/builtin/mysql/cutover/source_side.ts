@@ -18,17 +18,15 @@ export interface FoundTable extends TableName {
 
 const needsRight = 1227;
 
-export class SourceSide {
+export class SourceSide implements Disposable {
   readonly written: WrittenTables;
   /** The databases with a table of the pipeline, also those that have lost it meanwhile. */
   readonly schemas = new Set<string>();
-  readonly #options: SourceOptions;
   readonly #db: Connection;
   readonly #closing = new AbortController();
   #ready: Promise<void> | undefined;
 
-  constructor(end: MoveEnd<SourceOptions>) {
-    this.#options = end.options;
+  constructor(readonly end: MoveEnd<SourceOptions>) {
     this.#db = new Connection(end.options, {
       wait_timeout: mysqlCutoverIdleSeconds,
       lock_wait_timeout: mysqlCutoverLockSeconds,
@@ -40,7 +38,7 @@ export class SourceSide {
   ask<T>(work: (db: Connection) => Promise<T>): Promise<T> {
     return (this.#ready ??= this.#open()).then(() => work(this.#db)).catch(
       (error) => {
-        throw serverFault(this.#options, error);
+        throw serverFault(this.end.options, error);
       },
     );
   }
@@ -106,7 +104,7 @@ export class SourceSide {
     });
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#closing.abort();
     this.#db.close();
   }
@@ -121,7 +119,7 @@ export class SourceSide {
   }
 
   async #findSchemas(): Promise<(table: TableName) => boolean> {
-    const isSelected = await selectionOf(this.#db, this.#options);
+    const isSelected = await selectionOf(this.#db, this.end.options);
     for (const it of await schemasOf(this.#db, isSelected)) {
       this.schemas.add(it);
     }

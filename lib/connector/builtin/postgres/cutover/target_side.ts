@@ -55,7 +55,7 @@ const openingSql = `${settingsSql};
   exception when insufficient_privilege then null; end $$;
   ${overtakeSql}; ${tablesSql}`;
 /** The mirror refuses a table that is claimed under another name. */
-const sealedSuffix = " (cut over)";
+export const sealedSuffix = " (cut over)";
 const deadlock = "40P01";
 
 export class TargetSide {

@@ -4,16 +4,11 @@ import type { Notice, TableNotice } from "../../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../../mirror/cursor.ts";
 import { idOf } from "../../../../mirror/migrations/descriptions.ts";
 import type { MigrationStep } from "../../../../mirror/migrations/steps.ts";
+import { requireOwnable } from "../../../../mirror/owners.ts";
 import type { MirrorSession } from "../../../../mirror/session.ts";
-import {
-  mirrorStop,
-  tableLabel,
-  tableStop,
-  TableWait,
-} from "../../../../mirror/stops.ts";
+import { mirrorStop, tableLabel, TableWait } from "../../../../mirror/stops.ts";
 import type { MirrorTarget, TableCopy } from "../../../../mirror/target.ts";
 import type { SourceTables, TableName } from "../../../contract.ts";
-import { matcherOf } from "../../../names/table_patterns.ts";
 import { hasRouterBelow } from "../../../sink/router_level.ts";
 import {
   databaseIdOf,
@@ -31,6 +26,7 @@ import { requireSameFitting, requireZone } from "./fitting_check.ts";
 import { KnownPlaces } from "./known_places.ts";
 import { claimOf, Ledger, mayBeReplica, takeClaim } from "./ledger.ts";
 import { hasLedger, hasTable, requireLedgerRights } from "./ledger_tables.ts";
+import { canLift, liftKeys } from "./lifted_keys.ts";
 import { isWriting } from "./activity.ts";
 import { isClaimedBy, type Place, readPlaces } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
@@ -43,6 +39,12 @@ import { renameTable } from "./table_rename.ts";
 import { saveState, stateOf, type TableState } from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
 import { provideTypes } from "./target_types.ts";
+import {
+  loopStop,
+  misfitStop,
+  olderRouters,
+  wouldRead,
+} from "./target_stops.ts";
 import { Transactions } from "./transactions.ts";
 import { typesOf } from "./type_plan.ts";
 
@@ -263,9 +265,12 @@ export class PostgresTarget implements MirrorTarget {
   /** Changes of different tables do not arrive in the order that foreign keys need. */
   async requireNoTriggers(table: TargetTable | undefined): Promise<void> {
     if (this.isReplica || !table?.hasTriggers) return;
+    const lifts = await canLift(this.sql, table);
+    if (lifts && this.#liftsKeys && !this.ledger) return;
     throw mirrorStop(
       `Table ${table.sqlName} of the target has foreign keys or triggers, which must not act on a copy. ` +
-        `Run there as a superuser: grant set on parameter session_replication_role to ${await userOf(
+        (lifts ? "For a cutover, set foreign_keys: at_switch. Or run" : "Run") +
+        ` there as a superuser: grant set on parameter session_replication_role to ${await userOf(
           this.sql,
         )}`,
     );
@@ -311,7 +316,19 @@ export class PostgresTarget implements MirrorTarget {
         (await claimOf(sql, sourceName))?.mirror === this.session.name;
       if (isWritten) throw loopStop(source, name);
     }
+    const place = await this.known.get(source), { table } = place;
+    if (this.transactions && this.#liftsKeys && table?.hasTriggers) {
+      // After a switch, the keys are the application's.
+      await requireOwnable(this.session, new PostgresCopy(this, place));
+      await this.transactions.commit();
+      await liftKeys(this.ledger, table, this.session);
+      this.forgetTables();
+    }
     return new PostgresCopy(this, await this.known.get(source));
+  }
+
+  get #liftsKeys(): boolean {
+    return this.options.foreign_keys === "at_switch" && !this.isReplica;
   }
 
   #knownAtRest(): KnownPlaces {
@@ -349,37 +366,4 @@ export class PostgresTarget implements MirrorTarget {
       return runStep(alteration, scene, step);
     });
   }
-}
-
-function wouldRead(
-  { tables, patterns, excluded }: SourceTables,
-  { schema, name }: TableName,
-): boolean {
-  return tables.some((each) => each.schema === schema && each.name === name) ||
-    matcherOf(patterns)(schema, name) && !matcherOf(excluded)(schema, name);
-}
-
-function misfitStop(source: TableName): Error {
-  return tableStop(
-    source,
-    "its copy must be built again. Set on_misfit: continue, or give the target's table the source's columns, types and key",
-  );
-}
-
-/** An older router would write the table itself, and not the next one. */
-function olderRouters(source: TableName): Error {
-  return tableStop(
-    source,
-    "its copy must be built again, which needs all routers of the cluster at this version. " +
-      "Update them, or give the target's table the source's types and key",
-  );
-}
-
-function loopStop(source: TableName, target: TableName): Error {
-  return mirrorStop(
-    `Cannot mirror table ${tableLabel(source)} to ${
-      tableLabel(target)
-    }: the source reads that table of the same database, so each change would come back without end. ` +
-      'Choose another database, or a "table" that the source does not read',
-  );
 }

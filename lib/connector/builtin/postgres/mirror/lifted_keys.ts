@@ -1,0 +1,82 @@
+/** Takes away the foreign keys that would act on a mirror's writes, and keeps their definitions for `cutover`. */
+import type { MirrorSession } from "../../../../mirror/session.ts";
+import type { Queries } from "../database.ts";
+import type { Ledger } from "./ledger.ts";
+import { hasTable, sharing } from "./ledger_tables.ts";
+import type { TargetTable } from "./target_table.ts";
+
+/** A row of `conveyor.lifted_keys`. Only `columns` are not quoted for SQL. */
+export interface LiftedKey {
+  readonly table: string;
+  readonly name: string;
+  readonly definition: string;
+  readonly columns: readonly string[];
+}
+
+/** The stored form. Later versions must read it. */
+const tableSql = `
+  create table conveyor.lifted_keys (
+    "table" text, name text, definition text not null, columns text[] not null, parent text not null,
+    mirror text not null, primary key ("table", name)
+  ); ${sharing("conveyor.lifted_keys")}`;
+
+/** False if the table has triggers or rules of its own, or the user may not alter it. */
+export async function canLift(
+  sql: Queries,
+  { id, isOwned }: TargetTable,
+): Promise<boolean> {
+  const others = await sql.unsafe(`
+    select from pg_trigger where tgrelid = ${id} and tgenabled = 'O' and not tgisinternal
+    union all select from pg_rewrite where ev_class = ${id}`);
+  return isOwned && others.length === 0;
+}
+
+/** Drops the keys from and to the table. */
+export async function liftKeys(
+  ledger: Ledger,
+  { id }: TargetTable,
+  { name, stage: { log } }: MirrorSession,
+): Promise<void> {
+  const statements = await ledger.transact("", (sql) => lift(sql, id, name));
+  for (const statement of statements) {
+    log.info("Took a foreign key away until the switch", { statement });
+  }
+}
+
+async function lift(
+  sql: Queries,
+  id: number,
+  mirror: string,
+): Promise<string[]> {
+  if (!await hasTable(sql, "conveyor.lifted_keys")) {
+    await sql.unsafe(tableSql).simple();
+  }
+  // Each name then has its schema.
+  await sql`set local search_path = ''`;
+  const rows = await sql`
+    insert into conveyor.lifted_keys
+    select conrelid::regclass, quote_ident(conname), pg_get_constraintdef(oid), array(
+      select attname from unnest(conkey) with ordinality k (attnum, place) join pg_attribute using (attnum)
+      where attrelid = conrelid order by place
+    ), confrelid::regclass, ${mirror}::text
+    from pg_constraint where contype = 'f' and conparentid = 0 and ${`${id}`}::text::oid in (conrelid, confrelid)
+    on conflict ("table", name) do update set (definition, columns, parent, mirror) =
+      (excluded.definition, excluded.columns, excluded.parent, excluded.mirror)
+    returning format('alter table %s drop constraint %s', "table", name) as text`;
+  for (const { text } of rows) await sql.unsafe(text);
+  return rows.map(({ text }) => text);
+}
+
+/** The keys that are still away. One whose tables or columns were renamed counts as the source's new key. */
+export async function liftedKeys(
+  sql: Queries,
+  mirror: string,
+): Promise<readonly LiftedKey[]> {
+  if (!await hasTable(sql, "conveyor.lifted_keys")) return [];
+  return await sql<LiftedKey[]>`
+    select "table", name, definition, to_json(columns) as columns from conveyor.lifted_keys
+    where mirror = ${mirror} and to_regclass(parent) is not null
+      and columns <@ array(select attname::text from pg_attribute where attrelid = to_regclass("table"))
+      and not exists(select from pg_constraint where conrelid = to_regclass("table") and quote_ident(conname) = name)
+    order by 1, 2`;
+}
