@@ -66,10 +66,11 @@ function samples(): readonly NamedConnector[] {
   );
 }
 
-/** A release below level 4 accepts these values, but gives them another meaning. */
-const misread = [
-  /"tables":\["[^"]*\*/,
-  /"(table|path|folder|subject)":"[^"]*\{\{/,
+/** A release below the level accepts these values, but gives them another meaning. */
+const misread: readonly (readonly [level: number, value: RegExp])[] = [
+  [4, /"tables":\["[^"]*\*/],
+  [4, /"(table|path|folder|subject)":"[^"]*\{\{/],
+  [5, /"path":"https?:/],
 ];
 
 /** The fields of a pipeline's messages, as `Stage.own_keys`. */
@@ -130,7 +131,9 @@ export async function testSettingLevels(
         const own = levelOf(each);
         const isRight = accepts(released.readOptions, each)
           ? own <= level ||
-            level < 4 && misread.some((value) => value.test(each.options))
+            misread.some(([since, value]) =>
+              level < since && value.test(each.options)
+            )
           : own > level && own <= commandLevel;
         return isRight
           ? []
