@@ -1,5 +1,6 @@
 /** A SQLite file in a folder of its own, as another program would use it. */
 import { DatabaseSync } from "node:sqlite";
+import { returnArrays } from "../../../lib/connector/builtin/sqlite/database.ts";
 
 export class SqliteFile implements Disposable {
   readonly folder: string = Deno.makeTempDirSync();
@@ -15,7 +16,7 @@ export class SqliteFile implements Disposable {
     using database = this.open();
     const statement = database.prepare(sql);
     statement.setReadBigInts(true);
-    statement.setReturnArrays(true);
+    returnArrays(statement);
     return statement.all() as unknown as unknown[][];
   }
 

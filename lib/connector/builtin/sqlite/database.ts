@@ -11,6 +11,7 @@ import {
 } from "node:sqlite";
 import { Code, ConveyorError, messageOf, quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
+import { processPermits } from "../../../base/permissions.ts";
 import type { StageContext } from "../../contract.ts";
 import { grantedPath } from "../../files/granted_path.ts";
 import { requireDistinct } from "../../sql/lookup_options.ts";
@@ -181,8 +182,10 @@ export class Database {
 
   /** Also rolls back, and ends a wait for a lock. Idempotent. */
   close(): void {
+    const hasRead = this.#access === "read" && this.#connection;
     this.#closing.abort();
     this.#disconnect();
+    if (hasRead) this.#removeJournal();
   }
 
   [Symbol.dispose](): void {
@@ -232,6 +235,19 @@ export class Database {
     return this.#connection = connection;
   }
 
+  /** A reader leaves an empty `-wal` and a `-shm` file. SQLite removes them when the last connection that may write closes. */
+  #removeJournal(): void {
+    try {
+      const path = Deno.realPathSync(grantedPath(this.#path, this.#stage));
+      if (Deno.statSync(`${path}-wal`).size > 0) return;
+      if (!processPermits.query({ name: "write", path })) return;
+      using connection = new DatabaseSync(path);
+      connection.exec("pragma schema_version");
+    } catch {
+      // The file has no such journal, or is in use, or can only be read.
+    }
+  }
+
   #currentId(): string | undefined {
     try {
       const { dev, ino } = Deno.statSync(this.#path);
@@ -268,6 +284,11 @@ export function resultColumns(
     return columns.some((each) => each.name === plain) ? plain : name;
   }));
   return columns.map(({ name, type }) => ({ name, declared: type ?? "" }));
+}
+
+/** Makes each row an array. Deno's own types lack the method. */
+export function returnArrays(statement: object): void {
+  (statement as { setReturnArrays(on: boolean): void }).setReturnArrays(true);
 }
 
 export function labelOf(path: string): string {

@@ -16,7 +16,12 @@ import type {
 import { identifier } from "../../sql/clauses.ts";
 import { severalRows } from "../../sql/lookup_options.ts";
 import { subquery } from "../../sql/lookup_query.ts";
-import { Database, isFailedExpression, resultColumns } from "./database.ts";
+import {
+  Database,
+  isFailedExpression,
+  resultColumns,
+  returnArrays,
+} from "./database.ts";
 import type { LookupOptions } from "./definition.ts";
 import { sqliteLookupSliceMs } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
@@ -99,7 +104,7 @@ function prepare(database: Database, query: string): Omit<Prepared, "version"> {
   const statement = database.prepared(
     `select ${values} from ${query} limit 2`,
   );
-  statement.setReturnArrays(true);
+  returnArrays(statement);
   return { names, statement };
 }
 

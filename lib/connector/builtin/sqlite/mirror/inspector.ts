@@ -4,6 +4,7 @@ import { inspectionKeys } from "../../../../mirror/limits.ts";
 import type { StoreListing } from "../../../../mirror/versions/store_inspector.ts";
 import type { KeyPage } from "../../../inspection.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { returnArrays } from "../database.ts";
 import { columnsNamed, textOf, type Value, valueOf } from "./layout.ts";
 import type { SqliteStore } from "./store.ts";
 
@@ -36,7 +37,7 @@ function keysOf(
     const select = store.database.prepared(
       `${from} ${condition} order by ${names} limit ${inspectionKeys}`,
     );
-    select.setReturnArrays(true);
+    returnArrays(select);
     return (select.all(...values) as unknown as Value[][]).map((row) =>
       row.map((value, k) => textOf(value, columns[k]))
     );

@@ -24,7 +24,7 @@ import type {
 import { storeDriver } from "../../../../mirror/versions/store_driver.ts";
 import type { SinkDriver, StageContext, TableName } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { Database, labelOf, rowFault } from "../database.ts";
+import { Database, labelOf, returnArrays, rowFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { type Affinity, creationOf, readLayout } from "../table.ts";
 import { runCascade } from "./cascades.ts";
@@ -215,7 +215,7 @@ export class SqliteStore implements MirrorStore {
           identifier(target)
         } where ${matching(key)}`,
       );
-      select.setReturnArrays(true);
+      returnArrays(select);
       let bytes = 0;
       for (const texts of keys) {
         const wanted = keyValues(found, keyColumns, texts);
