@@ -5,6 +5,7 @@ import {
   type ColumnRule,
   type GivenTypes,
   otherColumns,
+  type WrittenRule,
 } from "../../formats/cells/given_types.ts";
 import type { Habit, Reading } from "../../formats/cells/readings.ts";
 import { typedColumnsMax, unaskedSampleBytes } from "../../formats/limits.ts";
@@ -48,7 +49,7 @@ export class ReadingLog {
   /** For columns that follow their readings. */
   followed(readings: Readings, place: Place): void {
     const assumed = this.#assumed(readings);
-    if (assumed) this.#log.info(`Assumed ${assumed}`, place);
+    if (assumed) this.#log.info(`Assumed that ${assumed}`, place);
     this.#warnOfDoubts(readings, "stays text", place);
     for (const [name, { habit }] of readings) {
       if (!habit || this.#habits.size >= typedColumnsMax) continue;
@@ -69,15 +70,20 @@ export class ReadingLog {
   /** For columns without `auto`. What it would assume is a warning too. */
   unasked(readings: Readings, place: Place): void {
     const assumed = this.#assumed(readings);
-    const text = `Numbers or dates are misread without these rules: ${assumed}`;
+    const text = `Numbers or dates are misread: it seems that ${assumed}`;
     if (assumed) this.#log.warn(`${text}. Set ${this.#line([])}`, place);
     this.#warnOfDoubts(readings, "has no clear type", place);
   }
 
-  #assumed(readings: Readings): string | false {
-    const rules = Array.from(readings, ([name, it]) => [name, it.assumed])
-      .filter((each) => each[1] && this.#isNew(...each));
-    return rules.length > 0 && yamlOf(Object.fromEntries(rules));
+  /** Empty if nothing is new. */
+  #assumed(readings: Readings): string {
+    const ruleOf = (name: string) => readings.get(name)!.assumed;
+    const all = readings.keys()
+      .filter((name) => ruleOf(name) && this.#isNew(name, ruleOf(name)));
+    return Array.from(
+      Map.groupBy(all, (name) => wordsOf(ruleOf(name)!)),
+      ([words, names]) => `${subject(names, "column")} has ${words}`,
+    ).join("; ");
   }
 
   /** Columns with the same choices share a warning. */
@@ -110,9 +116,20 @@ export class ReadingLog {
   }
 }
 
-function subject([first, ...others]: readonly string[]): string {
+function subject([first, ...others]: string[], noun = "Column"): string {
   const like = others.map(quote).join(", ");
-  return `Column ${quote(first)}${like && `, like ${like},`}`;
+  return `${noun} ${quote(first)}${like && `, like ${like},`}`;
+}
+
+function wordsOf(rule: WrittenRule): string {
+  return [
+    rule.format && `the format ${quote(rule.format)}`,
+    rule.decimal_comma && "a decimal comma",
+    rule.thousands && `${quote(rule.thousands)} between thousands`,
+    rule.unit && `the unit ${quote(rule.unit)}`,
+    rule.accounting && "negative numbers such as (5) or 5-",
+    rule.nulls && `${rule.nulls.map(quote).join(" or ")} for NULL`,
+  ].filter(Boolean).join(" and ") || `the type ${rule.type}`;
 }
 
 /** On one line. A rule with only a type is that type. */

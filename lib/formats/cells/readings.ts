@@ -12,7 +12,7 @@ import { timeIn } from "../../table/time_text.ts";
 import { readingTrialCells, strayNullsMax } from "../limits.ts";
 import type { Spelling, WrittenRule } from "./given_types.ts";
 import { numberSpelling, numberSpellingsOf } from "./number_spelling.ts";
-import { timeFormatsOf, timeReader } from "./time_format.ts";
+import { isLikeDate, timeFormatsOf, timeReader } from "./time_format.ts";
 
 export interface ColumnSample {
   readonly texts: ReadonlySet<string>;
@@ -195,7 +195,13 @@ function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
   if (found) return found;
   const read = trial?.read as string[] ?? values;
   const type = typeOfAll(numbers > 0 ? ["0", ...read] : read);
-  if (isText(type)) return text;
+  if (isText(type)) {
+    return values.every(isLikeDate)
+      ? doubt(values[0]!, "looks like a date, but is in no known form", [
+        asText,
+      ])
+      : text;
+  }
   const isPlain = !nulls && !(column.isSheet && values[0] && isNumeric(type)) &&
     read.every((value, k) => value === values[k]) &&
     [...texts].every((text) => text === text.trim());

@@ -132,3 +132,14 @@ function formatsOf(text: string): WrittenRule[] {
     { type, format: `%${x}${between}%${y}${before}%${z}${time}` }
   ));
 }
+
+const datesInWords = [
+  /^(\p{L}+\.?,? )?\d\d?(\.|\p{L}\p{L}?)?[ -]?(de )?\p{L}{3,}\.?,?[ -]?(de )?(19|20)\d\d\b.{0,20}$/u,
+  /^(\p{L}+\.?,? )?\p{L}{3,}\.? \d\d?(\p{L}\p{L})?, (19|20)\d\d\b.{0,20}$/u,
+  /^\d{4}[年년] ?\d\d?[月월] ?\d\d?[日일].{0,20}$/,
+];
+
+/** True also for dates that no format reads, such as `3. März 2024`, `Monday, May 6th, 2024` and `2024年3月4日`. */
+export function isLikeDate(text: string): boolean {
+  return datesInWords.some((form) => form.test(text));
+}

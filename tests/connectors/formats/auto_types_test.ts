@@ -98,7 +98,7 @@ Deno.test("once and peek warn of a column without types, and the line of the war
   const warnings = (await load()).warnings as string[];
   assertEquals(rowsIn(folder, "n, day")[1], "'NA','03/02/2024'");
   assertEquals(warnings.length, 2);
-  assertMatch(warnings[0]!, /{ n: .*\[NA\] } }. Set types: auto /);
+  assertMatch(warnings[0]!, /"n" has "NA" for NULL. Set types: auto /);
   assertMatch(
     (await folder.run("peek p.yaml")).stderr,
     /Warning: Column "day"/,
@@ -117,7 +117,10 @@ Deno.test("a pipe gets the first NA and the first thousands after its sample", a
     .pipeline({ read: file({ path: "-", types: "auto" }), store })
     .write("in.csv", `n;share;note\n${rows}1.200;NA;NA\n`);
   const { stderr } = await folder.script("cat in.csv | conveyor once p.yaml");
-  assertMatch(stderr, /Assumed { n: .* thousands: "\." }, share: .*\[NA\]/);
+  assertMatch(
+    stderr,
+    /"n" has .*"\." between thousands; column "share" .*"NA"/,
+  );
   assertEquals(rowsIn(folder, "n, share, note")[0], "1200,NULL,'NA'");
 });
 

@@ -48,7 +48,7 @@ Deno.test("auto reads a column that has one reading, and says what it has assume
     const file = csvOf(cells!, ...form);
     const { values, notes, warnings } = await read(file);
     assertEquals([values, warnings], [expected, []], cells);
-    assertMatch(notes.join(), /^Assumed { c: /, cells);
+    assertMatch(notes.join(), /^Assumed that column "c" has \S/, cells);
     // Without the option, the cells stay, and the warning offers it.
     const plain = await read(file, null);
     assertEquals(plain.values, asText(cells!));
@@ -104,6 +104,12 @@ Deno.test("auto leaves a doubtful column as text, and each line of its warning w
     ["1|2|about 3", "unlike", "1|2|null text"],
     ["2024-01-31|soon", "unlike", '"2024-01-31"|null text'],
     ["NA|NA", "a text or NULL", "null|null text"],
+    ["3. März 2024|15. Mai 2024", "a date", "text"],
+    ["3 févr. 2024|1 mars 2024", "a date", "text"],
+    ["3 de marzo de 2024", "a date", "text"],
+    ["Monday, March 4th, 2024", "a date", "text"],
+    ["04MAR2024", "a date", "text"],
+    ["2024年3月4日", "a date", "text"],
   ];
   for (const [cells, cause, results, ...form] of samples) {
     const file = csvOf(cells!, ...form), text = asText(cells!);
@@ -175,7 +181,7 @@ Deno.test("auto names files of one source that get different readings, and says 
     await source.read(csvOf(cells));
   }
   assertEquals(source.notes, [
-    'Assumed { c: { type: decimal, decimal_comma: true, thousands: "." } }',
+    'Assumed that column "c" has a decimal comma and "." between thousands',
   ]);
   assertEquals(source.warnings.length, 1);
   assertMatch(source.warnings[0]!, /"c" is read with "\.", but with ","/);
