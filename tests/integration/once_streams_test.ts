@@ -3,7 +3,9 @@ import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { parquetOf } from "../fixtures/formats/parquet_bytes.ts";
 import { DownloadServer } from "../fixtures/mocks/download_server.ts";
+import { Authority, opensslMissing } from "../fixtures/net/authority.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 
 const from = (path: string) => ({
   connector: { file: { path, types: "infer" } },
@@ -94,6 +96,29 @@ Deno.test("a download that is cut replaces nothing, and shows no secret", async 
   assertMatch(stderr, /a\.csv": the download was cut/);
   assert(!stderr.includes("secret"), stderr);
 });
+
+testOrSkip(
+  opensslMissing,
+  "a download by HTTPS works with the variable that its error names",
+  async () => {
+    using folder = new OnceFolder();
+    const authority = await Authority.create(folder.path, "ca");
+    const { certFile, keyFile } = await authority.issue("files");
+    await using server = Deno.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      cert: Deno.readTextFileSync(certFile),
+      key: Deno.readTextFileSync(keyFile),
+      onListen: () => {},
+    }, () => new Response("id\n1\n2\n"));
+    const line =
+      `conveyor copy https://127.0.0.1:${server.addr.port}/t.csv a.db`;
+    const [, name] = /in the variable (\w+)/
+      .exec((await folder.script(line)).stderr)!;
+    const { code, stderr } = await folder.script(`${name}=ca.pem ${line}`);
+    assertEquals([code, sumsIn(folder)], [0, [2, 3]], stderr);
+  },
+);
 
 Deno.test("peek and head end an endless pipe", async () => {
   using folder = new OnceFolder().pipeline({ read: from("-"), out: stdout });

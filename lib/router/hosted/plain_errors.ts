@@ -35,6 +35,6 @@ export function explained(
   own: readonly Explanation[] = [],
 ): string {
   const [, text] =
-    [...explanations, ...own].find(([words]) => words.test(message)) ?? [];
+    [...own, ...explanations].find(([words]) => words.test(message)) ?? [];
   return !text || message.includes(text) ? message : `${message}. ${text}`;
 }
