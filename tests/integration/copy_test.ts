@@ -80,8 +80,23 @@ Deno.test("copy leaves a target that has data, until a flag says what to do", as
     await folder.sh(`${line} --replace`);
     assertEquals(count(), 3);
   }
+  const byKey = "conveyor copy orders.csv shop.db --key id";
+  await folder.sh(byKey, 78, /^Cannot write to .* Create a unique index/);
+  folder.rows("shop.db", "create unique index ids on orders (id)");
+  await folder.sh(byKey);
+  assertEquals(counts["shop.db"](), 3);
   await folder.sh("ln -s orders.csv link.csv");
   await folder.sh("conveyor copy orders.csv link.csv --replace", 64, /same as/);
+});
+
+Deno.test("a mistyped key leaves no table, and a key that merges rows gets a warning", async () => {
+  using folder = new CopyFolder().write("orders.csv", `${orders}3,01067,1\n`);
+  const line = "conveyor copy orders.csv shop.db --key";
+  await folder.sh(`${line} idd`, 1, /each field of "key" \("idd"\)/);
+  await folder.sh(`${line} id`, 0, /Warning: .* 4 rows became 3\./);
+  const { stderr } = await folder.sh(`${line} 'id, zip' --table lines`);
+  assert(!stderr.includes("Warning"), stderr);
+  assertEquals(folder.rows("shop.db", "select count(*) from lines"), [[4]]);
 });
 
 Deno.test("the advice of copy works as flags: for types, for an option, and for refused rows", async () => {
@@ -98,7 +113,9 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
 
   folder.write("n.csv", "n\n1\ntwo\n");
   const line = "conveyor copy n.csv shop.db --types 'n: integer'";
-  await folder.sh(line, 1, /With --append, the other rows/);
+  const refused = await folder.sh(line, 1, /With --append, the other rows/);
+  assertEquals(refused.stderr.match(/line 3/g)?.length, 1, refused.stderr);
+  await folder.sh(`${line} --replace`, 1, /and copy again\n/);
   const { stderr } = await folder.sh(`${line} --append`, 1);
   const [, file] = /repeat the command with --replay (\S+)/.exec(stderr)!;
   folder.edit(file!, /("payload_text":".*?)two/, "$12");
@@ -126,8 +143,6 @@ Deno.test("a wrong address fails at once, shows no password, and replaces nothin
     const { stdout, stderr } = await folder.sh(`conveyor copy ${words}`, code);
     assert(!/hunter2|waited for 60/.test(stdout + stderr), stdout + stderr);
   }
-  // A reader of SQLite leaves the files of its journal.
-  const others = folder.names().filter((name) => !name.startsWith("shop.db"));
-  assertEquals(others, ["out.csv"]);
+  assertEquals(folder.names(), ["out.csv", "shop.db"]);
   assertEquals(`${folder.lines("out.csv").join("\n")}\n`, orders);
 });

@@ -51,12 +51,17 @@ export async function copyCommand(
           flagWords("replay", file).join(" ")
         }`,
       ],
-      columns: async () => {
-        const { targetColumns } = await load("./copy/target_columns");
-        return await targetColumns(to!, copy, call.session.patient.timeoutMs!)
-          .catch((
-            error,
-          ) => (note(`The columns are not shown. ${messageOf(error)}`), []));
+      columns: async (written) => {
+        const look = await load("./copy/target_columns");
+        const timeoutMs = call.session.patient.timeoutMs!;
+        const target = { to: to!, copy, timeoutMs };
+        try {
+          const warning = await look.mergeWarning(target, written);
+          if (warning) note(`Warning: ${warning}`);
+          return await look.targetColumns(target);
+        } catch (error) {
+          note(`The columns are not shown. ${messageOf(error)}`);
+        }
       },
     });
   } catch (error) {
@@ -64,9 +69,9 @@ export async function copyCommand(
   }
 }
 
-/** The end of the run shows the new columns, and a failure that lasts. */
+/** The end of the run shows the new columns, the refused records, and a failure that lasts. */
 const repeatedLine =
-  /^(Table created|Columns added|Stage waiting .*FAILED_PRECONDITION)/;
+  /^(Table created|Columns added|Input is unreadable|Record became a dead letter|Stage waiting .*FAILED_PRECONDITION)/;
 
 /** A person reads this log, so its lines need no time. */
 function logAsNotes(note: Call["note"]): Disposable {

@@ -188,7 +188,7 @@ function tableSink(
   flags: Flags,
 ): Options {
   const { schemas, quoted } = to.database!;
-  const key = flags.texts("key").flatMap((each) => each.split(","));
+  const key = flags.texts("key").flatMap((each) => each.split(/, */));
   return {
     ...to.sink as object,
     table: schemas === "none" ? parts.join(".") : sqlName(parts, quoted),

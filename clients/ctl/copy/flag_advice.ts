@@ -20,16 +20,15 @@ const rewordings: readonly (readonly [RegExp, string])[] = [
   [/^Cannot accept pipeline "copy":/, "Cannot copy:"],
   [/stages\[0\](\.connector(\.\w+\.?)?)? ?/g, "FROM: "],
   [/stages\[\d\](\.connector(\.\w+\.?)?)? ?/g, "TO: "],
+  [/^Stage "\w+" cannot work: (?=Cannot)/, ""],
   [/^Stage "(read|write)" cannot work: /, "Cannot $1: "],
   [/Stage "write": (?=table|file|folder|object)/, "The "],
   [/ (pipeline=copy|stage=(copy\/)?(read|write))\b/g, ""],
   [/(\$\{env:\w+\}) on the router/, "$1"],
   [/(\\"|`)?\{\{metadata\.(schema|table)\}\}\1/g, "*"],
   [/"dead_letter.max_records"/, "$& in the pipeline of --print"],
-  [
-    /the pipeline, and run it again/,
-    "the flags, and copy again. With --append, the other rows are added anyway",
-  ],
+  [/the pipeline, and run it again/, "the flags, and copy again"],
+  [/run the pipeline again/, "copy again"],
 ];
 
 export function withFlagAdvice(call: Call, sides: Sides): Call {
@@ -39,7 +38,12 @@ export function withFlagAdvice(call: Call, sides: Sides): Call {
     fail: (error) => {
       if (error instanceof OutputClosed) return call.fail(error);
       const { code, message } = asConveyorError(error);
-      call.fail(new ConveyorError(code, inFlags(message, sides)));
+      // In place of `--replace`, it would add the rows to the old ones.
+      const text = call.flags.isSet("replace") ? message : message.replace(
+        /the pipeline, and run it again/,
+        "$&. With --append, the other rows are added anyway",
+      );
+      call.fail(new ConveyorError(code, inFlags(text, sides)));
     },
   };
 }

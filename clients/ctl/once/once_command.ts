@@ -10,7 +10,7 @@ import { type Extras, ProgressLine, reportRun } from "./once_report.ts";
 export interface Manner
   extends Pick<Job, "needsServers">, Pick<Extras, "replaySteps"> {
   /** Reads the columns of the target, after a run that has written it. */
-  readonly columns?: () => Promise<Extras["columns"]>;
+  readonly columns?: (written: number) => Promise<Extras["columns"]>;
 }
 
 export async function onceCommand(
@@ -44,6 +44,6 @@ export async function onceCommand(
   const { finished, written, replace = [] } = outcome.result;
   const isWritten = finished && written + replace.length > 0 &&
     replace.every((each) => each.outcome === "replaced");
-  const columns = isWritten ? await manner.columns?.() : undefined;
+  const columns = isWritten ? await manner.columns?.(written) : undefined;
   reportRun(call, outcome, { ...manner, columns });
 }

@@ -19,7 +19,10 @@ import {
 /** The field of each new column, by the name of the column. */
 export type NewNames = ReadonlyMap<string, string>;
 
-/** The columns of a new table. Empty if no record has a field. An empty batch has the fields of `atSource`. */
+/**
+ * The columns of a new table. Empty if no record has a field, or if none has a column of the key, which may be
+ * mistyped. An empty batch has the fields of `atSource`.
+ */
 export function firstNames(
   batch: BatchView,
   options: TableOptions,
@@ -52,7 +55,8 @@ export function firstNames(
       newColumnName(field, isTaken ? [...others, plain] : others, rules);
     if (name !== undefined) names.set(name, own ?? field);
   }
-  if (names.size === 0) return names;
+  const lacksKey = options.key?.some((name) => !names.has(name));
+  if (names.size === 0 || lacksKey && batch.count > 0) return new Map();
   for (const name of named) if (!names.has(name)) names.set(name, name);
   return names;
 }

@@ -5,6 +5,7 @@ import { notJson } from "../../data/field.ts";
 import { scanJson } from "../../data/json_scan.ts";
 import { removalRefusal } from "../sink/removals.ts";
 import { createdColumnsMax } from "./limits.ts";
+import type { TableOptions } from "./options.ts";
 import type { Column, Table } from "./table.ts";
 
 export function emptyRefusal({ name, columns }: Table): Error {
@@ -18,13 +19,16 @@ export function emptyRefusal({ name, columns }: Table): Error {
 export function noFieldRefusal(
   { bytes, view, payloads }: BatchView,
   i: number,
-  table: string,
+  { table, key }: Pick<TableOptions, "table" | "key">,
 ): Error {
+  const wanted = key
+    ? `each field of "key" (${key.map(quote).join(", ")})`
+    : "a field";
   const start = payloads.starts[i]!, end = payloads.ends[i]!;
   return scanJson(view, start, end) === 0
     ? notJson(bytes, start, end)
     : refusal(
-      `The record must be a JSON object with a field for the new table ${
+      `The record must be a JSON object with ${wanted} for the new table ${
         quote(table)
       }`,
     );

@@ -317,10 +317,10 @@ export class TableKeeper<C extends StoredColumn> {
     new ColumnValues(rows, column, this.#atSource, this.#store.columnType);
 
   #refuseAll(batch: BatchView, call: Pick<SessionCall, "refuse">): void {
-    const { tombstones, table } = this.#options;
+    const { tombstones } = this.#options;
     for (let i = 0; i < batch.count; i++) {
       if (tombstones === "delete" && isTombstone(batch, i)) continue;
-      call.refuse(i, noFieldRefusal(batch, i, table));
+      call.refuse(i, noFieldRefusal(batch, i, this.#forNew));
     }
   }
 
