@@ -48,7 +48,11 @@ Deno.test("auto reads a column that has one reading, and says what it has assume
     const file = csvOf(cells!, ...form);
     const { values, notes, warnings } = await read(file);
     assertEquals([values, warnings], [expected, []], cells);
-    assertMatch(notes.join(), /^Assumed that column "c" has \S/, cells);
+    assertMatch(
+      notes.join(),
+      /^Assumed that column "c"(, like "d",)? has /,
+      cells,
+    );
     // Without the option, the cells stay, and the warning offers it.
     const plain = await read(file, null);
     assertEquals(plain.values, asText(cells!));
