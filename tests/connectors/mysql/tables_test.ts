@@ -1,4 +1,4 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import {
   mysqlSink,
   mysqlSource,
@@ -14,6 +14,7 @@ import {
   stageOf,
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { rowOf, snapshotStage } from "../../fixtures/drivers/snapshot_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { mysqlDatabase } from "../replace/mysql.ts";
 import { runSituations, secondRuns } from "../replace/second_runs.ts";
@@ -89,6 +90,25 @@ for (const flavor of flavors) {
       assertEquals(await writer.swap!([await writer.draft!(1)]), true);
       assertEquals(await server.count("child"), 4);
       assertEquals(await server.client("select * from made"), "z\t5\t1\n");
+
+      await server.query(
+        "create table sales (user int, foreign key (user) references users (id))",
+        "create table notes (n int)",
+      );
+      const swapSales = async (user: number) => {
+        const given = { url, table: "{{metadata.table}}", replace: true };
+        const options = optionsOf(mysqlSink, given);
+        const writer = await driver.open(
+          options,
+          snapshotStage(["sales", "notes"]),
+        );
+        await using sink = await openSink({ open: () => writer }, options);
+        await sink.write([user, null].map((user) => rowOf("sales", { user })));
+        await writer.swap!((await writer.draft!(2)).parts!);
+      };
+      await swapSales(1);
+      await assertRejects(() => swapSales(99), Error, "`users` lacks");
+      assertEquals(await server.client("select max(user) from sales"), "1\n");
 
       await server.query(
         "alter table users add f float default 1.2345678, add u bigint unsigned default 18446744073709551615",

@@ -28,6 +28,7 @@ import { mysqlDraftBeatMs, mysqlDraftIdleMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
 import { strictSettings } from "../pool.ts";
 import { CreatedTable } from "./created_table.ts";
+import { checkForeignKeys } from "./foreign_keys.ts";
 import { stringOf } from "./literals.ts";
 import {
   hasPrivilege,
@@ -76,6 +77,8 @@ interface Swap {
   readonly oldColumns: readonly string[];
   readonly script?: string;
   readonly rename?: string;
+  /** Set if the script leaves out the checks of foreign keys that the table has. */
+  readonly unchecked?: TablePlace | false;
 }
 
 async function hasRows(
@@ -203,6 +206,9 @@ class MySqlDrafts implements OpenDrafts {
       await connection.query(
         ["begin", ...swaps.flatMap(({ script }) => script ?? [])].join(";"),
       );
+      for (const { unchecked } of swaps) {
+        if (unchecked) await checkForeignKeys(connection, unchecked);
+      }
     } catch (error) {
       await connection.query("rollback").catch(() => {});
       if ([1205, 1213].includes(Object(error).errno)) return false;
@@ -322,11 +328,12 @@ class MySqlDrafts implements OpenDrafts {
     const removal = isNew
       ? ""
       : `set foreign_key_checks = 0; delete from ${target};`;
-    // The server checks each row at once, so the tables of a snapshot could not refer to each other.
-    const checks = Number(this.drafts.length === 1);
-    const script =
-      `${removal} set foreign_key_checks = ${checks}; insert into ${target} (${names}) select ${values} from ${name}`;
-    return { target, oldColumns, script };
+    const unchecked = this.drafts.length > 1 &&
+      before.version.includes("FOREIGN KEY") && place;
+    const script = `${removal} set foreign_key_checks = ${
+      Number(!unchecked)
+    }; insert into ${target} (${names}) select ${values} from ${name}`;
+    return { target, oldColumns, script, unchecked };
   }
 
   async #beat(): Promise<void> {
