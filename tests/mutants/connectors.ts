@@ -281,6 +281,38 @@ export const connectorMutants: readonly Mutant[] = [{
     to: '"version_type":"external_gte"',
   }],
 }, {
+  name: "one key merges the rows of a snapshot's table",
+  job: "lib/connector/sql/table_driver",
+  edits: [{
+    file: "lib/connector/sql/options.ts",
+    from: "given && hasPlaceholder(options.table)",
+    to: "given && !hasPlaceholder(options.table)",
+  }],
+}, {
+  name: "a string of a snapshot's JSON column loses its quotes",
+  job: "lib/connector/sql/table_driver",
+  edits: [{
+    file: "lib/connector/sql/json_texts.ts",
+    from: "cells.setJson(column, i, cast(json));",
+    to: "",
+  }],
+}, {
+  name: "two tables of a snapshot share a target",
+  job: "lib/connector/sql/table_driver",
+  edits: [{
+    file: "lib/connector/names/snapshot_writer.ts",
+    from: "if (owner === table) return name;",
+    to: "if (owner) return name;",
+  }],
+}, {
+  name: "mysql swaps rows that refer to missing rows",
+  job: "connectors/mysql/tables",
+  edits: [{
+    file: "lib/connector/builtin/mysql/sink/drafts.ts",
+    from: "if (unchecked) await checkForeignKeys(connection, unchecked);",
+    to: "",
+  }],
+}, {
   name: "clickhouse drops a repair by the token of an earlier insert",
   job: "connectors/clickhouse/clickhouse",
   edits: [{

@@ -1,9 +1,11 @@
 /** The options of the sinks that write records as rows of an SQL table, and the rules between them. */
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { RecordField } from "../../data/field.ts";
 import { mirrorConflict, type MirrorOptions } from "../../mirror/options.ts";
 import type { Facts } from "../facts.ts";
 import { hasIdempotencyKey, readsJson, recordFields } from "../field_option.ts";
 import { inferenceFields } from "../inference_option.ts";
+import { hasPlaceholder } from "../names/template.ts";
 import { choice, type Field, flag, list, optional, text } from "../option.ts";
 
 export interface RowOptions {
@@ -25,13 +27,28 @@ export interface TableOptions extends RowOptions {
   readonly sourceKey?: readonly string[] | undefined;
 }
 
-/** The options for one of the tables of a sink. */
+/** The options for one of the tables of a sink. Throws FailedPrecondition if a `key` for all would merge its rows. */
 export function optionsForTable<Options extends TableOptions>(
   options: Options,
   table: string,
   { key }: { readonly key?: readonly string[] } = {},
 ): Options {
-  return { ...options, table, sourceKey: options.columns ? undefined : key };
+  const sourceKey = options.columns ? undefined : key;
+  const given = options.key?.map((name) => name.toLowerCase());
+  if (
+    given && hasPlaceholder(options.table) &&
+    sourceKey?.some((name) => !given.includes(name.toLowerCase()))
+  ) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `The rows for the table ${quote(table)} have the primary key (${
+        sourceKey.join(", ")
+      }), so the key (${
+        options.key!.join(", ")
+      }) could merge them. Name no key: on_conflict: update then uses that of each table`,
+    );
+  }
+  return { ...options, table, sourceKey };
 }
 
 export const rowFields: {

@@ -13,6 +13,7 @@ import { hasRouterBelow } from "../sink/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
 import { ColumnValues } from "./column_types.ts";
+import { castJsonTexts } from "./json_texts.ts";
 import { tableChangesMax } from "./limits.ts";
 import {
   draftOf,
@@ -101,7 +102,7 @@ export class TableKeeper<C extends StoredColumn> {
     if (!rows || this.#newNames(rows, batch).size > 0 || this.#widening(rows)) {
       return undefined;
     }
-    await this.#binaries.convert(rows);
+    await this.#convert(rows);
     return rows;
   }
 
@@ -152,7 +153,7 @@ export class TableKeeper<C extends StoredColumn> {
         names = this.#newNames(rows, batch);
         if (names.size === 0 && !this.#widening(rows)) {
           await this.#reportKeptTypes(rows);
-          await this.#binaries.convert(rows);
+          await this.#convert(rows);
           return rows;
         }
       }
@@ -166,6 +167,13 @@ export class TableKeeper<C extends StoredColumn> {
       else await this.#widen(this.#widening(rows!), rows!.table, fixed);
     }
     throw this.#restless();
+  }
+
+  /** Only a snapshot gets the casts, because released pipelines have stored their values without them. */
+  async #convert(rows: Rows): Promise<void> {
+    await this.#binaries.convert(rows);
+    const known = this.#options.sourceKey && await this.#stage.types?.load();
+    if (known) castJsonTexts(rows, known.atSource);
   }
 
   /** Only the choice between text and another type changes the answers to queries. */
