@@ -96,6 +96,40 @@ for (const flavor of flavors) {
       assertEquals([found.length, found.at(-1)], [2_001, '{"total":2000}']);
     });
 
+    await t.step("each column with changed values is named", async () => {
+      await server.query(
+        "create database odd",
+        "set sql_mode = ''",
+        "create table odd.a (day date, doc json)",
+        "insert into odd.a values (0, 'null')",
+        "create table odd.b as select * from odd.a",
+      );
+      const report = await copy(
+        folder,
+        { mysql: { url, snapshot: ["odd.*"] } },
+        {
+          sqlite: { path: "odd.db", table: eachTable, create: true },
+        },
+      );
+      assertMatch(report, /0000-00-00.*odd.a.day.*0000-00-00.*odd.b.day/);
+      // MariaDB's JSON is a text, which stays as it is.
+      assertEquals(/null of JSON.*odd.b.doc/.test(report), flavor === "mysql");
+    });
+
+    await t.step("a text with JSON becomes a document", async () => {
+      await server.query(
+        `create table odd.texts as select '{"a":\\n1}' as doc`,
+        "create table odd.docs (doc json)",
+      );
+      await copy(folder, { mysql: { url, snapshot: ["odd.texts"] } }, {
+        mysql: { url: server.url, table: "odd.docs" },
+      });
+      assertEquals(
+        await server.client("select json_value(doc, '$.a') from odd.docs"),
+        "1\n",
+      );
+    });
+
     await t.step("a table without transactions is named", async () => {
       await server.query("create table loose (n int) engine = MyISAM");
       const to = {

@@ -1,6 +1,6 @@
 /** Reads the result of a query. The socket is read only while the rows are taken, so a result needs little memory. */
 import { quote } from "../../../../base/errors.ts";
-import { type Log, warningOnce } from "../../../../base/log.ts";
+import type { Log } from "../../../../base/log.ts";
 import type { DataType } from "../../../../table/data_type.ts";
 import { takeTurn } from "../../../connection/dial_turns.ts";
 import { poolConnectionsMax } from "../../../connection/limits.ts";
@@ -30,14 +30,19 @@ import {
   type ResultColumn,
   textLiteral,
 } from "./result_columns.ts";
-import { listTables, openTables } from "./tables.ts";
+import { listTables, type OpenTable, openTables } from "./tables.ts";
 
 type Options = QuerySourceOptions & QueryOptions;
+type Warn = (message: string, column: string) => void;
 
 export function dialectOf(options: Options, log: Log): Dialect {
   const max = options.max_connections ?? loginPlanOf(options.url).poolSize ??
     poolConnectionsMax;
-  const warnOnce = warningOnce(log);
+  const warned = new Set<string>();
+  const warnOnce: Warn = (message, column) => {
+    if (!warned.has(column)) log.warn(message, { column });
+    warned.add(column);
+  };
   return {
     letters: "exact",
     server: serverOf(options),
@@ -47,11 +52,15 @@ export function dialectOf(options: Options, log: Log): Dialect {
 }
 
 const lockWaitTimeout = 1205;
+const jsonNullWarning =
+  "The column has a null of JSON, which a sink stores as NULL. To keep them apart, select it with cast(… as char)";
 
 class Session implements QuerySession {
   readonly #connection: Connection;
   #query: string;
-  #tables: readonly { query: string; columns: readonly ResultColumn[] }[] = [];
+  #tables: readonly OpenTable[] = [];
+  /** In a snapshot, it names the table before a column. */
+  #prefix = "";
   #columns: readonly ResultColumn[] = [];
   #cursor: ResultColumn | undefined;
   /** The rows that have arrived, and the end of their result. */
@@ -60,7 +69,7 @@ class Session implements QuerySession {
   #wakeReader = (): void => {};
   #wakeSocket = (): void => {};
 
-  constructor(readonly options: Options, readonly warnOnce: Log["warn"]) {
+  constructor(readonly options: Options, readonly warnOnce: Warn) {
     this.#query = subquery(options.query, (n) => `$${n}`);
     this.#connection = new Connection(options, {
       sql_mode: queryMode,
@@ -100,7 +109,10 @@ class Session implements QuerySession {
   }
 
   selectTable(n: number): Promise<unknown> {
-    ({ query: this.#query, columns: this.#columns } = this.#tables[n]!);
+    const { schema, name, query, columns } = this.#tables[n]!;
+    this.#query = query;
+    this.#columns = columns;
+    this.#prefix = `${schema}.${name}.`;
     return this.select("");
   }
 
@@ -199,8 +211,11 @@ class Session implements QuerySession {
       const members = columns.map((column, n) => {
         const json = row[n] ? column.json(row[n]) : "null";
         if (n === cursor) out.cursors.text(json);
-        if (!isZeroDate(column, json)) return labels[n] + json;
-        this.warnOnce(zeroDateWarning, { column: column.name });
+        const warning = isZeroDate(column, json)
+          ? zeroDateWarning
+          : row[n] && json === "null" && jsonNullWarning;
+        if (!warning) return labels[n] + json;
+        this.warnOnce(warning, this.#prefix + column.name);
         return `${labels[n]}null`;
       });
       out.batch.payload.text(`{${members}}`);

@@ -1,4 +1,5 @@
 /** Lists the tables of a server, and takes a snapshot of some. */
+import type { TableName } from "../../../contract.ts";
 import { nameKey } from "../../../names/table_patterns.ts";
 import type { ListedTable } from "../../../sql/query/dialect.ts";
 import { type Connection, quoted } from "../connection.ts";
@@ -6,6 +7,11 @@ import { columnsOf, type ResultColumn } from "./result_columns.ts";
 
 const isOfUser =
   "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
+
+export interface OpenTable extends TableName {
+  readonly query: string;
+  readonly columns: readonly ResultColumn[];
+}
 
 type Named = [string, string, ...string[]];
 
@@ -46,7 +52,7 @@ export async function listTables(
 export async function openTables(
   connection: Connection,
   tables: readonly ListedTable[],
-): Promise<{ query: string; columns: readonly ResultColumn[] }[]> {
+): Promise<OpenTable[]> {
   const invisibleIn = await entriesIn(
     connection,
     "column_name from information_schema.columns",
@@ -57,7 +63,7 @@ export async function openTables(
   return await Array.fromAsync(tables, async ({ schema, name }) => {
     const list = ["*", ...invisibleIn(schema, name).map(([it]) => quoted(it))];
     const query = `(select ${list} from ${quoted(schema, name)})`;
-    return { query, columns: await columnsOf(connection, query) };
+    return { schema, name, query, columns: await columnsOf(connection, query) };
   });
 }
 
