@@ -89,7 +89,8 @@ export function tableText(
   { stage, table, kind, is_new, outcome, rows, source }: ReplacedTable,
 ): string {
   const stays = is_new ? "was not written" : "keeps its old rows";
-  return `Stage ${quote(stage)}: ${kind ?? "table"} ${quote(table)} ${
+  const name = kind ? table : table.replace(/["`]/g, "");
+  return `Stage ${quote(stage)}: ${kind ?? "table"} ${quote(name)} ${
     {
       "replaced": `was ${is_new ? "written" : "replaced"}. Rows: ${rows}`,
       "no input": `${stays}, because no record ${

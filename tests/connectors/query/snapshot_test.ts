@@ -166,6 +166,7 @@ const situations: Record<string, Situation> = {
           ["odd.*"],
           /odd.closed.*no SELECT.*odd.hidden.*row security.*odd.void.*no columns/,
         ],
+        [["*"], /did you mean a\.\*/],
         [["*.staff"], /would both go to the table/],
       ] as const
     ) {
@@ -271,15 +272,16 @@ const situations: Record<string, Situation> = {
           .join(";")
       }`,
     );
-    const trips = await server.link.tripsOf(() =>
-      copy(
-        folder,
-        from({ snapshot: ["many.*"] }),
-        into(server, "g", { require_empty: true }),
-      )
-    );
-    assert((await tablesIn(server, "g")).length === 20);
-    assertTrips(trips, 60 + 9 * 20);
+    for (
+      const [option, each] of [["require_empty", 9], ["replace", 18]] as const
+    ) {
+      const to = into(server, "g", { [option]: true });
+      const trips = await server.link.tripsOf(() =>
+        copy(folder, from({ snapshot: ["many.*"] }), to)
+      );
+      assert((await tablesIn(server, "g")).length === 20);
+      assertTrips(trips, 60 + each * 20);
+    }
   },
 };
 

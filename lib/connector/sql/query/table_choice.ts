@@ -65,8 +65,9 @@ function noMatch(pattern: string, listed: readonly ListedTable[]): Error {
       .join(".")
   );
   const plain = (name: string) => name.replaceAll('"', "").toLowerCase();
-  const meant =
-    names.find((name) => `.${plain(name)}`.endsWith(`.${plain(pattern)}`)) ??
+  const meant = pattern === "*"
+    ? names[0]?.replace(/^("[^"]*"|\w+).*/, "$1.*")
+    : names.find((name) => `.${plain(name)}`.endsWith(`.${plain(pattern)}`)) ??
       nearest(pattern, names);
   return refusal(
     `No table that the user can see matches ${quote(pattern)}${

@@ -230,6 +230,7 @@ class TableWords {
         `view ${this.#bareDraft}_views`,
         `a view of ${this.#bareDraft}`,
       )
+      .replace(new RegExp(`(\\w+\\.)?${this.#bareDraft}(?!\\w)`, "g"), table)
       .replaceAll(this.#bareDraft, table)
       .replace(/replay the record$/, "run the pipeline again");
   }

@@ -53,13 +53,15 @@ export async function watchValues(
     given: TableColumns,
     queryOf: (table: string, columns: readonly string[]) => string,
   ): Promise<TableColumns> => {
-    const found = new Map<string, readonly string[]>();
-    for (const [table, columns] of given) {
-      if (columns.length === 0) continue;
+    const asked = [...given].filter(([, columns]) => columns.length > 0);
+    const found = asked.map(async ([table, columns]) => {
       const [row] = await run(queryOf(table, columns.map((it) => quoted(it))));
-      found.set(table, columns.filter((_, n) => Number(row![`c${n}`]) > 0));
-    }
-    return found;
+      return [
+        table,
+        columns.filter((_, n) => Number(row![`c${n}`]) > 0),
+      ] as const;
+    });
+    return new Map(await Promise.all(found));
   };
   const filled = await where(
     tables,

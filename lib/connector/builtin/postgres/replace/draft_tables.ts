@@ -12,7 +12,13 @@ import { tableMisfit } from "../../../sql/table.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";
-import { draftsIn, locate, readRelation, renameStatements } from "./catalog.ts";
+import {
+  draftsIn,
+  locate,
+  type Location,
+  readRelation,
+  renameStatements,
+} from "./catalog.ts";
 import { draftStatements, ownColumns } from "./statements.ts";
 
 type Queries = Pick<Sql, "unsafe" | "typed">;
@@ -26,6 +32,12 @@ export interface PlannedDraft extends OpenDraft {
 
 const placesOf = (sql: Queries, tables: readonly { table: string }[]) =>
   locate(sql, tables.map(({ table }) => table));
+
+/** The requests do not wait for each other. */
+const relationsAt = (sql: Queries, places: readonly Location[]) =>
+  Promise.all(
+    places.map(({ found }) => found ? readRelation(sql, found) : undefined),
+  );
 
 export async function firstWithRows(
   sql: Sql,
@@ -41,9 +53,9 @@ export async function checkTables(
   sql: Sql,
   tables: readonly SinkOptions[],
 ): Promise<void> {
-  for (const [n, place] of (await placesOf(sql, tables)).entries()) {
-    const { schema, found, hasSchema, mayCreate } = place, options = tables[n]!;
-    const table = found ? await readRelation(sql, found) : undefined;
+  const places = await placesOf(sql, tables);
+  for (const [n, table] of (await relationsAt(sql, places)).entries()) {
+    const { schema, hasSchema, mayCreate } = places[n]!, options = tables[n]!;
     const need = table && !table.isTable
       ? "a table, and this is a view or a foreign table"
       : table && !table.mayDelete && options.replace
@@ -96,9 +108,8 @@ export async function makeDrafts(
 ): Promise<void> {
   const left = await draftsIn(sql, drafts.map(({ schema }) => schema));
   const places = await placesOf(sql, drafts.map(({ options }) => options));
-  for (const [n, draft] of drafts.entries()) {
-    const { options, schema, prefix, bareName } = draft, { found } = places[n]!;
-    const table = found ? await readRelation(sql, found) : undefined;
+  for (const [n, table] of (await relationsAt(sql, places)).entries()) {
+    const draft = drafts[n]!, { options, schema, prefix, bareName } = draft;
     const untyped: string[] = [];
     const own = table && options.infer_types ? ownColumns(table) : [];
     for (const [name, reason] of own) {

@@ -157,12 +157,8 @@ class PostgresDrafts implements OpenDrafts {
     let emptied: TableColumns;
     try {
       await sql.unsafe(swapSql).simple();
-      const tables: DraftedTable[] = [];
-      for (const draft of await renameForMissing(sql, all)) {
-        tables.push(await this.#lockedTable(draft));
-      }
       emptied = await swapRows(
-        tables,
+        await this.#lockedTables(await renameForMissing(sql, all)),
         (text, input) =>
           input
             ? copyIn(sql, text, this.#piecesOf(input)).then(() => [])
@@ -247,15 +243,14 @@ class PostgresDrafts implements OpenDrafts {
   }
 
   /** Other writers wait from here on, and readers do not. */
-  async #lockedTable(draft: Draft): Promise<DraftedTable> {
-    const sql = this.#held;
-    const { name } = await this.#relation(draft.table);
-    await sql.unsafe(`lock table ${name} in share row exclusive mode`);
-    return draftedTable(
-      await this.#relation(draft.table),
-      await this.#relation(draft.name),
-      draft,
-    );
+  async #lockedTables(all: readonly Draft[]): Promise<DraftedTable[]> {
+    if (all.length === 0) return [];
+    const relations = (part: "table" | "name") =>
+      Promise.all(all.map((draft) => this.#relation(draft[part])));
+    const names = (await relations("table")).map(({ name }) => name);
+    await this.#held.unsafe(`lock table ${names} in share row exclusive mode`);
+    const tables = await relations("table"), drafts = await relations("name");
+    return all.map((draft, n) => draftedTable(tables[n]!, drafts[n]!, draft));
   }
 
   /** The rows of a query as COPY writes them. The held connection cannot read while it writes. */
