@@ -186,6 +186,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: '""',
   }],
 }, {
+  name: "cutover leaves the old rows of a late foreign key unchecked",
+  job: "connectors/cutover/manual",
+  edits: [{
+    file: "lib/connector/builtin/postgres/cutover/late_objects.ts",
+    from: "validation: all,",
+    to: 'validation: ["select"],',
+  }],
+}, {
   name: "cutover lets a sequence give its last number again",
   job: "connectors/cutover/manual",
   edits: [{

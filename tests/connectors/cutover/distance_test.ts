@@ -17,7 +17,7 @@ testOrSkip(postgresMissing, "many small tables far away", async (t) => {
   await using moving = await Moving.create("shop", router, server, old);
   for (let n = 0; n < tables; n++) {
     await moving.source.unsafe(
-      `create table t${n} (id int primary key, note text);
+      `create table t${n} (id int primary key, note text, parent int references t0);
       create index on t${n} (note); insert into t${n} select generate_series(1, ${n}), 'old'`,
     );
   }

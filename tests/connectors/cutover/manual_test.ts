@@ -15,7 +15,8 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
   await using server = await PostgresServer.start();
   const setup = blocksOf("mirror.md", "sql").slice(0, 2).join("");
   await server.restore(
-    `create role app login password 'secret'; create database shop owner app; ${setup}`,
+    `create role app login password 'secret'; create database shop owner app; ${setup}
+    create role admin login createdb createrole password 'secret'`,
   );
   const urlOf = (user: string, database: string) =>
     `postgres://${user}:secret@127.0.0.1:${server.port}/${database}`;
@@ -50,13 +51,16 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
     assertEquals(ended.code, code, ended.stderr + ended.stdout);
     return ended;
   };
-  const asSuperuser = (script: string) =>
-    server.restore(script, server.url.replace(/postgres$/, "shop_copy"));
+  const asAdmin = (script: string) =>
+    server.restore(script, urlOf("admin", "shop_copy"));
 
-  // The statements for the obstacles are those of the page.
-  await asSuperuser((await run(prepare, 78)).stdout);
+  assertStringIncludes(
+    (await run(prepare, 78)).stdout,
+    'GRANT "app" TO "writer"',
+  );
+  await asAdmin(grants!);
   await run(prepare);
-  await asSuperuser(`${grants}\n${setSequences}`);
+  await server.restore(setSequences!, urlOf("writer", "shop_copy"));
   await source.unsafe(
     "alter table orders add state text not null default 'new'",
   );
@@ -65,7 +69,9 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
   await source.unsafe(
     "alter database shop set default_transaction_read_only = on",
   );
-  assertStringIncludes((await run(cutover)).stdout, "is cut over");
+  const { stdout, stderr } = await run(cutover);
+  assertStringIncludes(stderr, "the application can start at the target now");
+  assertStringIncludes(stdout, "is cut over");
   assertEquals((await run(remove)).stderr, "");
 
   const [row] = await target`
@@ -73,5 +79,8 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
     insert into orders (customer) select id from added
     returning customer, state, (select note from history)`;
   assertEquals(row, { customer: 2, state: "new", note: "kept" });
+  assertEquals([
+    ...await target`select convalidated from pg_constraint where contype = 'f'`,
+  ], [{ convalidated: true }]);
   assertEquals(await server.count("pg_replication_slots"), 0);
 });

@@ -201,7 +201,9 @@ class MySqlMove implements Move {
 
   async shortfalls(): Promise<readonly string[]> {
     const target = this.#target, claims = await target.claims();
-    if (!claims.some(({ mirror }) => mirror === target.mirror)) return [];
+    if (!claims.some(({ mirror }) => mirror === target.mirror)) {
+      return await this.#switch.shortfalls();
+    }
     const keys = await liftedKeys(target.sql, target.mirror);
     const behind = (await this.#sequences()).filter((it) => it.isBehind);
     const advice = {

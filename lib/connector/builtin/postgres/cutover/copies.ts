@@ -5,6 +5,14 @@ import type { Sql } from "../database.ts";
 import { cutoverPieceBytes } from "../limits.ts";
 import type { SourceRelation } from "./source_side.ts";
 import type { Transaction } from "./target_side.ts";
+import type { Trial } from "./trials.ts";
+
+/** The statements that give the large object `m` its owner and its grants. */
+const rightsSql =
+  `format('alter large object %s owner to %s;', oid, lomowner::regrole) || coalesce((
+  select string_agg(format('grant %s on large object %s to %s;', privilege_type, m.oid,
+    case grantee when 0 then 'public' else grantee::regrole::text end), '')
+  from aclexplode(lomacl)), '')`;
 
 /** The rows that the target has go into the table `kept`, if that is set. Returns whether it was needed. */
 export async function copyTable(
@@ -40,10 +48,7 @@ export async function copyLargeObjects(
 ): Promise<void> {
   for (let id = "0";;) {
     const [next] = await source`
-      select oid::text as id, format('alter large object %s owner to %s;', oid, lomowner::regrole) || coalesce((
-        select string_agg(format('grant %s on large object %s to %s;', privilege_type, m.oid,
-          case grantee when 0 then 'public' else grantee::regrole::text end), '')
-        from aclexplode(lomacl)), '') as rights
+      select oid::text as id, ${source.unsafe(rightsSql)} as rights
       from pg_largeobject_metadata m where oid > ${id}::text::oid order by m.oid limit 1`;
     if (!next) return;
     id = next.id;
@@ -61,4 +66,21 @@ export async function copyLargeObjects(
     }
     if (hasOwners) await target.unsafe(next.rights).simple();
   }
+}
+
+/** One object stands for all that have its owner and its grants. */
+export async function largeObjectTrials(
+  source: Sql,
+  hasOwners: boolean,
+  replaces: boolean,
+): Promise<Trial[]> {
+  const rows = await source.unsafe(`
+    select oid::text as id, ${rightsSql} as rights from pg_largeobject_metadata m
+    where oid in (select min(oid) from pg_largeobject_metadata group by lomowner, lomacl::text)`);
+  return rows.map(({ id, rights }) => ({
+    object: `large object ${id}`,
+    script:
+      `select lo_unlink(oid) from pg_largeobject_metadata where oid = ${id} and ${replaces};
+      select lo_create(${id}); ${hasOwners ? rights : ""}`,
+  }));
 }

@@ -20,13 +20,14 @@ import { disconnect, misfit, wordsOf } from "../database.ts";
 import type { SinkOptions, SourceOptions } from "../definition.ts";
 import { defaultTemplate } from "../mirror/sql_names.ts";
 import { hasSlot } from "../changes/slot.ts";
-import { copyLargeObjects, copyTable } from "./copies.ts";
+import { copyLargeObjects, copyTable, largeObjectTrials } from "./copies.ts";
 import { type Coverage, coverageOf, hidesData } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
 import { freezing, setFrozen } from "./freeze.ts";
 import { withLateSteps } from "./late_objects.ts";
 import { Notes } from "./notes.ts";
 import { oldRows } from "./old_rows.ts";
+import { rehearseSource } from "./rehearsal.ts";
 import { keptName } from "./schema/plan.ts";
 import { plainName } from "./schema/sql_text.ts";
 import type { SchemaPair, Side } from "./schema_pair.ts";
@@ -159,13 +160,23 @@ class PostgresMove implements Move {
   }
 
   async rehearse(): Promise<readonly Obstacle[]> {
-    const source = this.#source;
-    return await this.#switch.rehearse({
-      steps: this.#pair.steps,
-      sequences: await source.answer(sequenceValues(source.sql)),
-      copies: this.#copies.map(copyTrial),
-      views: this.#views,
-    });
+    const source = this.#source, target = this.#target;
+    const denied = await source.answer(
+      rehearseSource(source, this.#from.stage, !this.#hidesData),
+    );
+    const isOwn = (await target.answer(target.created()))
+      .some(({ key }) => key === `rows of ${largeObjects}`);
+    const large = this.#hidesData ? [] : await source.answer(
+      largeObjectTrials(source.sql, this.#settings.hasOwners, isOwn),
+    );
+    return denied.concat(
+      await this.#switch.rehearse({
+        steps: this.#pair.steps,
+        sequences: await source.answer(sequenceValues(source.sql)),
+        copies: [...this.#copies.map(copyTrial), ...large],
+        views: this.#views,
+      }),
+    );
   }
 
   activity(): Promise<Activity> {
@@ -278,7 +289,9 @@ class PostgresMove implements Move {
   async shortfalls(): Promise<readonly string[]> {
     const target = this.#target;
     const claims = await target.claims();
-    if (!claims.some(({ mirror }) => mirror === target.mirror)) return [];
+    if (!claims.some(({ mirror }) => mirror === target.mirror)) {
+      return await this.#switch.shortfalls();
+    }
     return await shortfalls(this.#source.sql, target.sql);
   }
 

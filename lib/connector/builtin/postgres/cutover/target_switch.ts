@@ -1,6 +1,7 @@
 /** Runs the steps of a move at the target, for any source: early ones, the seal, its rehearsal, and the validation. */
 import postgres from "postgres";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { listed } from "../../../../mirror/cutover/names.ts";
 import type { Obstacle, Snapshot } from "../../../move.ts";
 import { misfit, wordsOf } from "../database.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";
@@ -124,6 +125,15 @@ export class TargetSwitch {
       select key from conveyor.cutover_late
       where mirror = ${target.mirror} and validation is not null order by place`);
     return rows.map(({ key }) => key);
+  }
+
+  /** Without its pipeline, no command finishes the validation. */
+  async shortfalls(): Promise<string[]> {
+    const keys = await this.unvalidated();
+    return keys.length === 0 ? [] : [
+      `The cutover has not validated ${listed(keys)}. ` +
+      'Run at the target what conveyor.cutover_late has in the column "validation"',
+    ];
   }
 
   async validate(key: string): Promise<Obstacle | undefined> {
