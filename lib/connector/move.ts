@@ -18,6 +18,8 @@ export interface MoveSettings {
   readonly hasFunctions: boolean;
   /** The patterns of `--leave-out`. */
   readonly leaveOut: readonly string[];
+  /** True for a switch whose downtime must not grow with the rows. */
+  readonly skipsRows?: boolean;
 }
 
 export type OpenMove<Source = unknown, Target = unknown> = (
@@ -122,6 +124,8 @@ export interface Comparison {
   readonly differences: readonly Difference[];
   /** What an operator must mend first. */
   readonly obstacles: readonly Obstacle[];
+  /** The same, but the differences can be mended before. */
+  readonly lateObstacles?: readonly Obstacle[];
   /** The data that the pipeline does not bring. */
   readonly omissions: readonly Obstacle[];
   /** The data that the mirror cannot follow, and that the switch copies. */

@@ -55,6 +55,7 @@ export class SchemaRounds {
     yield* this.#obstacles(
       isReady ? yield* this.#rehearsed(comparison) : comparison,
     );
+    yield* reportedLate(comparison);
     for (const each of comparison.differences) yield reported(each);
     return comparison;
   }
@@ -67,6 +68,8 @@ export class SchemaRounds {
       yield* this.#requireNoObstacle(comparison);
       const due = comparison.differences.filter(({ isLate }) => !isLate);
       if (due.length === 0) {
+        const { lateObstacles: obstacles = [] } = comparison;
+        yield* this.#requireNoObstacle({ ...comparison, obstacles });
         yield* this.#requireNoObstacle(yield* this.#rehearsed(comparison));
         return comparison;
       }
@@ -124,6 +127,8 @@ export class SchemaRounds {
         for await (const { text } of catchUp()) yield { activity: text };
         const [wait] = await this.#sides.waits();
         if (wait?.isBlocked) {
+          // The wait names only the first row that the target refuses.
+          yield* reportedLate(await move.compare(await tables()));
           throw this.#refusal(
             `table ${wait.schema}.${wait.name} waits for ${wait.waitsFor}`,
           );
@@ -176,6 +181,13 @@ export class SchemaRounds {
       this.#warned.add(warning);
     }
   }
+}
+
+function reportedLate(
+  comparison: Comparison | undefined,
+): MessageInit<CutoverResponse>[] {
+  return (comparison?.lateObstacles ?? [])
+    .map((obstacle) => ({ difference: { ...obstacle, state: "obstacle" } }));
 }
 
 function reported(

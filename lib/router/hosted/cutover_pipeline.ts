@@ -83,7 +83,7 @@ export async function shortfallsOf(
   const paths = pathsOf(plan.running).map(({ path }) => path.toReversed());
   const found = await Promise.all(
     paths.filter(canMove).map((path) =>
-      moveOf(path, { noOwner: true, leaveOut: [] }, run)
+      moveOf(path, { noOwner: true }, run)
         .then(async (move) => {
           const found = await inTime(shortfallsMs, move.shortfalls());
           return found ? [...found, ...await lateWrites(move)] : [];
@@ -150,7 +150,7 @@ function endsOf(path: Path, pipelineId = ""): [ConnectorStage, ConnectorStage] {
 
 async function moveOf(
   path: Path,
-  { noOwner, leaveOut }: Pick<CutoverRequest, "noOwner" | "leaveOut">,
+  request: Partial<CutoverRequest>,
   { config, host, signal, stops }: Run,
 ): Promise<Omit<Move, "close">> {
   const [from, to] = endsOf(path, config.id);
@@ -166,7 +166,9 @@ async function moveOf(
   );
   stops.push(() => driver.close());
   const hasFunctions = path.some(({ kind }) => kind === "transform");
-  const settings = { hasOwners: !noOwner, hasFunctions, leaveOut };
+  const { noOwner, leaveOut = [], verify, check, prepare } = request;
+  const skipsRows = verify === "before" && !check && !prepare;
+  const settings = { hasOwners: !noOwner, hasFunctions, leaveOut, skipsRows };
   const stage = { ...source.stage, folder: connectorNamed(from.name)!.name };
   await driver.call("openMove", { source: stage, settings }, signal);
   // The source must be opened again, also if the caller has left.

@@ -165,7 +165,7 @@ async function endEarly(moving: MySqlMoving): Promise<void> {
   await fill(moving);
   await from.query(
     "create user reader identified by 'dolphin'",
-    "grant select on early.* to reader",
+    "grant select, trigger, event, execute on early.* to reader",
     "grant replication slave, replication client on *.* to reader",
   );
   const url = moving.sourceUrl.replace("owner", "reader");

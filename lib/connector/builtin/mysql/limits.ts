@@ -76,3 +76,7 @@ export const mysqlDraftBeatMs = 2_000;
 export const mysqlCutoverLockSeconds = 60;
 /** Time that the connection of `cutover` may be idle, as while the target builds an index. */
 export const mysqlCutoverIdleSeconds = 7 * 24 * 3600;
+/** Rows that `cutover` names for each constraint that they break. */
+export const mysqlBrokenRowsMax = 10;
+/** `cutover` indexes a text of this length whole, in place of its prefix. An entry of PostgreSQL holds 2,700 bytes. */
+export const mysqlWholeIndexCharsMax = 512;

@@ -36,6 +36,7 @@ import type { SourceOptions } from "../source_definition.ts";
 import { type Sequence, sequencesOf } from "./counters.ts";
 import { coverageOf } from "./coverage.ts";
 import { freezingOf, setFrozen } from "./freeze.ts";
+import { SchemaComparer } from "./schema/compare.ts";
 import { grantOf, SourceSide } from "./source_side.ts";
 
 export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
@@ -46,8 +47,7 @@ class MySqlMove implements Move {
   readonly #source: SourceSide;
   readonly #target: TargetSide;
   readonly #switch: TargetSwitch;
-  /** The sum of the source's schema at the last survey. */
-  #surveyed = "";
+  readonly #schema: SchemaComparer;
   /** Those of the last comparison. */
   #steps: readonly Step[] = [];
 
@@ -60,6 +60,7 @@ class MySqlMove implements Move {
     this.#source = new SourceSide(source);
     this.#target = new TargetSide(options, stage);
     this.#switch = new TargetSwitch(this.#target);
+    this.#schema = new SchemaComparer(this.#source, this.#target, settings);
   }
 
   async lock(): Promise<string | undefined> {
@@ -75,8 +76,8 @@ class MySqlMove implements Move {
     return seal;
   }
 
-  async survey(): Promise<void> {
-    this.#surveyed = await this.#schemaSum();
+  survey(): Promise<void> {
+    return this.#schema.survey();
   }
 
   async compare(
@@ -87,20 +88,26 @@ class MySqlMove implements Move {
       throw misfit("Cannot cut over: the mirror has no table");
     }
     const found = await source.tables();
-    if (await this.#schemaSum() !== this.#surveyed) return undefined;
     const coverage = coverageOf(found, tables, this.#settings.hasFunctions);
     const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
-    this.#steps = lifted.map((it) =>
-      lateKey(`fk constraint ${it.table} ${it.name}`, it)
-    );
+    const plan = await this.#schema.plan(tables, lifted);
+    if (!plan) return undefined;
+    this.#steps = [
+      ...plan.steps,
+      ...lifted.map((it) =>
+        lateKey(`fk constraint ${it.table} ${it.name}`, it)
+      ),
+    ];
     return {
       differences: this.#steps.map(differenceOf),
       obstacles: coverage.obstacles,
+      lateObstacles: plan.lateObstacles,
       omissions: coverage.omissions
         .filter(({ object }) => !isLeftOut(this.#settings.leaveOut, object)),
       copies: [],
       views: [],
-      warnings: await source.sessions() ? [] : [
+      warnings: await source.sessions() ? plan.warnings : [
+        ...plan.warnings,
         "The switch cannot see a transaction that is still open. Run at the source: " +
         await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
       ],
@@ -125,8 +132,8 @@ class MySqlMove implements Move {
   }
 
   async snapshot(): Promise<Snapshot> {
-    const schema = await this.#schemaSum();
-    return { ...await this.#source.writes(), "the schema": schema };
+    const { sum } = await this.#schema.read();
+    return { ...await this.#source.writes(), "the schema": sum };
   }
 
   async mark(): Promise<string> {
@@ -222,11 +229,6 @@ class MySqlMove implements Move {
   async close(): Promise<void> {
     this.#source[Symbol.dispose]();
     await disconnect(this.#target.sql);
-  }
-
-  async #schemaSum(): Promise<string> {
-    const tables = await this.#source.tables();
-    return JSON.stringify(tables.map((it) => [it.name, it.columns]));
   }
 
   async #sequences(): Promise<readonly Sequence[]> {

@@ -8,6 +8,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import type { Queries } from "../database.ts";
 import type { Alteration } from "./alteration.ts";
 import { allowNullSql } from "./columns.ts";
+import { isOfCutover } from "./cutover_rules.ts";
 import { withoutDependents } from "./dependents.ts";
 import { addSparePartition } from "./partitions.ts";
 import { sqlNameOf } from "./sql_names.ts";
@@ -138,7 +139,8 @@ export async function relax(
     const table = await alteration.table();
     // A source before version 18 tells nothing of its generated columns.
     const isOfSource = state.required.includes(column) ||
-      columnOf(table, column)?.isGenerated;
+      columnOf(table, column)?.isGenerated ||
+      await isOfCutover(alteration.sql, table.id, "not null", column);
     if (!isOfSource || key.includes(column)) return false;
     const primary = table.uniqueKeys.find(({ isPrimary }) => isPrimary);
     if (primary?.parts.some((part) => part.column === column)) {
@@ -160,11 +162,12 @@ async function dropRule(
   const rule = (await readRules(alteration.sql, alteration.sqlName))
     .find(({ name, aliases }) => [name, ...aliases].includes(refusing));
   const table = await alteration.table();
-  if (
-    !rule || rule.name === keyIndexOf(table, key)?.name ||
-    !alteration.state.constraints.some(({ name }) => name === rule.name)
-  ) return false;
+  if (!rule || rule.name === keyIndexOf(table, key)?.name) return false;
   const { name, definition } = rule;
+  const isOfSource =
+    alteration.state.constraints.some((it) => it.name === name) ||
+    await isOfCutover(alteration.sql, table.id, "index", name);
+  if (!isOfSource) return false;
   if (rule.isPrimary) await dropKey(alteration, table, name);
   else await alteration.run(rule.removal);
   const reason = "a row of the source breaks it";

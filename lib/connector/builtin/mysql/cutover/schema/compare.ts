@@ -1,0 +1,118 @@
+/** Compares the schema of MySQL or MariaDB with that of the target. */
+import type {
+  MirroredTable,
+  MoveSettings,
+  Obstacle,
+} from "../../../../move.ts";
+import { nameKey } from "../../../../names/table_patterns.ts";
+import type { TargetSide } from "../../../postgres/cutover/target_side.ts";
+import type { LiftedKey } from "../../../postgres/mirror/lifted_keys.ts";
+import { targetOf } from "../../../postgres/mirror/sql_names.ts";
+import { usableName } from "../../../postgres/mirror/usable_names.ts";
+import { numberColumn } from "../../copy/keyless.ts";
+import type { SourceSide } from "../source_side.ts";
+import { behaviourWarnings } from "./behaviour.ts";
+import { brokenRows } from "./broken_rows.ts";
+import type { Definition } from "./definition.ts";
+import { planSchema, type SchemaPlan } from "./plan.ts";
+import { readSchema, type SourceSchema } from "./source_schema.ts";
+import { readTargetSchema, type TargetTable } from "./target_schema.ts";
+import type { TablePair } from "./types.ts";
+
+export class SchemaComparer {
+  /** The sum of the source's schema at the last survey. */
+  #surveyed = "";
+  /** One look at the rows is enough for a run. */
+  #broken: readonly Obstacle[] | undefined;
+
+  constructor(
+    readonly source: SourceSide,
+    readonly target: TargetSide,
+    readonly settings: MoveSettings,
+  ) {}
+
+  async read(): Promise<SourceSchema> {
+    const tables = (await this.source.tables()).filter((it) => it.isSelected);
+    return await this.source.ask((db) => readSchema(db, tables));
+  }
+
+  async survey(): Promise<void> {
+    this.#surveyed = (await this.read()).sum;
+  }
+
+  /** Undefined if a migration has come since `survey`. The `lifted` keys count as present. */
+  async plan(
+    mirrored: readonly MirroredTable[],
+    lifted: readonly LiftedKey[],
+  ): Promise<SchemaPlan | undefined> {
+    const schema = await this.read();
+    if (schema.sum !== this.#surveyed) return undefined;
+    const { source, target, settings: { leaveOut, skipsRows } } = this,
+      { options } = target;
+    const names = mirrored.map((it) => targetOf(options, it));
+    const found = await target.answer(readTargetSchema(target.sql, names));
+    const definitions = new Map(schema.tables.map((it) => [nameKey(it), it]));
+    const targets = new Map(
+      found.tables.map((
+        it,
+      ) => [nameKey(it), {
+        ...it,
+        keys: [
+          ...it.keys,
+          ...lifted.filter(({ table }) => table === it.sql),
+        ],
+      }]),
+    );
+    const tables = new Map(mirrored.flatMap((table, n) => {
+      const from = definitions.get(nameKey(table)),
+        to = targets.get(nameKey(names[n]!));
+      return from && to
+        ? [[nameKey(table), this.#pair(table, from, to)] as const]
+        : [];
+    }));
+    this.#broken ??= skipsRows
+      ? []
+      : await source.ask((db) => brokenRows(db, tables, leaveOut));
+    const created = await target.answer(target.created());
+    const plan = planSchema({
+      ...{
+        ...schema,
+        tables,
+        names: found.names,
+        broken: this.#broken,
+        leaveOut,
+      },
+      created: new Set(created.map(({ key }) => key)),
+      zone: options.time_zone ?? "UTC",
+      spell: (name) => usableName(name, options),
+    });
+    return {
+      ...plan,
+      warnings: [...plan.warnings, ...behaviourWarnings([...tables.values()])],
+    };
+  }
+
+  #pair(
+    { columns, key }: MirroredTable,
+    source: Definition,
+    target: TargetTable,
+  ): TablePair {
+    const pairs = source.columns.flatMap((column) => {
+      const name = usableName(column.name, this.target.options);
+      const found = target.columns.find((it) => it.name === name);
+      return found && columns.some(([it]) => it === column.name)
+        ? [
+          [column.name.toLowerCase(), {
+            source: column,
+            target: found,
+          }] as const,
+        ]
+        : [];
+    });
+    return {
+      ...{ source, target, columns: new Map(pairs) },
+      label: `${source.schema}.${source.name}`,
+      key: key.filter((it) => it !== numberColumn.name),
+    };
+  }
+}
