@@ -7,6 +7,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { type Random, seededRandom } from "../../../lib/base/random.ts";
 import { offersOf } from "../../fixtures/formats/typed_source.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { file, rowsIn, table } from "./sqlite_loads.ts";
 
 const seed = Number(Deno.env.get("SEED") ?? 1);
@@ -122,6 +123,35 @@ Deno.test("a pipe gets the first NA and the first thousands after its sample", a
     /"n" has .*"\." between thousands; column "share" .*"NA"/,
   );
   assertEquals(rowsIn(folder, "n, share, note")[0], "1200,NULL,'NA'");
+});
+
+Deno.test("a router that restarts inside a file reads its rest as it has read its start", async () => {
+  using folder = new OnceFolder()
+    .pipeline({ read: file({ path: "in.csv", types: "auto" }), store: table })
+    .write("in.csv", "id;n;day\n1;9,5;31/01/2024\n");
+  const serve = "serve --listen-addr 127.0.0.1:0 --http-addr off --data-dir d";
+  for (const id of [1, 2]) {
+    await using router = folder.start(serve);
+    const url = await router.url();
+    assertEquals((await folder.run(`apply -f p.yaml --router ${url}`)).code, 0);
+    await until(() => hasRow(id));
+    router.signal("SIGTERM");
+    await router.ended();
+    if (id === 1) folder.edit("in.csv", /$/, "2;1.200;01/02/2024\n");
+  }
+  assertEquals(rowsIn(folder, "n, day"), [
+    "1200.0,'2024-02-01'",
+    "9.5,'2024-01-31'",
+  ]);
+
+  function hasRow(id: number): boolean {
+    try {
+      return rowsIn(folder, "id").includes(`${id}`);
+    } catch {
+      // The table is not there yet.
+      return false;
+    }
+  }
 });
 
 Deno.test("a replay refuses a line that only the rest of its file could decide", async () => {

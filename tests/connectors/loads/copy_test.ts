@@ -8,6 +8,10 @@ import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
 const orders = "id,total\n1,9.9\n2,55.9\n";
+/** As a German spreadsheet saves it. */
+const sales =
+  "id;total;day\n1;1.234,5;31.01.2024\n2;k.A.;01.02.2024\n3;9,9;-\n";
+const extremes = "select concat(max(total), ' ', max(day)) from sales_2026";
 const lines = '{"id":1,"total":9.9}\n{"id":2,"total":55.9}\n';
 
 testOrSkip(
@@ -96,13 +100,16 @@ testOrSkip(
     );
     const listed = await folder.sh('conveyor peek "$MYSQL_URL"');
     assertMatch(listed.stdout, /shop.No Rows +1\nshop.orders +2\n$/);
-    folder.write("Sales 2026.csv", orders);
+    folder.write("Sales 2026.csv", sales);
     await folder.sh(
       `conveyor copy Sales*.csv ${mysql.url}`,
       0,
       /sales_2026 +id +bigint/,
     );
-    assertEquals(await mysql.count("sales_2026"), 2);
+    await folder.sh('conveyor copy Sales*.csv "$PG_URL"', 0, /day +date/);
+    const [row] = await server.sql.unsafe(extremes).values();
+    assertEquals(row, ["1234.5 2024-02-01"]);
+    assertMatch(await mysql.client(extremes), /^1234\.50* 2024-02-01\n$/);
   },
 );
 
@@ -126,6 +133,9 @@ testOrSkip(
       );
       assertEquals(found, lines);
     }
+    await minio.ask("PUT", "lake/sales_2026.csv", sales);
+    await folder.sh("conveyor copy s3://lake/sales_2026.csv shop.db");
+    assertEquals(folder.rows("shop.db", extremes), [["1234.5 2024-02-01"]]);
   },
 );
 
