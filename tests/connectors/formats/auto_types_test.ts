@@ -127,7 +127,9 @@ Deno.test("a pipe gets the first NA and the first thousands after its sample", a
 
 Deno.test("a router that restarts inside a file reads its rest as it has read its start", async () => {
   using folder = new OnceFolder()
-    .pipeline({ read: file({ path: "in.csv", types: "auto" }), store: table })
+    .pipeline({ read: file({ path: "in.csv", types: "auto" }), store: table }, {
+      enabled: true,
+    })
     .write("in.csv", "id;n;day\n1;9,5;31/01/2024\n");
   const serve = "serve --listen-addr 127.0.0.1:0 --http-addr off --data-dir d";
   for (const id of [1, 2]) {
@@ -137,7 +139,7 @@ Deno.test("a router that restarts inside a file reads its rest as it has read it
     await until(() => hasRow(id));
     router.signal("SIGTERM");
     await router.ended();
-    if (id === 1) folder.edit("in.csv", /$/, "2;1.200;01/02/2024\n");
+    if (id === 1) folder.write("in.csv", "2;1.200;01/02/2024\n", true);
   }
   assertEquals(rowsIn(folder, "n, day"), [
     "1200.0,'2024-02-01'",

@@ -224,7 +224,7 @@ testOrSkip(postgresMissing, "create in postgres", async (t) => {
   await t.step("apply refuses a table that cannot be created", async () => {
     await sql`create user guest password 'elephant'`;
     const guest = { url: url.replace("//postgres", "//guest") };
-    assertMatch(await refusal(check("no.t")), /schema "no"/);
+    assertMatch(await refusal(check("no.t", guest)), /new schema "no"/);
     assertMatch(await refusal(check("t", guest)), /CREATE priv/);
   });
 });

@@ -1,6 +1,7 @@
 /** The steps that test the types of `create: true` in both SQLite and PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
 import type { StageContext } from "../../../lib/connector/contract.ts";
+import { snapshotName } from "../../../lib/connector/snapshot.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { bytesOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
@@ -177,7 +178,8 @@ export async function typedSteps(
 
   await t.step("makes no typed table beside an earlier router", async () => {
     const memory = {
-      load: () => Promise.resolve("3"),
+      load: (name: string) =>
+        Promise.resolve(name === snapshotName ? undefined : "3"),
       save: () => Promise.resolve(),
     };
     const stage = { ...stageOf(), memory };
