@@ -73,8 +73,8 @@ testOrSkip(postgresMissing, "many small tables far away", async (t) => {
       assert(changes >= tables);
       const ofDump = /^Q \S* ?(SELECT|SET|LOCK|PREPARE|EXECUTE|BEGIN|WITH)/;
       assertTrips(target.filter((it) => !ofDump.test(it)), 4 * changes + 60);
-      // Two snapshots, and `verify`.
-      assertTrips(source, 3);
+      // The rehearsal, two snapshots, `verify`, and the mark of the seal.
+      assertTrips(source, 5);
       await moving.assertEqualDumps();
       await moving.assertEqualData();
     },

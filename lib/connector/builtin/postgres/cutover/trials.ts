@@ -5,7 +5,7 @@ import type { Obstacle } from "../../../move.ts";
 import { isTemporary, wordsOf } from "../database.ts";
 import { literal } from "../mirror/sql_names.ts";
 import type { SourceRelation } from "./source_side.ts";
-import { settingsSql, type Transaction } from "./target_side.ts";
+import type { Transaction } from "./target_side.ts";
 
 export interface Trial {
   readonly object: string;
@@ -79,8 +79,7 @@ export function viewTrial(name: string): Trial {
   return {
     object: `materialized view ${name}`,
     script: `set local search_path to default; set local row_security = on;
-      refresh materialized view ${name} with no data; do ${
-      literal(body)
-    }; ${settingsSql}`,
+      refresh materialized view ${name} with no data; do ${literal(body)};
+      set local search_path = ''; set local row_security = off`,
   };
 }
