@@ -5,6 +5,7 @@ import {
   Code,
   ConveyorError,
 } from "../../../lib/base/errors.ts";
+import { leaveOutFlags } from "../../../lib/mirror/cutover/leave_out.ts";
 import { msOf } from "../../../lib/base/wire_time.ts";
 import type {
   CutoverDifference,
@@ -79,8 +80,14 @@ export async function cutover(call: Call): Promise<void> {
       ? [`To open the frozen source, run there: ${undoFreeze}`]
       : [],
   ].map((text) => request.check ? comment(text) : printable(text));
-  const next = pipelineId + (proven ? " --verify before" : "") +
-    (request.freeze ? " --freeze" : "");
+  const next = [
+    pipelineId,
+    proven && "--verify before",
+    ...["freeze", "partial", "no-owner"].filter(flags.isSet).map((name) =>
+      `--${name}`
+    ),
+    leaveOutFlags(request.leaveOut),
+  ].filter(Boolean).join(" ");
   const due = differences.filter(({ atSwitch }) => !atSwitch).length;
   show({
     forms: {

@@ -77,7 +77,7 @@ export class SchemaRounds {
         if (!mustBeEqual) return comparison;
         for (const each of due) yield reported(each, errors.get(each.object));
         throw this.#refusal(
-          `the schema of the target still differs. Mend the causes above, and run this command again`,
+          `the schema of the target still differs. Mend the causes above, or name such objects with --leave-out, and run this command again`,
         );
       }
       const before = this.changes;

@@ -60,6 +60,22 @@ export function coverageOf(
   return { copies, withheld, unnamed, omissions };
 }
 
+/** A table that stays behind is not copied. Its rows are missed, unless the user has named it. */
+export function without(
+  coverage: Coverage,
+  stays: (table: SourceRelation) => boolean,
+  isWaived: (table: SourceRelation) => boolean,
+): Coverage {
+  const { copies, unnamed } = coverage;
+  return {
+    ...coverage,
+    copies: copies.filter((table) => !stays(table)),
+    unnamed: [...unnamed, ...copies.filter(stays)].filter((table) =>
+      !isWaived(table)
+    ),
+  };
+}
+
 /** If the pipeline changes or excludes values, no data may pass it by. Only the mirror knows an excluded column after a rename. */
 export function hidesData(
   options: Pick<SourceOptions, "exclude_columns">,

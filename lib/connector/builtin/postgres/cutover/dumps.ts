@@ -1,8 +1,13 @@
 /** Dumps the schemas of both databases, and compares them. */
-import type { Obstacle } from "../../../move.ts";
+import { isLeftOut } from "../../../../mirror/cutover/leave_out.ts";
+import type { MoveSettings, Obstacle } from "../../../move.ts";
 import { mayBeReplica } from "../mirror/ledger.ts";
+import { readCatalog } from "./catalog.ts";
+import { DatabaseObjects } from "./database_objects.ts";
+import { extensionWarnings, mayCreateExtension } from "./extensions.ts";
 import { obstaclesOf } from "./obstacles.ts";
 import { dumpSchema, requireDumper } from "./pg_dump.ts";
+import { compareRoles } from "./roles.ts";
 import { schemaObjects } from "./schema/objects.ts";
 import { databaseOwner } from "./schema/types.ts";
 import {
@@ -11,31 +16,32 @@ import {
   type Side,
   sumOf,
 } from "./schema_pair.ts";
-import {
-  serverFacts,
-  type SourceRelation,
-  type SourceSide,
-} from "./source_side.ts";
+import { Selection } from "./selection.ts";
+import type { SourceRelation, SourceSide } from "./source_side.ts";
 import type { TargetSide } from "./target_side.ts";
 
 export interface Compared {
   readonly pair: SchemaPair;
   readonly sides: readonly [source: Side, target: Side];
+  readonly selection: Selection;
   readonly sourceSum: string;
+  readonly warnings: readonly string[];
   readonly obstacles: readonly Obstacle[];
 }
 
 export class Dumps {
   readonly #source: SourceSide;
   readonly #target: TargetSide;
-  readonly #hasOwners: boolean;
+  readonly #settings: MoveSettings;
+  /** For each extension that was tried, whether the target's user may create it. */
+  readonly #tried = new Map<string, boolean>();
   readonly #closing = new AbortController();
   #checked: Promise<void> | undefined;
 
-  constructor(source: SourceSide, target: TargetSide, hasOwners: boolean) {
+  constructor(source: SourceSide, target: TargetSide, settings: MoveSettings) {
     this.#source = source;
     this.#target = target;
-    this.#hasOwners = hasOwners;
+    this.#settings = settings;
   }
 
   /** It changes with each migration, but not with owners, grants or the pipeline's publication. */
@@ -45,27 +51,28 @@ export class Dumps {
 
   /** `fresh` has the definitions of the objects that were created since the last comparison. */
   async compare(
+    tables: readonly Pick<SourceRelation, "schema" | "name">[],
     copies: readonly SourceRelation[],
     fresh: ReadonlyMap<string, string>,
   ): Promise<Compared> {
     const from = this.#source, to = this.#target, { mirror } = to;
-    const [claims, created, taken, roles, isReplica] = await to.answer(
+    const [claims, created, taken, isReplica] = await to.answer(
       Promise.all([
         to.claims(),
         to.created(),
         to.takenNames(),
-        to.roles(),
         mayBeReplica(to.sql),
       ]),
     );
     // The source comes last, so that its dump has each migration that the target has.
     const target = await this.#dump(to), source = await this.#dump(from);
+    const selection = await this.#select(source, target, [
+      ...tables,
+      ...copies,
+    ]);
     const pair = schemaPair({
-      ...{ source, target, created, taken, fresh, isReplica },
+      ...{ source, target, created, taken, fresh, isReplica, selection },
       isOwnPublication: this.#isOwnPublication,
-      roles: this.#hasOwners
-        ? { source: await from.answer(from.roles()), target: roles }
-        : undefined,
       copied: new Set(copies.map(tableKey)),
       mirrored: [
         ...claims.filter((claim) => claim.mirror === mirror).map(({ key }) =>
@@ -76,18 +83,30 @@ export class Dumps {
       ties: await to.answer(to.ties()),
     });
     const owner = pair.found.get(databaseOwner)?.text;
-    const rights = {
-      user: target.user,
-      owner,
-      mirror,
-      roles,
-      claims,
-    };
+    const { wanted } = pair, { hasOwners, leaveOut } = this.#settings;
+    const { roles, keepsPublic, leftOut } = selection;
+    const access = hasOwners
+      ? compareRoles({ source, target, roles, wanted, keepsPublic, leaveOut })
+      : { obstacles: [], steps: [], warnings: [] };
+    const extensions = source.entries.filter(({ kind, tag }) =>
+      kind === "EXTENSION" &&
+      (!leftOut.has(`extension ${tag}`) || target.extensions.get(tag)?.owner)
+    ).map(({ tag }) => tag);
     return {
-      pair,
+      pair: { ...pair, steps: [...access.steps, ...pair.steps] },
       sides: [source, target],
+      selection,
       sourceSum: this.#sumOf(source),
-      obstacles: obstaclesOf(pair.wanted, rights),
+      obstacles: [
+        ...access.obstacles,
+        ...obstaclesOf(wanted, { ...target, owner, mirror, claims }),
+        ...selection.obstacles,
+      ],
+      warnings: [
+        ...selection.warnings,
+        ...access.warnings,
+        ...extensionWarnings(extensions, source, target),
+      ],
     };
   }
 
@@ -97,17 +116,49 @@ export class Dumps {
 
   async #dump(side: SourceSide | TargetSide): Promise<Side> {
     const { signal } = this.#closing;
-    const factsOf = (each: typeof side) => each.answer(serverFacts(each.sql));
+    const catalogOf = (each: typeof side) => each.answer(readCatalog(each.sql));
     await (this.#checked ??= Promise.all(
-      [this.#source, this.#target].map(factsOf),
+      [this.#source, this.#target].map(catalogOf),
     )
       .then((both) =>
         requireDumper(Math.max(...both.map(({ major }) => major)), signal)
       ));
-    return {
-      ...await factsOf(side),
-      entries: await dumpSchema(side.options, signal),
-    };
+    const catalog = await catalogOf(side);
+    const entries = await dumpSchema(side.options, catalog, signal);
+    return { ...catalog, entries };
+  }
+
+  async #select(
+    source: Side,
+    target: Side,
+    tables: readonly Pick<SourceRelation, "schema" | "name">[],
+  ): Promise<Selection> {
+    const to = this.#target, tried = this.#tried, refused = new Set<string>();
+    for (const { kind, tag } of source.entries) {
+      if (kind !== "EXTENSION" || target.extensions.get(tag)?.owner) continue;
+      if (isLeftOut(this.#settings.leaveOut, `extension ${tag}`)) continue;
+      if (!tried.has(tag)) {
+        tried.set(tag, await to.answer(mayCreateExtension(to.sql, tag)));
+      }
+      if (!tried.get(tag)) refused.add(`extension ${tag}`);
+    }
+    const objectsOf = (side: Side) =>
+      new DatabaseObjects(
+        side,
+        schemaObjects(side.entries, {
+          database: "",
+          namesNotNull: Math.min(source.major, target.major) >= 18,
+          isOwnPublication: this.#isOwnPublication,
+          countsRole: () => true,
+        }),
+      );
+    return new Selection({
+      ...this.#settings,
+      source: objectsOf(source),
+      target: objectsOf(target),
+      tables: new Set(tables.map(tableKey)),
+      refused,
+    });
   }
 
   #sumOf({ entries }: Side): string {

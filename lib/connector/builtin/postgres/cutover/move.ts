@@ -1,6 +1,5 @@
 /** Moves a database from the source of a mirror to its target, for `cutover`. */
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { listed } from "../../../../mirror/cutover/names.ts";
 import type {
   Activity,
   Comparison,
@@ -21,15 +20,16 @@ import type { SinkOptions, SourceOptions } from "../definition.ts";
 import { defaultTemplate } from "../mirror/sql_names.ts";
 import { hasSlot } from "../changes/slot.ts";
 import { copyLargeObjects, copyTable, largeObjectTrials } from "./copies.ts";
-import { type Coverage, coverageOf, hidesData } from "./coverage.ts";
+import { type Coverage, coverageOf, hidesData, without } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
+import { hasFollowed, tableObstacles, warningsOf } from "./findings.ts";
 import { freezing, setFrozen } from "./freeze.ts";
 import { withLateSteps } from "./late_objects.ts";
 import { Notes } from "./notes.ts";
 import { oldRows } from "./old_rows.ts";
 import { rehearseSource } from "./rehearsal.ts";
 import { keptName } from "./schema/plan.ts";
-import { plainName } from "./schema/sql_text.ts";
+import { quotedName } from "./schema/sql_text.ts";
 import type { SchemaPair, Side } from "./schema_pair.ts";
 import { shortfalls } from "./shortfalls.ts";
 import {
@@ -44,6 +44,8 @@ import { copyTrial } from "./trials.ts";
 import { writeMark, writtenSince } from "./write_marks.ts";
 
 const largeObjects = "large objects";
+/** The name of a note. After the switch, writes to these relations still do not count. */
+const leftOutNote = "left out";
 
 export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
   new PostgresMove(...parts);
@@ -62,6 +64,7 @@ class PostgresMove implements Move {
   #pair!: SchemaPair;
   #copies: readonly SourceRelation[] = [];
   #views: readonly string[] = [];
+  #leftOut: readonly string[] = [];
   /** The definitions of the objects that were created since then. */
   #fresh = new Map<string, string>();
 
@@ -81,7 +84,7 @@ class PostgresMove implements Move {
     this.#source = new SourceSide(source.options);
     this.#target = new TargetSide(options, stage);
     this.#switch = new TargetSwitch(this.#target);
-    this.#dumps = new Dumps(this.#source, this.#target, settings.hasOwners);
+    this.#dumps = new Dumps(this.#source, this.#target, settings);
   }
 
   async lock(): Promise<string | undefined> {
@@ -94,6 +97,8 @@ class PostgresMove implements Move {
   async sealed(): Promise<Seal | undefined> {
     const seal = await this.#target.answer(this.#target.sealed());
     const { options, stage } = this.#from;
+    const leftOut = seal && await this.note(leftOutNote);
+    if (leftOut) await this.#skip(JSON.parse(leftOut));
     return seal &&
       { ...seal, isFinal: seal.isFinal || !await hasSlot(options, stage) };
   }
@@ -109,17 +114,32 @@ class PostgresMove implements Move {
     if (tables.length === 0) {
       throw misfit("Cannot cut over: the mirror has no table with a key");
     }
+    await this.#skip([]);
     const all = await source.answer(source.tables());
-    const coverage = coverageOf(
+    const named = coverageOf(
       all,
       tables,
       source.options,
       this.#settings.hasFunctions,
     );
-    const { pair, sides, sourceSum, obstacles } = await this.#dumps.compare(
-      coverage.copies,
-      this.#fresh,
+    const { pair, sides, selection, sourceSum, obstacles, warnings } =
+      await this.#dumps.compare(tables, named.copies, this.#fresh);
+    const stays = (table: Pick<SourceTable, "schema" | "name">) =>
+      selection.leftOut.has(tableKey(table));
+    const coverage = without(
+      named,
+      stays,
+      (table) => selection.isWaived(tableKey(table)),
     );
+    const mirrored = tables.find(stays);
+    if (mirrored) {
+      throw misfit(
+        `Cannot leave out the ${
+          tableKey(mirrored)
+        }, because the pipeline mirrors it. Add it to the option "exclude" of the source`,
+      );
+    }
+    await this.#skip(selection.relations);
     if (sourceSum !== this.#surveyed) return undefined;
     if (!tables.every((table) => hasFollowed(pair, table))) return undefined;
     if (pair.respelled.length > 0) {
@@ -135,7 +155,7 @@ class PostgresMove implements Move {
       kind === "MATERIALIZED VIEW" && filled.has(name)
     ).map(({ name }) => name);
     return {
-      ...await source.answer(this.#dataOf(coverage)),
+      ...await source.answer(this.#dataOf(coverage, sides[0])),
       differences: steps.map(differenceOf),
       obstacles: [
         ...obstacles,
@@ -144,6 +164,7 @@ class PostgresMove implements Move {
       ],
       views: this.#views,
       warnings: [
+        ...warnings,
         ...warningsOf(pair, ...sides),
         ...await source.answer(source.warnings()),
       ],
@@ -266,6 +287,10 @@ class PostgresMove implements Move {
 
   async seal(snapshot: Snapshot): Promise<number> {
     const values = await this.#source.answer(sequenceValues(this.#source.sql));
+    await this.keepNote({
+      name: leftOutNote,
+      text: JSON.stringify(this.#leftOut),
+    });
     await this.#switch.seal(this.#pair.steps, values, snapshot);
     return values.length;
   }
@@ -300,15 +325,27 @@ class PostgresMove implements Move {
     await Promise.all([this.#source.sql, this.#target.sql].map(disconnect));
   }
 
+  #skip(names: readonly string[]): Promise<void> {
+    return this.#source.answer(this.#source.skip(this.#leftOut = names));
+  }
+
   /** Only data that the source has is copied or missed. */
   async #dataOf(
     coverage: Coverage,
+    { unreadable, user }: Side,
   ): Promise<Pick<Comparison, "copies" | "omissions">> {
     const source = this.#source, omissions = [...coverage.omissions];
     const copies = coverage.copies.map(({ sqlName }) => sqlName);
+    const unread = new Set(unreadable.map(tableKey));
     for (const table of coverage.unnamed) {
       if (!await source.hasRows(table)) continue;
-      const reason = "It has rows, and the pipeline does not mirror it";
+      const reason = unread.has(tableKey(table))
+        ? `The source's user may not read it. To move it, run there: GRANT USAGE ON SCHEMA ${
+          quotedName(table.schema)
+        } TO ${quotedName(user)}; GRANT SELECT ON ${table.sqlName} TO ${
+          quotedName(user)
+        };`
+        : "It has rows, and the pipeline does not mirror it";
       omissions.push({ object: `table ${table.sqlName}`, reason });
     }
     if (await source.hasRows({ from: "pg_largeobject_metadata" })) {
@@ -318,51 +355,4 @@ class PostgresMove implements Move {
     }
     return { copies, omissions };
   }
-}
-
-/** A column that the cutover added itself would lack its values. */
-function hasFollowed({ found }: SchemaPair, table: SourceTable): boolean {
-  const names = found.get(tableKey(table))?.columns?.map(({ name }) =>
-    plainName(name)
-  );
-  return table.columns.every(([name]) => names?.includes(name));
-}
-
-function tableObstacles(
-  { wanted, mirrored }: SchemaPair,
-  tables: readonly SourceTable[],
-  { withheld }: Coverage,
-): Obstacle[] {
-  const keys = new Set(tables.map(tableKey));
-  return [
-    ...wanted.filter(({ key, parent }) => parent && keys.has(key)).map((
-      { key },
-    ) => ({
-      object: key,
-      reason: "It is a partition, and the pipeline must mirror its whole table",
-    })),
-    ...withheld.map(tableKey).filter((key) => mirrored.includes(key)).map((
-      key,
-    ) => ({
-      object: key,
-      reason:
-        "The mirror no longer follows it, so its rows are old. The status of the pipeline says why",
-    })),
-  ];
-}
-
-function warningsOf(
-  { foreign }: SchemaPair,
-  source: Side,
-  target: Side,
-): string[] {
-  const names = foreign.map(({ key }) => key);
-  return [
-    ...source.locale === target.locale ? [] : [
-      `Texts can sort and compare in another way: the source has ${source.locale}, and the target has ${target.locale}`,
-    ],
-    ...names.length > 0
-      ? [`Only the target has these, and they stay: ${listed(names)}`]
-      : [],
-  ];
 }

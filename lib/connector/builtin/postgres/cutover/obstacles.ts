@@ -11,7 +11,7 @@ export interface TargetFacts {
   readonly owner: string | undefined;
   readonly mirror: string;
   /** For each role, whether the user may give it objects. */
-  readonly roles: ReadonlyMap<string, boolean>;
+  readonly roles: ReadonlyMap<string, { readonly isUsable: boolean }>;
   readonly claims: readonly ClaimedTable[];
 }
 
@@ -25,21 +25,14 @@ export function obstaclesOf(
   const owners = new Set(
     wanted.filter(({ kind }) => kind === "OWNER").map(({ text }) => text),
   );
-  const canAssign = roles.values().every(Boolean);
-  for (const role of new Set(wanted.flatMap(({ roles = [] }) => roles))) {
-    const statements = [
-      ...roles.has(role) ? [] : [`CREATE ROLE ${quotedName(role)};`],
-      ...owners.has(role) && !(roles.get(role) ?? canAssign)
-        ? [`GRANT ${quotedName(role)} TO ${quotedName(user)};`]
-        : [],
-    ];
-    if (statements.length === 0) continue;
+  const canAssign = roles.values().every(({ isUsable }) => isUsable);
+  for (const role of owners) {
+    if (roles.get(role)?.isUsable ?? canAssign) continue;
     obstacles.push({
       object: `role ${role}`,
-      reason: roles.has(role)
-        ? `It owns objects of the source, and the target's user is no member of it. ${orWithout}`
-        : `It has objects or grants at the source, and the target lacks it. Give it a login if it needs one. ${orWithout}`,
-      statement: statements.join("\n"),
+      reason:
+        `It owns objects of the source, and the target's user is no member of it. ${orWithout}`,
+      statement: `GRANT ${quotedName(role)} TO ${quotedName(user)};`,
     });
   }
   const ownership = wanted.find(({ key }) => key === databaseOwner);

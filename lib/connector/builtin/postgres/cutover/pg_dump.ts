@@ -11,8 +11,10 @@ import type { ServerOptions } from "../definition.ts";
 import { cutoverDumpBytesMax, cutoverLockTimeoutMs } from "../limits.ts";
 import { type LoginPlan, loginPlanOf } from "../login/login_plan.ts";
 import { tlsSettings } from "../login/tls_settings.ts";
+import type { Catalog } from "./catalog.ts";
 import { dumpEnvironment, type TlsFiles } from "./dump_login.ts";
 import { type ArchiveEntry, readArchive } from "./schema/archive.ts";
+import { quotedName } from "./schema/sql_text.ts";
 
 const program = "pg_dump";
 const dumpArgs = [
@@ -39,13 +41,17 @@ export async function requireDumper(
 
 export async function dumpSchema(
   options: ServerOptions,
+  { unreadable }: Catalog,
   signal: AbortSignal,
 ): Promise<ArchiveEntry[]> {
+  const skipped = unreadable.map(({ schema, name }) =>
+    `--exclude-table=${quotedName(schema)}.${quotedName(name)}`
+  );
   const plan = loginPlanOf(options.url, options.tls);
   await using stack = new AsyncDisposableStack();
   const files = await tlsFiles(plan, options, stack);
   const attempt = (login: LoginPlan) =>
-    run(dumpArgs, dumpEnvironment(login, files), signal);
+    run([...dumpArgs, ...skipped], dumpEnvironment(login, files), signal);
   let { output, error } = await attempt(plan);
   if (error && plan.spaced) {
     ({ output, error } = await attempt({ ...plan, ...plan.spaced }));

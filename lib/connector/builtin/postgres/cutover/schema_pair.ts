@@ -1,17 +1,18 @@
 /** The schemas of source and target at one moment, and the steps between them. */
 import { createHash } from "node:crypto";
 import { identifier } from "../../../sql/clauses.ts";
+import type { Catalog } from "./catalog.ts";
 import { withLateObjects } from "./late_objects.ts";
 import type { ArchiveEntry } from "./schema/archive.ts";
 import { foreignObjects } from "./schema/foreign.ts";
 import { schemaObjects } from "./schema/objects.ts";
 import { schemaSteps } from "./schema/plan.ts";
 import { databaseOwner, type SchemaObject, type Step } from "./schema/types.ts";
-import type { ServerFacts } from "./source_side.ts";
+import type { Selection } from "./selection.ts";
 import { removal } from "./steps.ts";
 import type { Created, Tie } from "./target_side.ts";
 
-export interface Side extends ServerFacts {
+export interface Side extends Catalog {
   readonly entries: readonly ArchiveEntry[];
 }
 
@@ -20,11 +21,7 @@ export interface PairParts {
   readonly target: Side;
   /** The publications of the pipeline. */
   readonly isOwnPublication: (name: string) => boolean;
-  /** The roles of both servers. Undefined leaves out owners and grants. */
-  readonly roles: {
-    readonly source: ReadonlySet<string>;
-    readonly target: ReadonlyMap<string, boolean>;
-  } | undefined;
+  readonly selection: Selection;
   /** The keys of the tables that get their rows only at the switch. */
   readonly copied: ReadonlySet<string>;
   /** True if the mirror may keep triggers from firing. */
@@ -51,26 +48,33 @@ export interface SchemaPair extends Pick<PairParts, "mirrored"> {
 }
 
 export function schemaPair(parts: PairParts): SchemaPair {
-  const { source, target, roles, isOwnPublication, fresh, taken } = parts;
+  const { source, target, selection, isOwnPublication, fresh, taken } = parts;
+  const { hasOwners } = selection.choices;
   const reading = {
     database: identifier(target.database),
     namesNotNull: Math.min(source.major, target.major) >= 18,
     isOwnPublication,
-    countsRole: roles && (() => true),
+    countsRole: hasOwners ? selection.hasRole : undefined,
   };
   const wanted = withLateObjects(
-    withUsefulOwners(schemaObjects(source.entries, reading), roles?.target),
+    withUsefulOwners(
+      schemaObjects(source.entries, reading).filter(({ key }) =>
+        !selection.leftOut.has(key)
+      ),
+      target,
+    ),
     parts.copied,
     parts.isReplica,
   );
   // The target keeps the grants to its own roles, and to the mirror's user.
   const granted = new Set(wanted.flatMap(({ roles = [] }) => roles));
   const countsRole = (role: string) =>
-    granted.has(role) || roles!.source.has(role) && role !== target.user;
+    granted.has(role) ||
+    source.roles.has(role) && selection.hasRole(role) && role !== target.user;
   const all = schemaObjects(target.entries, {
     ...reading,
-    countsRole: roles && countsRole,
-  });
+    countsRole: hasOwners ? countsRole : undefined,
+  }).filter(({ key }) => selection.isCompared(key));
   const found = new Map(all.map((each) => [each.key, each]));
   const known = new Map(parts.created.map((each) => [each.key, each]));
   const respelled: Created[] = [], equal = new Set<string>();
@@ -121,7 +125,7 @@ export function sumOf(text: string): string {
  */
 function withUsefulOwners(
   objects: readonly SchemaObject[],
-  usable: ReadonlyMap<string, boolean> | undefined,
+  { roles }: Catalog,
 ): SchemaObject[] {
   const owners = new Set(
     objects.filter(({ kind, schema }) =>
@@ -130,7 +134,7 @@ function withUsefulOwners(
   );
   return objects.filter(({ key, text }) =>
     key === "owner of schema public"
-      ? owners.has(text) || usable!.get(text)
+      ? owners.has(text) || roles.get(text)?.isUsable
       : key !== databaseOwner || owners.has(text)
   );
 }

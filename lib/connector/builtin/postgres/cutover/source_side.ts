@@ -45,10 +45,15 @@ export const valueSettings = {
   jit: "off",
 } as const;
 
+const skipped = "conveyor.left_out";
+const isSeen = (schema: string, name: string) => `
+  not (select coalesce(current_setting('${skipped}', true), '[]')::jsonb) ?| array[${schema}, ${schema} || '.' || ${name}]`;
 /** The relations `c` of the application, with their schemas `n`. */
 export const ownRelations = `
   pg_class c join pg_namespace n on n.oid = relnamespace
-  where nspname !~ '^(pg_|(information_schema|conveyor)$)' and not exists(
+  where nspname !~ '^(pg_|(information_schema|conveyor)$)' and ${
+  isSeen("nspname", "relname")
+} and not exists(
     select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
 const sqlName = "format('%I.%I', nspname, relname)";
 /** A query can have 1,664 columns, and deep unions are slow. */
@@ -89,8 +94,12 @@ export class SourceSide {
     );
   }
 
-  async hasRows({ from }: Pick<SourceRelation, "from">): Promise<boolean> {
-    return (await this.sql.unsafe(`select from ${from} limit 1`)).length > 0;
+  /** Also true if row security, or a missing right, could hide rows. */
+  hasRows({ from }: Pick<SourceRelation, "from">): Promise<boolean> {
+    return this.sql.unsafe(`select from ${from} limit 1`).then(
+      ({ length }) => length > 0,
+      (error) => error.code === "42501" || Promise.reject(error),
+    );
   }
 
   /** The names in SQL of the materialized views that have rows. */
@@ -101,9 +110,11 @@ export class SourceSide {
     return new Set(rows.map(({ name }) => name));
   }
 
-  async roles(): Promise<Set<string>> {
-    const rows = await this.sql`select rolname from pg_roles`;
-    return new Set(rows.map(({ rolname }) => rolname));
+  /** From now on, this connection does not see these schemas and relations: "auth", "public.logs". */
+  async skip(names: readonly string[]): Promise<void> {
+    await this.sql`select set_config(${skipped}, ${
+      JSON.stringify(names)
+    }, false)`;
   }
 
   /** What pg_dump would bring, and a cutover does not. */
@@ -121,16 +132,20 @@ export class SourceSide {
   /** Only the switch reads every row, so the server's statistics do here. */
   async activity(): Promise<Activity> {
     const { sql } = this;
-    const counts = await sql`
+    const counts = await sql.unsafe(`
       select format('table %I.%I', schemaname, relname) as name,
         (n_tup_ins + n_tup_upd + n_tup_del)::text as count
-      from pg_stat_user_tables where schemaname !~ '^(pg_|conveyor$)'
+      from pg_stat_user_tables where schemaname !~ '^(pg_|conveyor$)' and ${
+      isSeen("schemaname", "relname")
+    }
       union all
       select 'large objects', (n_tup_ins + n_tup_upd + n_tup_del)::text
       from pg_stat_sys_tables where relname = 'pg_largeobject'
       union all
       select format('sequence %I.%I', schemaname, sequencename), coalesce(last_value::text, '')
-      from pg_sequences where schemaname !~ '^(pg_|conveyor$)'`;
+      from pg_sequences where schemaname !~ '^(pg_|conveyor$)' and ${
+      isSeen("schemaname", "sequencename")
+    }`);
     // A reader of a mirror writes markers, and autovacuum has no user.
     const writers = await sql`
       select format('an open transaction of %s (PID %s)', usename, pid) as text from pg_stat_activity
@@ -226,23 +241,4 @@ export async function unionOf<Row extends object>(
     rows.push(...await sql.unsafe<Row[]>(text));
   }
   return rows;
-}
-
-export interface ServerFacts {
-  readonly major: number;
-  /** Both are without quotes. */
-  readonly user: string;
-  readonly database: string;
-  /** The encoding, and how texts sort. */
-  readonly locale: string;
-}
-
-export async function serverFacts(sql: Sql): Promise<ServerFacts> {
-  const [facts] = await sql<ServerFacts[]>`
-    select current_setting('server_version_num')::int / 10000 as major,
-      current_user as user, datname as database,
-      concat_ws(' ', pg_encoding_to_char(encoding), datcollate,
-        to_jsonb(d) ->> 'daticulocale', to_jsonb(d) ->> 'datlocale') as locale
-    from pg_database d where datname = current_database()`;
-  return facts!;
 }

@@ -171,13 +171,6 @@ export class TargetSide {
     return new Set(rows.map(({ typname }) => typname));
   }
 
-  /** For each role, whether the user may give it objects. */
-  async roles(): Promise<Map<string, boolean>> {
-    const rows = await this.sql`
-      select rolname, pg_has_role(oid, 'usage') as "isUsable" from pg_roles`;
-    return new Map(rows.map(({ rolname, isUsable }) => [rolname, isUsable]));
-  }
-
   /** A seal ends when an operator removes its claims, to mirror into these tables again. */
   async sealed(): Promise<
     { snapshot: Snapshot; isFinal: boolean } | undefined

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { obstaclesOf } from "../../../../../../lib/connector/builtin/postgres/cutover/obstacles.ts";
 import { objectsOf, table } from "./schema/dumps.ts";
 
-Deno.test("obstaclesOf() names missing roles and rights, and the tables of other mirrors", () => {
+Deno.test("obstaclesOf() names missing rights, and the tables of other mirrors", () => {
   const wanted = objectsOf(
     { ...table("t", ["id integer"]), owner: "app" },
     {
@@ -16,12 +16,11 @@ Deno.test("obstaclesOf() names missing roles and rights, and the tables of other
     user: "writer",
     owner: "writer",
     mirror: "shop/copy",
-    roles: new Map([["writer", true], ["app", false]]),
+    roles: new Map([["writer", { isUsable: true }], ["app", { isUsable: false }]]),
     claims: [{ key: "table public.t", mirror: "other/copy" }],
   });
   assertEquals(obstacles.map(({ object, statement }) => statement ?? object), [
     'GRANT "app" TO "writer";',
-    'CREATE ROLE "clerk";',
     "table public.t",
   ]);
 });
