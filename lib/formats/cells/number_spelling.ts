@@ -11,8 +11,12 @@ export function numberSpelling(
 ): ((text: string) => string | undefined) | undefined {
   if (!hasComma && !thousands && !unit && !accounting) return undefined;
   const separator = separators[thousands!] ?? thousands;
+  // India writes 12,34,567.
+  const indian = thousands === "," ? "|\\d?(,\\d\\d)+,\\d{3}" : "";
   const grouped = new RegExp(
-    `^[+-]?[1-9]\\d{0,2}([${separator}]\\d{3})+(?=$|[${hasComma ? "," : "."}])`,
+    `^[+-]?[1-9](\\d{0,2}([${separator}]\\d{3})+${indian})(?=$|[${
+      hasComma ? "," : "."
+    }])`,
   );
   return (text) => {
     if (unit) text = withoutUnit(text, unit);
@@ -39,7 +43,7 @@ function withoutUnit(text: string, unit: string): string {
 
 /** A letter right beside a digit rather makes a code, such as `12A`. */
 const unitIn =
-  /^[(+−-]?(\p{Sc}|(?:EUR|USD|GBP|CHF)(?=\s))\s*[(−-]?\d[\d.,'’\s]*\)?$|^[(+−-]?\d[\d.,'’\s]*?(\p{Sc}|%|°[CF]?|(?<=\s)[\p{L}°][\p{L}/²³]{0,4})\)?$/u;
+  /^[(+−-]?([A-Z]{0,2}\p{Sc}|(?:EUR|USD|GBP|CHF|kr\.?|R[ps]\.?)(?=\s))\s*[(−-]?\d[\d.,'’\s]*\)?$|^[(+−-]?\d[\d.,'’\s]*?([\p{Sc}%円元원]|°[CF]?|(?<=\s)[\p{L}°][\p{L}/²³]{0,4})\)?$/u;
 
 /** The two spellings that these texts can have: with a decimal point, and with a decimal comma. */
 export function numberSpellingsOf(texts: readonly string[]): Spelling[] {

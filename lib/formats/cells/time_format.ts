@@ -117,8 +117,9 @@ function formatsOf(text: string): WrittenRule[] {
   const time = clock && clock.replace(/\d.*/, "") + (half ? "%I:%M" : "%H:%M") +
       (second ? ":%S" : "") + (fraction ? ".%f" : "") +
       (half?.replace(/\S+/, "%p") ?? "") + (zone?.replace(/\S+/, "%z") ?? "");
-  // Without AM or PM, `1:45` can be a duration.
-  if (clock === text) return half ? [{ type: "time", format: time }] : [];
+  // `1:45` can be minutes and seconds, and a time of day has no offset.
+  const isClock = (half || second) && !zone;
+  if (clock === text) return isClock ? [{ type: "time", format: time }] : [];
   const date = text.slice(0, text.length - clock.length);
   const [, a, between, , before, c] = datePart.exec(date) ?? [];
   // `1.2.10` is rather a version.
@@ -133,13 +134,18 @@ function formatsOf(text: string): WrittenRule[] {
   ));
 }
 
-const datesInWords = [
+const otherDates = [
+  /^\d\d?[./-] ?\d\d?[./-] ?(19|20)\d\d\b.{0,20}$/,
+  new RegExp(
+    `^(${monthName}[ -]\\d\\d(\\d\\d)?|[01]\\d[./](19|20)\\d\\d)$`,
+    "i",
+  ),
   /^(\p{L}+\.?,? )?\d\d?(\.|\p{L}\p{L}?)?[ -]?(de )?\p{L}{3,}\.?,?[ -]?(de )?(19|20)\d\d\b.{0,20}$/u,
   /^(\p{L}+\.?,? )?\p{L}{3,}\.? \d\d?(\p{L}\p{L})?, (19|20)\d\d\b.{0,20}$/u,
   /^\d{4}[年년] ?\d\d?[月월] ?\d\d?[日일].{0,20}$/,
 ];
 
-/** True also for dates that no format reads, such as `3. März 2024`, `Monday, May 6th, 2024` and `2024年3月4日`. */
+/** True also for dates that no format reads, such as `3. März 2024`, `Mar-24` and `2024年3月4日`. */
 export function isLikeDate(text: string): boolean {
-  return datesInWords.some((form) => form.test(text));
+  return otherDates.some((form) => form.test(text));
 }
