@@ -211,8 +211,13 @@ async function ownTablesStay(create: Create): Promise<void> {
   await using moving = await create("own");
   await moving.source(...brokenRows);
   await moving.target.unsafe(`create table shops (code text primary key);
-    create table sales (id serial primary key, shop text, day date not null)`);
-  await moving.mirror();
+    create table sales (id serial primary key, shop text, day date not null);
+    create table visits (id int primary key, shop text constraint only_here references shops)`);
+  await moving.source(
+    "create table visits (id int primary key, shop varchar(9))",
+    "insert into visits values (1, 'south')",
+  );
+  await moving.mirror({}, { foreign_keys: "at_switch" });
   assertMatch(
     reasonOf(await moving.cutover(78, "--check"), "not null own.sales.day"),
     /id = 4.*\n.*id = 5/,
@@ -222,11 +227,16 @@ async function ownTablesStay(create: Create): Promise<void> {
     `${await moving.texts("select count(*) from sales")}` === "5"
   );
   const key = "foreign key own.sales.of_shop";
+  const report = await moving.cutover(1, "--check");
+  assertMatch(reasonOf(report, key), /id = 2, shop = gone/);
   assertMatch(
-    reasonOf(await moving.cutover(1, "--check"), key),
-    /id = 2, shop = gone/,
+    reasonOf(report, "foreign key own.visits.only_here"),
+    /id = 1, shop = south/,
   );
-  await moving.source("delete from sales where id in (2, 3)");
+  await moving.source(
+    "delete from sales where id in (2, 3)",
+    "delete from visits",
+  );
   assertMatch(
     reasonOf(await moving.cutover(1, "--check"), key),
     /lacks it.*ALTER TABLE/s,
@@ -237,6 +247,42 @@ async function ownTablesStay(create: Create): Promise<void> {
     /stay as they are: not null own.sales.day, index own.sales.of_shop/,
   );
   assertEquals(await moving.texts(indexes), []);
+}
+
+async function optionsApply(create: Create): Promise<void> {
+  await using moving = await create("fitted");
+  await moving.source(
+    "create table Levels (Id tinyint primary key)",
+    `create table Posts (Id bigint unsigned auto_increment primary key, Shown boolean not null default true,
+      Due datetime default '2020-06-01 12:00:00', Level tinyint(1), Parent bigint unsigned,
+      constraint OfLevel foreign key (Level) references Levels (Id),
+      constraint OfPost foreign key (Parent) references Posts (Id)) auto_increment = 30`,
+    "insert into Levels values (1)",
+  );
+  await moving.mirror({}, {
+    lower_case: true,
+    tinyint1: "boolean",
+    unsigned_bigint: "bigint",
+    time_zone: "Europe/Berlin",
+  });
+  await moving.source("insert into Posts (Level) values (1)");
+  const reason = reasonOf(
+    await moving.cutover(78, "--prepare"),
+    "foreign key fitted.Posts.OfLevel",
+  );
+  await moving.texts(/ALTER .*;/.exec(reason)![0]);
+  await moving.cutover(0);
+  assertEquals(
+    await moving.texts(
+      "insert into posts (level, parent) values (1, 30) returning concat(id, shown, due = '2020-06-01 10:00Z')",
+    ),
+    ["31tt"],
+  );
+  await assertRejects(
+    () => moving.texts("update posts set level = 2"),
+    Error,
+    "oflevel",
+  );
 }
 
 for (const flavor of flavors) {
@@ -253,6 +299,7 @@ for (const flavor of flavors) {
         "an application's first acts behave as before": schemaArrives,
         "a migration stops no mirror, and is followed": migrationIsFollowed,
         "SQL stays behind only at the user's word": sqlStaysBehind,
+        "names and types follow the mirror's options": optionsApply,
         "orphans and zero dates are named": rowsAreNamed,
         "the application's tables keep their schema": ownTablesStay,
       };

@@ -42,7 +42,8 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
       indexes(
         made,
         (index, table) =>
-          !index.isUnique && index.parts.some((it) => isCut(table, index, it)),
+          index.isPlain && !index.isUnique &&
+          index.parts.some((it) => isCut(table, index, it)),
       ),
   };
   const notes = [
@@ -60,9 +61,14 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
     "the current time is that of the session's time zone there",
   ].filter(Boolean);
   return [
-    ...Object.entries(lists).flatMap(([words, names]) =>
-      names.length > 0 ? `${words}: ${listed(names)}` : []
-    ),
+    ...listings(lists),
     ...notes.length > 0 ? [`At the target, ${notes.join("; ")}`] : [],
   ];
+}
+
+/** One warning for each list that has names. */
+export function listings(lists: Record<string, readonly string[]>): string[] {
+  return Object.entries(lists).flatMap(([words, names]) =>
+    names.length > 0 ? `${words}: ${listed(names)}` : []
+  );
 }

@@ -38,8 +38,8 @@ export type Default =
 export interface Index {
   readonly name: string;
   readonly isUnique: boolean;
-  /** Set if it is no plain index of columns. */
-  readonly special: "full-text" | "spatial" | "functional" | "hash" | undefined;
+  /** False for a full-text, spatial, vector or functional index. */
+  readonly isPlain: boolean;
   readonly parts: readonly IndexPart[];
 }
 
@@ -148,19 +148,10 @@ function indexOf(words: Words): Index {
   const parts = list!.split(", ").map((it) =>
     /^(#\d+) (?:\( (\d+) \) )?(DESC )?$/.exec(it)
   );
-  const special = parts.includes(null)
-    ? "functional"
-    : kind === "UNIQUE" && text.includes(" USING HASH ")
-    ? "hash"
-    : ({
-      FULLTEXT: "full-text",
-      SPATIAL: "spatial",
-      VECTOR: "spatial",
-    } as const)[kind!];
   return {
     name: words.name(name),
     isUnique: kind === "UNIQUE" || kind === "PRIMARY",
-    special,
+    isPlain: /^(PRIMARY|UNIQUE|KEY)$/.test(kind!) && !parts.includes(null),
     parts: parts.filter((it) => it !== null).map((
       [, column, prefix, desc],
     ) => ({

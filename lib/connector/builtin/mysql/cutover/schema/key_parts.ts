@@ -44,8 +44,12 @@ export function indexPart(
   index: Index,
   freeName: () => string,
 ): Part {
-  const { name, isUnique, special } = index, { target } = table;
+  const { name, isUnique, isPlain } = index, { target } = table;
   const object = `${isUnique ? "unique key" : "index"} ${table.label}.${name}`;
+  if (!isPlain) {
+    const reason = "It is a full-text, spatial or functional index";
+    return hasName(target.indexes, name) ? { object } : { object, reason };
+  }
   const columns = columnsOf(table, index.parts.map((it) => it.column));
   if (!columns) return { object };
   const parts = index.parts.map((part, n) => {
@@ -56,14 +60,10 @@ export function indexPart(
       (part.isDescending ? " DESC" : "");
   });
   const found = target.indexes.find((it) =>
-    (!special || special === "hash") && it.isUnique === isUnique &&
+    it.isUnique === isUnique &&
     `${it.parts}`.replaceAll("::text, 1, ", ", 1, ") === `${parts}`
   );
   if (found) return { object, id: ruleId("index", target.id, found.name) };
-  if (special) {
-    const reason = `PostgreSQL has no such ${special} index`;
-    return hasName(target.indexes, name) ? { object } : { object, reason };
-  }
   const own = freeName();
   const statement = `CREATE ${isUnique ? "UNIQUE " : ""}INDEX ${
     identifier(own)
@@ -128,8 +128,9 @@ function typeFault(
     from === to &&
     (isInteger(typeNamed(own.type)) || !isInteger(typeNamed(type)))
   ) return undefined;
+  const value = own.type === "boolean" ? `${own.sql}::int` : `${own.sql}::text`;
   return `The target cannot compare ${own.type} with the parent's ${type}. ` +
-    `Run there: ALTER TABLE ${target.sql} ALTER ${own.sql} TYPE ${type} USING ${own.sql}::text::${type};`;
+    `Run there: ALTER TABLE ${target.sql} ALTER ${own.sql} TYPE ${type} USING ${value}::${type};`;
 }
 
 export function checkPart(

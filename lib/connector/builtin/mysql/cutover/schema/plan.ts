@@ -2,7 +2,6 @@
  * Decides what the target needs for the source's schema. A table that the mirror has made gets what it lacks, and
  * loses what a cutover gave it and the source has dropped since. A table of the application is never changed.
  */
-import { listed } from "../../../../../mirror/cutover/names.ts";
 import {
   isLeftOut,
   leaveOutFlags,
@@ -15,6 +14,7 @@ import { differenceOf, removal } from "../../../postgres/cutover/steps.ts";
 import { ruleId } from "../../../postgres/mirror/cutover_rules.ts";
 import { allowNullSql } from "../../../postgres/mirror/columns.ts";
 import { shortName } from "../../../postgres/mirror/sql_names.ts";
+import { listings } from "./behaviour.ts";
 import { columnParts, defaultId } from "./column_parts.ts";
 import type { Index } from "./definition.ts";
 import { checkPart, indexPart, keyPart } from "./key_parts.ts";
@@ -51,64 +51,49 @@ const cascadeIndex = /^conveyor_[\da-f]{16}$/;
 
 export function planSchema(schemas: Schemas): SchemaPlan {
   const { tables, broken, leaveOut } = schemas, freeName = indexNamer(schemas);
-  const steps: Step[] = [], lacking: string[] = [];
-  const behind = programsBehind(schemas);
-  const waived = (object: string) =>
-    leaveOut.includes(object) && /^(not null|foreign key) /.test(object);
+  const steps: Step[] = [],
+    lacking: string[] = [],
+    behind = programsBehind(schemas);
   for (const table of tables.values()) {
-    const all = partsOf(schemas, table, (index) => freeName(table, index));
-    const parts = all.filter(({ object }) =>
-      !waived(object) && !broken.some((it) => it.object === object)
-    );
-    behind.push(
-      ...parts.flatMap(({ object, reason }) =>
-        reason ? { object, reason } : []
-      ),
-    );
-    if (!table.target.isAdopted) {
-      steps.push(...removals(schemas, table, all), ...additions(table, parts));
-      continue;
-    }
+    const parts = partsOf(schemas, table, (index) => freeName(table, index)),
+      due: Part[] = [];
     for (const part of parts) {
-      const { object } = part, [step] = additions(table, [part]);
-      if (step && vital.test(object)) {
-        const { statement } = differenceOf(step);
-        behind.push({
+      const { object, reason } = part, [step] = additions(table, [part]);
+      if (reason) behind.push({ object, reason });
+      else if (!step || broken.some((it) => it.object === object)) continue;
+      // No wildcard leaves out what can be made.
+      else if (leaveOut.includes(object)) behind.push({ object, reason: "" });
+      else if (!table.target.isAdopted) due.push(part);
+      else if (!vital.test(object)) lacking.push(object);
+      else {behind.push({
           object,
-          reason:
-            `The application's table lacks it. Its statement is: ${statement}`,
-        });
-      } else if (step) lacking.push(object);
+          reason: `The application's table lacks it:\n${
+            differenceOf(step).statement
+          }`,
+        });}
     }
+    if (table.target.isAdopted) continue;
+    steps.push(...removals(schemas, table, parts), ...additions(table, due));
   }
   const left = behind.filter(({ object }) => isLeftOut(leaveOut, object));
-  const advice =
-    (words: string) => ({ object, reason, ...rest }: Obstacle) => ({
-      ...rest,
-      object,
-      reason: `${reason}\n${words} ${leaveOutFlags([object])}`,
-    });
-  const lists = {
-    "These stay behind": [
-      ...left.map((it) => it.object),
-      ...leaveOut.filter(waived),
-    ],
-    "The application's tables lack these of the source, and stay as they are":
-      lacking,
-  };
+  const advice = (words: string) => ({ object, reason }: Obstacle) => ({
+    object,
+    reason: `${reason}\n${words}: ${leaveOutFlags([object])}`,
+  });
   return {
     steps: steps.toSorted((a, b) => +a.isLate - +b.isLate),
     lateObstacles: [
       ...behind.filter((it) => !left.includes(it)).map(
-        advice("Make it at the target, or go on without it:"),
+        advice("Make it at the target, or go on without it"),
       ),
       ...broken.map(
-        advice("Mend the rows at the source, or go on without the rule:"),
+        advice("Mend the rows at the source, or go on without the rule"),
       ),
     ],
-    warnings: Object.entries(lists).flatMap(([words, names]) =>
-      names.length > 0 ? `${words}: ${listed([...new Set(names)])}` : []
-    ),
+    warnings: listings({
+      "These stay behind": left.map(({ object }) => object),
+      "The application's tables lack these, and stay as they are": lacking,
+    }),
   };
 }
 
