@@ -21,6 +21,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       looking: run("tests/bench/looking_bench.ts"),
       memory: run("tests/bench/flow_memory.ts"),
       micro: ["bench", "-A", "tests/bench"],
+      cutover: run("tests/bench/cutover_bench.ts"),
       mirror: run("tests/bench/mirror_bench.ts"),
       "mirror-memory": run("tests/bench/mirror_memory.ts"),
       mysql: run("tests/bench/mysql_bench.ts"),

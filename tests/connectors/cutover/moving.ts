@@ -10,6 +10,13 @@ export interface Report {
   readonly phase: string;
   readonly changes?: number;
   readonly copies?: readonly string[];
+  readonly rows: number;
+  readonly proof?: {
+    readonly at: string;
+    readonly tables: number;
+    readonly busy: number;
+  };
+  readonly undo_freeze?: string;
   readonly warnings: readonly string[];
   readonly differences: readonly {
     readonly object: string;
