@@ -94,7 +94,7 @@ export interface Note {
   readonly text: string;
 }
 
-/** What the target knows about the mirror. */
+/** What the target knows about the mirror. It omits the tables with `rowNumberName`, which get no proof. */
 export interface MirrorLedger {
   /** Changes with each change that the mirror writes. */
   readonly position: string;

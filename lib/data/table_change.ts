@@ -19,6 +19,9 @@ export const changeEntry = {
 /** The notice "commit" is about no table, and has this name in place of one. */
 export const commitName = "conveyor.commit";
 
+/** The key that a source gives a table without one. It copies such a table again after each change. */
+export const rowNumberName = "_conveyor_row";
+
 export interface SourceTable {
   /** Positions are comparable if their origin is the same. It outlives a failover. */
   readonly origin: string;

@@ -4,6 +4,7 @@ import type { CutoverWork } from "../../../proto/messages/router.ts";
 import { systemClock } from "../../base/clock.ts";
 import type { ConveyorError } from "../../base/errors.ts";
 import type { Move } from "../../connector/move.ts";
+import { rowNumberName } from "../../data/table_change.ts";
 import { checkRows, type MirrorParts, nameOf } from "../verify/mirror_check.ts";
 import { listed } from "./names.ts";
 import { type Basis, type Proof, voidingOf } from "./proof.ts";
@@ -41,8 +42,12 @@ export class RowProofs {
   /** Verifies all rows while they are written. The mirror must have caught up. */
   async *prove(): News<Proof> {
     const { move, mirror } = this.#sides;
-    // A table that comes later may be missing in the basis.
-    const names = new Set((await mirror.tables()).map(nameOf));
+    // The basis lacks the tables that come later, and those that each change copies again.
+    const names = new Set(
+      (await mirror.tables()).filter(({ key }) => key[0] !== rowNumberName).map(
+        nameOf,
+      ),
+    );
     const basis = await this.#basis(), atMs = systemClock.nowMs();
     yield { activity: "verifying the rows" };
     const found = [...yield* checkRows(mirror)];

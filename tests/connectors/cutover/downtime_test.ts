@@ -1,4 +1,4 @@
-/** Verifies before the switch and freezes the source, while an application writes. */
+/** Verifies before the switch and freezes the source, while an application writes. `-- long` adds the void proofs. */
 import {
   assert,
   assertEquals,
@@ -14,10 +14,13 @@ import {
   writtenSince,
 } from "../../../lib/connector/builtin/postgres/cutover/write_marks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { Moving } from "./moving.ts";
+
+shortenPolls();
 
 /** An update of `counters.n` omits the large `note`, so it never mends a wrong one. */
 const shop = `
@@ -63,7 +66,7 @@ class Application implements AsyncDisposable {
 
 testOrSkip(postgresMissing, "a short downtime", async (t) => {
   await using server = await PostgresServer.start();
-  await using router = await HostedRouter.start();
+  await using router = await EmbeddedRouter.start();
 
   await t.step("the switch checks only what is not proven", async () => {
     await using moving = await Moving.create("shop", router, server);
@@ -117,69 +120,73 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
     assertMatch((await router.ctl("delete", "shop")).stderr, written);
   });
 
-  await t.step("a void proof is refused", async () => {
-    await using moving = await Moving.create("void", router, server);
-    const { source, target } = moving;
-    await source.unsafe(shop);
-    await moving.mirror();
-    const causes: Record<string, () => Promise<unknown>> = {
-      "a gap or a new copy has touched public.orders.": () =>
-        router.ctl("recopy", "void", "public.orders"),
-      "a migration has changed public.orders.": () =>
-        source`alter table orders add state text default 'new'`,
-      "the pipeline was changed.": () => moving.mirror({ exclude: ["logs"] }),
-      "the mirror waits. Gap": async () => {
-        await router.ctl("disable", "void");
-        await until(async () =>
-          (await source`select pg_drop_replication_slot(slot_name) from pg_replication_slots where not active`)
-            .length > 0
-        );
-        await source`update orders set total = 0`;
-        await router.ctl("enable", "void");
-        await until(async () =>
-          (await router.ctl("status", "void")).stdout.includes("gaps accept")
-        );
-      },
-    };
-    for (const [reason, cause] of Object.entries(causes)) {
+  await t.step({
+    name: "a void proof is refused",
+    ignore: !Deno.args.includes("long"),
+    fn: async () => {
+      await using moving = await Moving.create("void", router, server);
+      const { source, target } = moving;
+      await source.unsafe(shop);
+      await moving.mirror();
+      const causes: Record<string, () => Promise<unknown>> = {
+        "a gap or a new copy has touched public.orders.": () =>
+          router.ctl("recopy", "void", "public.orders"),
+        "a migration has changed public.orders.": () =>
+          source`alter table orders add state text default 'new'`,
+        "the pipeline was changed.": () => moving.mirror({ exclude: ["logs"] }),
+        "the mirror waits. Gap": async () => {
+          await router.ctl("disable", "void");
+          await until(async () =>
+            (await source`select pg_drop_replication_slot(slot_name) from pg_replication_slots where not active`)
+              .length > 0
+          );
+          await source`update orders set total = 0`;
+          await router.ctl("enable", "void");
+          await until(async () =>
+            (await router.ctl("status", "void")).stdout.includes("gaps accept")
+          );
+        },
+      };
+      for (const [reason, cause] of Object.entries(causes)) {
+        await moving.cutover(0, "--prepare", ...before);
+        await cause();
+        const { stderr } = await moving.cutover(78, ...before, "--freeze");
+        assertStringIncludes(stderr, `is void, because ${reason}`);
+        assert(!stderr.includes("freezing"));
+      }
+      await router.ctl("gaps", "accept", "void");
+      const refusal = async (...flags: string[]) =>
+        (await moving.cutover(78, ...before, ...flags)).stderr;
+      assertStringIncludes(await refusal(), "a gap or a new copy");
+      await target`delete from orders where id = 1`;
+      assertStringIncludes(await refusal("--prepare"), "rows in public.orders");
+      assertStringIncludes(await refusal(), "no proof");
+      await router.ctl("verify", "void", "--repair");
       await moving.cutover(0, "--prepare", ...before);
-      await cause();
-      const { stderr } = await moving.cutover(78, ...before, "--freeze");
-      assertStringIncludes(stderr, `is void, because ${reason}`);
-      assert(!stderr.includes("freezing"));
-    }
-    await router.ctl("gaps", "accept", "void");
-    const refusal = async (...flags: string[]) =>
-      (await moving.cutover(78, ...before, ...flags)).stderr;
-    assertStringIncludes(await refusal(), "a gap or a new copy");
-    await target`delete from orders where id = 1`;
-    assertStringIncludes(await refusal("--prepare"), "rows in public.orders");
-    assertStringIncludes(await refusal(), "no proof");
-    await router.ctl("verify", "void", "--repair");
-    await moving.cutover(0, "--prepare", ...before);
 
-    // The mirror brings this write, but the application is evidently running.
-    const held = moving.targetAdmin;
-    await using client = await VerifyClient.connect(router.url);
-    const request = { pipelineId: "void", verify: "before" };
-    await assertRejects(
-      async () => {
-        for await (const { activity } of client.cutover(request)) {
-          // The copy waits for this lock, so the write comes in time.
-          if (activity.startsWith("confirming")) {
-            await held.unsafe("begin; lock history in share mode");
+      // The mirror brings this write, but the application is evidently running.
+      const held = moving.targetAdmin;
+      await using client = await VerifyClient.connect(router.url);
+      const request = { pipelineId: "void", verify: "before" };
+      await assertRejects(
+        async () => {
+          for await (const { activity } of client.cutover(request)) {
+            // The copy waits for this lock, so the write comes in time.
+            if (activity.startsWith("confirming")) {
+              await held.unsafe("begin; lock history in share mode");
+            }
+            if (!activity.startsWith("copying")) continue;
+            await source`update orders set total = 7 where id = 2`;
+            await held`commit`;
           }
-          if (!activity.startsWith("copying")) continue;
-          await source`update orders set total = 7 where id = 2`;
-          await held`commit`;
-        }
-      },
-      Error,
-      "still written: the mirrored tables",
-    );
-    await moving.cutover(0, ...before);
-    await moving.assertEqualData();
-    assertEquals((await router.ctl("delete", "void")).stderr, "");
+        },
+        Error,
+        "still written: the mirrored tables",
+      );
+      await moving.cutover(0, ...before);
+      await moving.assertEqualData();
+      assertEquals((await router.ctl("delete", "void")).stderr, "");
+    },
   });
 
   await t.step("--check tests the rights for the freeze", async () => {

@@ -2,6 +2,7 @@
  * Gives a table without a key the numbers of its rows as a key. One change can shift them all, so the table is
  * copied whole after changes, by one query.
  */
+import { rowNumberName } from "../../../../data/table_change.ts";
 import { chunkBytesMax } from "../../../../mirror/limits.ts";
 import type { TableName } from "../../../contract.ts";
 import { quoted } from "../connection.ts";
@@ -11,7 +12,7 @@ import { columnOf } from "./columns.ts";
 
 /** A query selects 0 for it, and the chunk numbers its rows. */
 export const numberColumn = columnOf({
-  name: "_conveyor_row",
+  name: rowNumberName,
   definition: "int",
   charset: null,
   collation: null,

@@ -1,4 +1,5 @@
 /** What the target remembers between the runs of `cutover`, and what its ledger says about the mirror. */
+import { rowNumberName } from "../../../../data/table_change.ts";
 import type { MirrorLedger, Note } from "../../../move.ts";
 import { hasTable } from "../mirror/ledger_tables.ts";
 import type { TargetSide } from "./target_side.ts";
@@ -45,7 +46,8 @@ export class Notes {
         )), '{}') as shapes
       from conveyor.mirror_tables join pg_class c on c.oid = to_regclass(target),
         concat(relnamespace::regnamespace, '.', relname) as name
-      where mirror = ${mirror}`);
+      where mirror = ${mirror}
+        and not exists(select from pg_attribute where attrelid = c.oid and attname = ${rowNumberName})`);
     return row!;
   }
 }
