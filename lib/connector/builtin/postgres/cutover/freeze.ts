@@ -56,10 +56,13 @@ export async function freezing(sql: Sql): Promise<Freezing> {
         obstacle("A setting of a role overrides it", mend)
       ),
     ],
-    // Providers keep such sessions open, so they cannot be an obstacle.
-    warnings: spared.filter(({ rolsuper }) => rolsuper).map(({ role }) =>
-      `The freeze cannot stop the open sessions of the superuser ${role}`
-    ),
+    warnings: [
+      "The freeze does not stop a driver that sends BEGIN READ WRITE",
+      // Providers keep such sessions open, so they cannot be an obstacle.
+      ...spared.filter(({ rolsuper }) => rolsuper).map(({ role }) =>
+        `The freeze cannot stop the open sessions of the superuser ${role}`
+      ),
+    ],
   };
 }
 
