@@ -17,7 +17,9 @@ export async function renameTable(
   const to = await target.placeOf(step.to);
   // The option "table" may give both the same name, and an operator may have renamed the table.
   const mustMove = sqlNameOf(from.name) !== sqlNameOf(to.name);
-  const isOurs = mustMove && isClaimedBy(to, mirror);
+  // With "lower_case", the place can have the copy of a table that the source still has.
+  const isOurs = mustMove && to.claim?.mirror === mirror &&
+    (!target.options.lower_case || isClaimedBy(to, mirror));
   if (mustMove && !isOurs) {
     const copy = new PostgresCopy(target, to);
     const refusal = copy.otherOwner ??
