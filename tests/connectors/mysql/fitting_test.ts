@@ -227,9 +227,13 @@ for (const flavor of flavors) {
             Error,
             "time_zone: Europe/Berlin}",
           );
-          assertEquals((await router.ctl("delete", "shop")).code, 0);
+          assertEquals((await router.ctl("delete", "shop", "--force")).code, 0);
           await sql.unsafe("drop schema shop cascade");
           await sql.unsafe(/delete from .*'/.exec(message)![0]);
+          await source.query(
+            "delete from Users where ID > 7",
+            "update Sales set WasPaid = 1",
+          );
           await apply(edited);
           await verify();
           await becomes(sql, inUtc("seenat", "users where id = 7"), [

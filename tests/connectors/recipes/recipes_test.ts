@@ -23,6 +23,7 @@ import { checks as dedupe } from "./checks/dedupe.ts";
 import { checks as deploy } from "./checks/deploy.ts";
 import { checks as functions } from "./checks/functions.ts";
 import { checks as lookups } from "./checks/lookups.ts";
+import { checks as mysql } from "./checks/mysql.ts";
 import { checks as nightly } from "./checks/nightly.ts";
 import { checks as parquet } from "./checks/parquet.ts";
 import { checks as query } from "./checks/query.ts";
@@ -40,6 +41,7 @@ const checks: RecipeChecks = {
   ...deploy,
   ...functions,
   ...lookups,
+  ...mysql,
   ...nightly,
   ...parquet,
   ...query,
