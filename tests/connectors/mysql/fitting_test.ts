@@ -1,5 +1,6 @@
 /** The options that make a copy of MySQL or MariaDB in PostgreSQL fit an application. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { requireZone } from "../../../lib/connector/builtin/postgres/mirror/fitting_check.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
@@ -78,6 +79,11 @@ for (const flavor of flavors) {
         for (const time_zone of ["CET", "+02:00", "Europe/Bonn"]) {
           await refuses('a zone such as "Europe/Berlin"', { time_zone });
         }
+        await assertRejects(
+          () => requireZone(sql, { time_zone: "Europe/Bonn" }),
+          Error,
+          "pg_timezone_names",
+        );
         await refuses('"lower_case", which needs mirror', {
           ...{ mirror: false, table: "a", lower_case: true },
         });

@@ -25,18 +25,17 @@ export async function requireSameFitting(
   );
 }
 
-/** The server has its own list of zones. */
+/** The server has its own list of zones. To read that list would open each of its files. */
 export async function requireZone(
   sql: Queries,
   { time_zone }: Fitting,
 ): Promise<void> {
   if (!time_zone) return;
-  const [zone] = await sql`
-    select from pg_timezone_names where lower(name) = lower(${time_zone})`;
-  if (zone) return;
-  throw mirrorStop(
-    `The target does not know the "time_zone" ${
-      JSON.stringify(time_zone)
-    }. Take a name from its view pg_timezone_names`,
+  await sql`select now() at time zone ${textParameter(sql, time_zone)}`.catch(
+    (error) => {
+      throw error.code !== "22023" ? error : mirrorStop(
+        `The target does not know the "time_zone" "${time_zone}". Take a name from its view pg_timezone_names`,
+      );
+    },
   );
 }
