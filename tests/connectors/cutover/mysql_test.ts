@@ -18,7 +18,7 @@ async function fill(moving: MySqlMoving): Promise<void> {
   await moving.source(
     "create table kinds (id int auto_increment primary key, label varchar(9) not null unique)",
     "insert into kinds (label) values ('a'), ('b'), ('c')",
-    `create table items (id int auto_increment primary key, kind int not null,
+    `create table items (id int auto_increment primary key, kind int not null, twice int as (2 * kind) stored,
       foreign key (kind) references kinds (id) on delete cascade)`,
     "insert into items (kind) values (1), (2), (3)",
     "create table notes (text text)",
@@ -29,7 +29,7 @@ async function fill(moving: MySqlMoving): Promise<void> {
   await moving.target.unsafe(`
     create table kinds (id int generated always as identity primary key, label varchar(9) not null unique);
     insert into kinds (label) values ('c'), ('a'), ('z'), ('b');
-    create table items (id smallserial primary key,
+    create table items (id smallserial primary key, twice int generated always as (2 * kind) stored,
       kind int not null constraint "Of kind" references kinds on delete cascade deferrable initially deferred);
     insert into items (kind) values (4), (4), (4), (3);
     create table notes (text text); create table history (id int); insert into history values (2)`);
@@ -113,9 +113,9 @@ async function moveOwnTables(t: Deno.TestContext, moving: MySqlMoving) {
       );
       assertEquals(
         await moving.texts(
-          "select concat(items.id, label) from items join kinds on kinds.id = kind order by 1",
+          "select concat(items.id, label, twice) from items join kinds on kinds.id = kind order by 1",
         ),
-        ["1a", "2b", "40000e"],
+        ["1a2", "2b4", "40000e142"],
       );
       assertEquals(
         await moving.texts(
@@ -174,7 +174,7 @@ async function endEarly(moving: MySqlMoving): Promise<void> {
   await from.query(/GRANT PROCESS.*/.exec(warnings.join("\n"))![0]);
   const later = await moving.cutover(0, "--check", "--partial");
   assertEquals(later.warnings.filter((it) => it.includes("PROCESS")), []);
-  await moving.source("insert into items values (50, 1)");
+  await moving.source("insert into items (id, kind) values (50, 1)");
   const { stdout, stderr } = await router.ctl("delete", "early", "--force");
   assertStringIncludes(stdout + stderr, 'conveyor.lifted_keys: "Of kind"');
   assertStringIncludes(stdout + stderr, "counters: public.items_id_seq");
@@ -190,6 +190,13 @@ for (const flavor of flavors) {
       await using router = await EmbeddedRouter.start();
       await using shop = await MySqlMoving.create("shop", router, from, server);
       await moveOwnTables(t, shop);
+      await t.step("tables outside the search path get a warning", async () => {
+        await using far = await MySqlMoving.create("far", router, from, server);
+        await far.source("create table items (id int primary key)");
+        await far.mirror({}, { table: "far.{{table}}" });
+        const { warnings } = await far.cutover(0, "--prepare");
+        assertStringIncludes(warnings.join(), "No table is in the search path");
+      });
       await t.step("a reader can prepare, and delete warns", async () => {
         await using early = await MySqlMoving.create(
           "early",

@@ -6,25 +6,19 @@ import type {
   Comparison,
   Freezing,
   MirroredTable,
-  MirrorLedger,
   Move,
   MoveEnd,
   MoveSettings,
-  Note,
   Obstacle,
   OpenMove,
   Seal,
   Snapshot,
 } from "../../../move.ts";
 import { lateKey } from "../../postgres/cutover/late_objects.ts";
-import { Notes } from "../../postgres/cutover/notes.ts";
 import type { Step } from "../../postgres/cutover/schema/types.ts";
 import { differenceOf, removal } from "../../postgres/cutover/steps.ts";
-import {
-  sealedSuffix,
-  TargetSide,
-} from "../../postgres/cutover/target_side.ts";
-import { TargetSwitch } from "../../postgres/cutover/target_switch.ts";
+import { TargetMove } from "../../postgres/cutover/target_move.ts";
+import { sealedSuffix } from "../../postgres/cutover/target_side.ts";
 import { disconnect } from "../../postgres/database.ts";
 import type { SinkOptions } from "../../postgres/definition.ts";
 import { liftedKeys } from "../../postgres/mirror/lifted_keys.ts";
@@ -42,36 +36,26 @@ import { grantOf, SourceSide } from "./source_side.ts";
 export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
   new MySqlMove(...parts);
 
-class MySqlMove implements Move {
+class MySqlMove extends TargetMove implements Move {
   readonly #settings: MoveSettings;
   readonly #source: SourceSide;
-  readonly #target: TargetSide;
-  readonly #switch: TargetSwitch;
   readonly #schema: SchemaComparer;
   /** Those of the last comparison. */
   #steps: readonly Step[] = [];
 
   constructor(
     source: MoveEnd<SourceOptions>,
-    { options, stage }: MoveEnd<SinkOptions>,
+    target: MoveEnd<SinkOptions>,
     settings: MoveSettings,
   ) {
+    super(target);
     this.#settings = settings;
     this.#source = new SourceSide(source);
-    this.#target = new TargetSide(options, stage);
-    this.#switch = new TargetSwitch(this.#target);
-    this.#schema = new SchemaComparer(this.#source, this.#target, settings);
-  }
-
-  async lock(): Promise<string | undefined> {
-    const pid = await this.#target.answer(this.#target.lock());
-    return pid === undefined
-      ? pid
-      : `another cutover (PID ${pid} at the target)`;
+    this.#schema = new SchemaComparer(this.#source, this.target, settings);
   }
 
   async sealed(): Promise<Seal | undefined> {
-    const seal = await this.#target.answer(this.#target.sealed());
+    const seal = await this.target.answer(this.target.sealed());
     if (seal) this.#source.written.countAs(seal.snapshot);
     return seal;
   }
@@ -83,7 +67,7 @@ class MySqlMove implements Move {
   async compare(
     tables: readonly MirroredTable[],
   ): Promise<Comparison | undefined> {
-    const source = this.#source, target = this.#target;
+    const source = this.#source, target = this.target;
     if (tables.length === 0) {
       throw misfit("Cannot cut over: the mirror has no table");
     }
@@ -106,22 +90,18 @@ class MySqlMove implements Move {
         .filter(({ object }) => !isLeftOut(this.#settings.leaveOut, object)),
       copies: [],
       views: [],
-      warnings: await source.sessions() ? plan.warnings : [
-        ...plan.warnings,
-        "The switch cannot see a transaction that is still open. Run at the source: " +
-        await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
-      ],
+      warnings: [...plan.warnings, ...await this.#warnings(tables)],
     };
   }
 
   mend(index: number): Promise<readonly string[]> {
-    return this.#switch.mend(this.#steps[index]!);
+    return this.switch.mend(this.#steps[index]!);
   }
 
   async rehearse(): Promise<readonly Obstacle[]> {
     const steps = [...this.#steps, ...await this.#unnumbering()];
     const sequences = await this.#sequences();
-    return await this.#switch.rehearse({ steps, sequences });
+    return await this.switch.rehearse({ steps, sequences });
   }
 
   async activity(): Promise<Activity> {
@@ -157,18 +137,6 @@ class MySqlMove implements Move {
     await source.ask((db) => setFrozen(db, [...source.schemas], isFrozen));
   }
 
-  note(name: string): Promise<string | undefined> {
-    return new Notes(this.#target).note(name);
-  }
-
-  keepNote(note: Note): Promise<void> {
-    return new Notes(this.#target).keepNote(note);
-  }
-
-  ledger(): Promise<MirrorLedger> {
-    return new Notes(this.#target).ledger();
-  }
-
   /** No comparison has copies or views. */
   sizes(): Promise<readonly number[]> {
     return Promise.resolve([]);
@@ -184,32 +152,20 @@ class MySqlMove implements Move {
 
   async seal(snapshot: Snapshot): Promise<number> {
     const values = await this.#sequences();
-    await this.#switch.seal(this.#steps, values, snapshot);
+    await this.switch.seal(this.#steps, values, snapshot);
     return values.length;
   }
 
-  unseal(): Promise<void> {
-    return this.#switch.unseal();
-  }
-
-  unvalidated(): Promise<readonly string[]> {
-    return this.#switch.unvalidated();
-  }
-
-  validate(key: string): Promise<Obstacle | undefined> {
-    return this.#switch.validate(key);
-  }
-
   /** No mirror can go on without the numbers of rows, so they stay until the seal is final. */
-  async finish(): Promise<void> {
-    await this.#target.answer(this.#target.finish());
-    for (const step of await this.#unnumbering()) await this.#switch.mend(step);
+  override async finish(): Promise<void> {
+    await super.finish();
+    for (const step of await this.#unnumbering()) await this.switch.mend(step);
   }
 
   async shortfalls(): Promise<readonly string[]> {
-    const target = this.#target, claims = await target.claims();
+    const target = this.target, claims = await target.claims();
     if (!claims.some(({ mirror }) => mirror === target.mirror)) {
-      return await this.#switch.shortfalls();
+      return await this.switch.shortfalls();
     }
     const keys = await liftedKeys(target.sql, target.mirror);
     const behind = (await this.#sequences()).filter((it) => it.isBehind);
@@ -228,11 +184,30 @@ class MySqlMove implements Move {
 
   async close(): Promise<void> {
     this.#source[Symbol.dispose]();
-    await disconnect(this.#target.sql);
+    await disconnect(this.target.sql);
+  }
+
+  async #warnings(tables: readonly MirroredTable[]): Promise<string[]> {
+    const source = this.#source, { target } = this;
+    const path = await target.answer(
+      target.sql`select unnest(current_schemas(false))::text as name`,
+    );
+    const isFound = tables.some((it) =>
+      path.some(({ name }) => name === targetOf(target.options, it).schema)
+    );
+    return [
+      ...isFound ? [] : [
+        'No table is in the search path of the target. Unless the application names their schema, give the mirror table: "public.{{table}}"',
+      ],
+      ...await source.sessions() ? [] : [
+        "The switch cannot see a transaction that is still open. Run at the source: " +
+        await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
+      ],
+    ];
   }
 
   async #sequences(): Promise<readonly Sequence[]> {
-    const target = this.#target, found = await this.#source.tables();
+    const target = this.target, found = await this.#source.tables();
     return await target.answer(sequencesOf(
       target.sql,
       found.filter((it) => it.isSelected).map(({ counter, ...table }) => ({
@@ -245,7 +220,7 @@ class MySqlMove implements Move {
 
   /** The application does not know the column that numbers the rows of a table without a key. */
   async #unnumbering(): Promise<Step[]> {
-    const target = this.#target, { name } = numberColumn;
+    const target = this.target, { name } = numberColumn;
     const rows = await target.answer(target.sql`
       select target from conveyor.mirror_tables join pg_attribute on attrelid = to_regclass(target)
       where attname = ${name} and mirror in (${target.mirror}, ${

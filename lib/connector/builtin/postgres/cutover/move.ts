@@ -5,11 +5,9 @@ import type {
   Comparison,
   Freezing,
   MirroredTable,
-  MirrorLedger,
   Move,
   MoveEnd,
   MoveSettings,
-  Note,
   Obstacle,
   OpenMove,
   Seal,
@@ -25,7 +23,6 @@ import { Dumps, tableKey } from "./dumps.ts";
 import { hasFollowed, tableObstacles, warningsOf } from "./findings.ts";
 import { freezing, setFrozen } from "./freeze.ts";
 import { withLateSteps } from "./late_objects.ts";
-import { Notes } from "./notes.ts";
 import { oldRows } from "./old_rows.ts";
 import { rehearseSource } from "./rehearsal.ts";
 import { keptName } from "./schema/plan.ts";
@@ -38,8 +35,7 @@ import {
   SourceSide,
 } from "./source_side.ts";
 import { differenceOf, keptWarning } from "./steps.ts";
-import { TargetSide } from "./target_side.ts";
-import { TargetSwitch } from "./target_switch.ts";
+import { TargetMove } from "./target_move.ts";
 import { copyTrial } from "./trials.ts";
 import { writeMark, writtenSince } from "./write_marks.ts";
 
@@ -50,12 +46,10 @@ const leftOutNote = "left out";
 export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
   new PostgresMove(...parts);
 
-class PostgresMove implements Move {
+class PostgresMove extends TargetMove implements Move {
   readonly #from: MoveEnd<SourceOptions>;
   readonly #settings: MoveSettings;
   readonly #source: SourceSide;
-  readonly #target: TargetSide;
-  readonly #switch: TargetSwitch;
   readonly #dumps: Dumps;
   readonly #hidesData: boolean;
   /** The sum of the source's schema at the last survey. */
@@ -70,10 +64,11 @@ class PostgresMove implements Move {
 
   constructor(
     source: MoveEnd<SourceOptions>,
-    { options, stage }: MoveEnd<SinkOptions>,
+    target: MoveEnd<SinkOptions>,
     settings: MoveSettings,
   ) {
-    if ((options.table || defaultTemplate) !== defaultTemplate) {
+    super(target);
+    if ((target.options.table || defaultTemplate) !== defaultTemplate) {
       throw misfit(
         'Cannot cut over: the option "table" gives the tables other names than the application knows',
       );
@@ -82,20 +77,11 @@ class PostgresMove implements Move {
     this.#settings = settings;
     this.#hidesData = hidesData(source.options, settings.hasFunctions);
     this.#source = new SourceSide(source.options);
-    this.#target = new TargetSide(options, stage);
-    this.#switch = new TargetSwitch(this.#target);
-    this.#dumps = new Dumps(this.#source, this.#target, settings);
-  }
-
-  async lock(): Promise<string | undefined> {
-    const pid = await this.#target.answer(this.#target.lock());
-    return pid === undefined
-      ? pid
-      : `another cutover (PID ${pid} at the target)`;
+    this.#dumps = new Dumps(this.#source, this.target, settings);
   }
 
   async sealed(): Promise<Seal | undefined> {
-    const seal = await this.#target.answer(this.#target.sealed());
+    const seal = await this.target.answer(this.target.sealed());
     const { options, stage } = this.#from;
     const leftOut = seal && await this.note(leftOutNote);
     if (leftOut) await this.#skip(JSON.parse(leftOut));
@@ -110,7 +96,7 @@ class PostgresMove implements Move {
   async compare(
     tables: readonly MirroredTable[],
   ): Promise<Comparison | undefined> {
-    const source = this.#source, target = this.#target;
+    const source = this.#source, target = this.target;
     if (tables.length === 0) {
       throw misfit("Cannot cut over: the mirror has no table with a key");
     }
@@ -173,7 +159,7 @@ class PostgresMove implements Move {
 
   async mend(index: number): Promise<readonly string[]> {
     const step = this.#pair.steps[index]!;
-    const warnings = await this.#switch.mend(step);
+    const warnings = await this.switch.mend(step);
     for (const key of step.creates) {
       this.#fresh.set(key, this.#pair.texts.get(key)!);
     }
@@ -181,7 +167,7 @@ class PostgresMove implements Move {
   }
 
   async rehearse(): Promise<readonly Obstacle[]> {
-    const source = this.#source, target = this.#target;
+    const source = this.#source, target = this.target;
     const denied = await source.answer(
       rehearseSource(source, this.#from.stage, !this.#hidesData),
     );
@@ -191,7 +177,7 @@ class PostgresMove implements Move {
       largeObjectTrials(source.sql, this.#settings.hasOwners, isOwn),
     );
     return denied.concat(
-      await this.#switch.rehearse({
+      await this.switch.rehearse({
         steps: this.#pair.steps,
         sequences: await source.answer(sequenceValues(source.sql)),
         copies: [...this.#copies.map(copyTrial), ...large],
@@ -235,20 +221,8 @@ class PostgresMove implements Move {
     ));
   }
 
-  note(name: string): Promise<string | undefined> {
-    return new Notes(this.#target).note(name);
-  }
-
-  keepNote(note: Note): Promise<void> {
-    return new Notes(this.#target).keepNote(note);
-  }
-
-  ledger(): Promise<MirrorLedger> {
-    return new Notes(this.#target).ledger();
-  }
-
   copy(name: string): Promise<readonly string[]> {
-    const source = this.#source.sql, target = this.#target;
+    const source = this.#source.sql, target = this.target;
     const table = this.#copies.find(({ sqlName }) => sqlName === name);
     const copy = async () => {
       const key = `rows of ${name}`;
@@ -278,8 +252,8 @@ class PostgresMove implements Move {
 
   /** The functions of a view can need the usual search path. */
   async refresh(name: string): Promise<void> {
-    await this.#target.answer(
-      this.#target.sql.unsafe(
+    await this.target.answer(
+      this.target.sql.unsafe(
         `set local statement_timeout = 0; refresh materialized view ${name}; analyze ${name}`,
       ).simple(),
     );
@@ -291,38 +265,22 @@ class PostgresMove implements Move {
       name: leftOutNote,
       text: JSON.stringify(this.#leftOut),
     });
-    await this.#switch.seal(this.#pair.steps, values, snapshot);
+    await this.switch.seal(this.#pair.steps, values, snapshot);
     return values.length;
   }
 
-  unseal(): Promise<void> {
-    return this.#switch.unseal();
-  }
-
-  unvalidated(): Promise<readonly string[]> {
-    return this.#switch.unvalidated();
-  }
-
-  validate(key: string): Promise<Obstacle | undefined> {
-    return this.#switch.validate(key);
-  }
-
-  finish(): Promise<void> {
-    return this.#target.answer(this.#target.finish());
-  }
-
   async shortfalls(): Promise<readonly string[]> {
-    const target = this.#target;
+    const target = this.target;
     const claims = await target.claims();
     if (!claims.some(({ mirror }) => mirror === target.mirror)) {
-      return await this.#switch.shortfalls();
+      return await this.switch.shortfalls();
     }
     return await shortfalls(this.#source.sql, target.sql);
   }
 
   async close(): Promise<void> {
     this.#dumps.close();
-    await Promise.all([this.#source.sql, this.#target.sql].map(disconnect));
+    await Promise.all([this.#source.sql, this.target.sql].map(disconnect));
   }
 
   #skip(names: readonly string[]): Promise<void> {

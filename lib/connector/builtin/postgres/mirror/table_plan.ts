@@ -35,7 +35,7 @@ export interface ColumnsPlan {
 
 export function planColumns(
   source: SourceTable,
-  { details }: Pick<TableNotice, "details">,
+  { details, serials }: Pick<TableNotice, "details" | "serials">,
   { columns }: Pick<TargetTable, "columns">,
   state: TableState,
 ): ColumnsPlan {
@@ -50,7 +50,9 @@ export function planColumns(
   const freed = columns.flatMap(({ name, isGenerated, isAlwaysIdentity }) => {
     const at = source.columns.findIndex(([each]) => each === name);
     if (at < 0) return [];
-    if (isGenerated && details && details[at]!.generated === undefined) {
+    // A notice of MySQL tells of neither sequences nor expressions.
+    const isPlain = serials && details && details[at]!.generated === undefined;
+    if (isGenerated && isPlain) {
       return `alter ${identifier(name)} drop expression if exists`;
     }
     return isAlwaysIdentity && !source.key.includes(name)

@@ -28,7 +28,9 @@ Deno.test("planColumns() tells what can be altered from what must be built again
     column("b", "integer", { isGenerated: true }),
   ];
   const state = { ...newState, types: null };
-  assertEquals(planColumns(source, { details }, { columns }, state), {
+  assertEquals(planColumns(source, { details }, { columns }, state).freed, []);
+  const notice = { details, serials: [] };
+  assertEquals(planColumns(source, notice, { columns }, state), {
     added: [["c", "date"]],
     widened: [["id", "bigint"]],
     freed: ['alter "b" drop expression if exists'],
