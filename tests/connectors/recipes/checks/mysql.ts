@@ -29,6 +29,9 @@ export const checks: RecipeChecks = {
       assertEquals([...rows], [
         { id: "bigint", time: "timestamp with time zone" },
       ]);
+      const [added] = await target
+        .sql`insert into Users default values returning ID::int`;
+      assertEquals(added!.id, 8);
     },
   },
 };
