@@ -97,9 +97,9 @@ export class Moving implements AsyncDisposable {
   async createEveryObject(): Promise<void> {
     for (const sql of [this.sourceAdmin, this.targetAdmin]) {
       await sql.unsafe(`do $$ begin create role clerk role mover;
-        exception when duplicate_object then null; end $$`);
+        exception when duplicate_object then null; end $$;
+        alter role mover bypassrls`);
     }
-    await this.sourceAdmin`alter role mover bypassrls`;
     await this.source.unsafe(scriptOf("every_object.sql"));
   }
 

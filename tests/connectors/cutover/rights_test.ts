@@ -57,9 +57,14 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
   await using router = await EmbeddedRouter.start();
   await using moving = await Moving.create("shop", router, server, old);
   const { source, target, sourceAdmin, targetAdmin } = moving;
-  await sourceAdmin`alter role mover bypassrls`;
+  await sourceAdmin`create role reader login replication bypassrls password 'elephant' in role mover`;
   await source.unsafe(shop);
-  await moving.mirror();
+  await moving.mirror({
+    url: old.unpooledUrl.replace("owner", "reader").replace(
+      /postgres$/,
+      "shop",
+    ),
+  });
 
   await t.step("--prepare names what the switch could not create", async () => {
     await sourceAdmin.unsafe(`alter database shop set app.region = 'eu';
@@ -75,7 +80,7 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
     const [{ pubname }] = await source<
       [{ pubname: string }]
     >`table pg_publication`;
-    await sourceAdmin.unsafe(`alter role mover nobypassrls noreplication;
+    await sourceAdmin.unsafe(`alter role reader nobypassrls noreplication;
       alter publication ${pubname} owner to postgres; select lo_create(7)`);
     assertEquals(objectsOf(await moving.cutover(1, "--check"), "obstacle"), [
       "rows of public.secrets",
@@ -84,8 +89,8 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
       `publication ${pubname}`,
       "large object 7",
     ]);
-    await sourceAdmin.unsafe(`alter role mover bypassrls replication;
-      alter publication ${pubname} owner to mover; alter large object 7 owner to mover`);
+    await sourceAdmin.unsafe(`alter role reader bypassrls replication;
+      alter publication ${pubname} owner to reader; alter large object 7 owner to mover`);
   });
 
   await t.step("--check names the rights that the target denies", async () => {
@@ -140,7 +145,7 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
         async () => {
           for await (const news of client.cutover({ pipelineId: "shop" })) {
             if (!news.activity.startsWith("confirming")) continue;
-            await sourceAdmin`alter role mover noreplication`;
+            await sourceAdmin`alter role reader noreplication`;
           }
         },
         Error,
@@ -149,7 +154,7 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
       const keys =
         await target`select convalidated from pg_constraint where conrelid = 'secrets'::regclass and contype = 'f'`;
       assertEquals([...keys], [{ convalidated: false }]);
-      await sourceAdmin`alter role mover replication`;
+      await sourceAdmin`alter role reader replication`;
       await source.unsafe(
         "update orders set follows = 2 where id = 20; delete from orders where id = 1",
       );
