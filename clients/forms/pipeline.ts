@@ -1449,7 +1449,7 @@ export type PipelineConnector = {
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
     dropped_rules?: "drop" | "keep" | undefined;
-    /** With `at_switch`, a mirror that may not set `session_replication_role` drops the target's foreign keys, and [`cutover`](../cutover.md#from-mysql-and-mariadb) adds them again. Default: `keep`. */
+    /** With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../cutover.md#from-mysql-and-mariadb). Default: `keep`. */
     foreign_keys?: "keep" | "at_switch" | undefined;
     /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;

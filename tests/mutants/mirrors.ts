@@ -194,6 +194,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: 'validation: ["select"],',
   }],
 }, {
+  name: "a mirror of MySQL takes the expression from a generated column",
+  job: "lib/connector/builtin/postgres/mirror/table_plan",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/table_plan.ts",
+    from: "serials && details &&",
+    to: "details &&",
+  }],
+}, {
   name: "cutover lets a sequence give its last number again",
   job: "connectors/cutover/manual",
   edits: [{

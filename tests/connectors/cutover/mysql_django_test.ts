@@ -86,7 +86,7 @@ for (const flavor of Deno.args.includes("long") ? flavors : []) {
       await using from = await MySqlServer.start({ flavor, superuser: false });
       await using server = await PostgresServer.start({ superuser: false });
       await using router = await HostedRouter.start();
-      for (const way of ["own"] as const) {
+      for (const way of ["own", "made"] as const) {
         await t.step(`for ${way} tables`, async () => {
           await using moving = await MySqlMoving
             .create(way, router, from, server);

@@ -16,7 +16,7 @@ export const targetFields = {
   ),
   foreign_keys: optional(
     choice("keep", "at_switch"),
-    "With `at_switch`, a mirror that may not set `session_replication_role` drops the target's foreign keys, and [`cutover`](../cutover.md#from-mysql-and-mariadb) adds them again.",
+    "With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../cutover.md#from-mysql-and-mariadb).",
     { unset: "`keep`", since: 5 },
   ),
 };

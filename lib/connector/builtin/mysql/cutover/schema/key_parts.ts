@@ -64,10 +64,14 @@ export function indexPart(
     `${it.parts}`.replaceAll("::text, 1, ", ", 1, ") === `${parts}`
   );
   if (found) return { object, id: ruleId("index", target.id, found.name) };
-  const own = freeName();
-  const statement = `CREATE ${isUnique ? "UNIQUE " : ""}INDEX ${
-    identifier(own)
-  } ON ${table.target.sql} (${parts.join(", ")})`;
+  const own = freeName(), sql = identifier(own), list = parts.join(", ");
+  const isWhole = parts.every((it, n) => it === columns[n]!.target.sql);
+  // The later migrations of Django drop a unique key as a constraint.
+  const statement = isUnique && isWhole
+    ? `ALTER TABLE ${target.sql} ADD CONSTRAINT ${sql} UNIQUE (${list})`
+    : `CREATE ${
+      isUnique ? "UNIQUE " : ""
+    }INDEX ${sql} ON ${target.sql} (${list})`;
   return {
     object,
     id: ruleId("index", target.id, own),

@@ -160,11 +160,13 @@ function removals(
     ...target.indexes.filter(({ name }) =>
       cascadeIndex.test(name) || isStale(ruleId("index", target.id, name))
     )
-      .map(({ name }) =>
+      .map(({ name, isConstraint }) =>
         of(
           "index",
           name,
-          `DROP INDEX ${identifier(target.schema)}.${identifier(name)}`,
+          isConstraint
+            ? `ALTER TABLE ${target.sql} DROP CONSTRAINT ${identifier(name)}`
+            : `DROP INDEX ${identifier(target.schema)}.${identifier(name)}`,
         )
       ),
     ...target.columns.filter((it) =>

@@ -14,6 +14,7 @@ export interface TargetTable extends TableName {
   readonly indexes: readonly {
     name: string;
     isUnique: boolean;
+    isConstraint: boolean;
     parts: string[];
   }[];
   readonly keys: readonly { name: string; definition: string }[];
@@ -49,7 +50,9 @@ const schemaSql = `
           'default', pg_get_expr(adbin, adrelid))
         from pg_attribute left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
         where attrelid = c.oid and attnum > 0 and not attisdropped) as columns,
-      array(select json_build_object('name', relname, 'isUnique', indisunique and indpred is null, 'parts', array(
+      array(select json_build_object('name', relname, 'isUnique', indisunique and indpred is null,
+          'isConstraint', exists(select from pg_constraint where conrelid = c.oid and conindid = i.oid and contype = 'u'),
+          'parts', array(
           select pg_get_indexdef(indexrelid, k + 1, true) || case indoption[k] & 1 when 1 then ' DESC' else '' end
           from generate_series(0, indnkeyatts - 1) k order by k))
         from pg_index join pg_class i on i.oid = indexrelid where indrelid = c.oid and indisvalid) as indexes,
