@@ -3,6 +3,7 @@
  * release has finished. Method: the release comes from the Git history, and `pg_dump` reads both sides.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ctl } from "../../fixtures/process/ctl.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   fourthRelease,
@@ -50,10 +51,10 @@ testOrSkip(
         await moving.mirror();
       }
       await prepared.cutover(0, "--prepare");
-      assertStringIncludes(
-        (await finished.cutover(78, "--freeze")).stderr,
-        "would ignore one of these flags",
-      );
+      const refused = await ctl(["cutover", finished.id, "--freeze"], {
+        env: { CONVEYOR_ROUTER: old.url },
+      });
+      assertStringIncludes(refused.stderr, "would ignore one of these flags");
       await finished.cutover(0);
       old.process.signal("SIGTERM");
       await old.process.ended();
