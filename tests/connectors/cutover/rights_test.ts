@@ -59,12 +59,10 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
   const { source, target, sourceAdmin, targetAdmin } = moving;
   await sourceAdmin`create role reader login replication bypassrls password 'elephant' in role mover`;
   await source.unsafe(shop);
-  await moving.mirror({
-    url: old.unpooledUrl.replace("owner", "reader").replace(
-      /postgres$/,
-      "shop",
-    ),
+  const asReader = ({ id }: Moving) => ({
+    url: old.unpooledUrl.replace("owner", "reader").replace(/postgres$/, id),
   });
+  await moving.mirror(asReader(moving));
 
   await t.step("--prepare names what the switch could not create", async () => {
     await sourceAdmin.unsafe(`alter database shop set app.region = 'eu';
@@ -211,7 +209,7 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
       await other.targetAdmin.unsafe(onlyStatement);
       await other
         .source`create table staff (id int primary key, boss int references staff)`;
-      await other.mirror();
+      await other.mirror(asReader(other));
       await other.cutover(0, "--prepare");
       await other.source`insert into staff values (1, 2), (2, 1)`;
       assertEquals((await other.cutover(0, "--check")).differences, []);
