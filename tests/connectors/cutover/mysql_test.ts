@@ -18,7 +18,7 @@ async function fill(moving: MySqlMoving): Promise<void> {
   await moving.source(
     "create table kinds (id int auto_increment primary key, label varchar(9) not null unique)",
     "insert into kinds (label) values ('a'), ('b'), ('c')",
-    `create table items (id int auto_increment primary key, kind int not null, twice int as (2 * kind) stored,
+    `create table items (id int auto_increment primary key, kind int not null, twice int as (2 * kind),
       foreign key (kind) references kinds (id) on delete cascade)`,
     "insert into items (kind) values (1), (2), (3)",
     "create table notes (text text)",
