@@ -99,6 +99,7 @@ async function schemaArrives(create: Create): Promise<void> {
   assertEquals(await moved("bio = bio"), ["false"]);
   assertEquals(await moved("bio = 'new'"), ["true"]);
   assertEquals(await moved("bio = 'newer', changed = '2001-01-01'"), ["false"]);
+  await moving.texts("alter table teams drop constraint teams_name");
   await moving.texts("delete from teams where id = 1");
   assertEquals(await moving.texts("select boss from users"), ["null"]);
 }
@@ -107,7 +108,7 @@ async function migrationIsFollowed(create: Create): Promise<void> {
   await using moving = await create("migrated");
   await moving.source(
     `create table items (id int primary key, code int not null, size int not null default 1, mass int default 2,
-      age int not null, unique key one_code (code), key by_size (size))`,
+      age int not null, unique key one_code (code), key by_size (size), unique key one_mass (id, mass))`,
     "insert into items values (1, 1, 1, 1, 1)",
   );
   await moving.mirror();
@@ -116,7 +117,7 @@ async function migrationIsFollowed(create: Create): Promise<void> {
   // The mirror must take these rows, although the target has the old rules.
   await moving.source(
     "alter table items rename column code to label",
-    "alter table items drop key one_code, drop key by_size, add key by_mass (mass), alter size set default 5, alter mass drop default",
+    "alter table items drop key one_code, drop key one_mass, drop key by_size, add key by_mass (mass), alter size set default 5, alter mass drop default",
     "alter table items modify label int null, modify age int null, add extra int not null default 7",
     "insert into items (id, label, mass) values (2, 1, 1), (3, null, 1)",
   );
@@ -256,7 +257,7 @@ async function optionsApply(create: Create): Promise<void> {
     `create table Posts (Id bigint unsigned auto_increment primary key, Shown boolean not null default true,
       Due datetime default '2020-06-01 12:00:00', Level tinyint(1), Parent bigint unsigned,
       constraint OfLevel foreign key (Level) references Levels (Id),
-      constraint OfPost foreign key (Parent) references Posts (Id)) auto_increment = 30`,
+      unique key OfPost (Parent), constraint OfPost foreign key (Parent) references Posts (Id)) auto_increment = 30`,
     "insert into Levels values (1)",
   );
   await moving.mirror({}, {

@@ -197,11 +197,12 @@ function indexNamer({ tables, names, spell }: Schemas) {
     (it) => it.name,
   );
   return (
-    { target: { schema, name: table } }: TablePair,
+    { source, target: { schema, name: table } }: TablePair,
     index: Index,
   ): string => {
     const isOwn = byName.get(index.name)!.length === 1 &&
-      index.name !== index.parts[0]!.column;
+      index.name !== index.parts[0]!.column &&
+      !(index.isUnique && source.keys.some((it) => it.name === index.name));
     for (let count = isOwn ? 0 : 1;; count++) {
       const own = spell(index.name);
       const name = count === 0
