@@ -1,6 +1,7 @@
 /** Goal: the drafts of `file` and `s3` replace only what they may. Method: the drivers, without a router. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
+import { nextTurn } from "../../../lib/base/pause.ts";
 import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
 import { driver } from "../../../lib/connector/builtin/file/sink_driver.ts";
 import { s3Sink } from "../../../lib/connector/builtin/s3/definition.ts";
@@ -13,6 +14,7 @@ import {
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { MockBucket, s3Refusal } from "../s3/mock_bucket.ts";
 
 /** Writes the records, and swaps the drafts for a run that has counted `written`. */
@@ -80,6 +82,43 @@ Deno.test("drafts whose folder was removed are not published", async () => {
   const { message } = await rejection(writer.draft!(2), Code.Unavailable);
   assertMatch(message, /was removed/);
 });
+
+Deno.test("a write that runs at the close leaves no draft", async () => {
+  using out = new OnceFolder();
+  const options = optionsOf(fileSink, {
+    path: `${out.path}/a.jsonl`,
+    replace: true,
+  });
+  const writer = await driver.open(options, stageOf());
+  let closed: unknown;
+  const checkLease = (): Promise<void> => {
+    closed = writer.close!();
+    return nextTurn();
+  };
+  const write: typeof writer.write = (batch, call) =>
+    writer.write(batch, { ...call, checkLease });
+  await using sink = await openSink({ open: () => ({ write }) }, options);
+  await sink.write(["1"]);
+  await closed;
+  assertEquals(out.names(), []);
+});
+
+testOrSkip(
+  Deno.uid() === 0 ? undefined : "Only root can act as another user",
+  "a folder gets no new part if the user could not remove the old ones",
+  async () => {
+    using out = new OnceFolder();
+    await send({ folder: out.path }, ['{"n":1}']);
+    const before = out.names();
+    Deno.chmodSync(out.path, 0o1777);
+    const user = new URL("replacing_user.ts", import.meta.url).pathname;
+    const { stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", "--quiet", user, out.path],
+    }).output();
+    assertMatch(new TextDecoder().decode(stdout), /belongs to another user/);
+    assertEquals(out.names(), before);
+  },
+);
 
 Deno.test("a second run leaves the drafts of a running one alone", async () => {
   using out = new OnceFolder();

@@ -14,6 +14,8 @@ export interface Destination extends AsyncDisposable {
   readonly target: string;
   /** Throws if no draft could take the name of this file. */
   check?(name: string): void;
+  /** Throws if these files could not be removed. */
+  checkRemoval?(names: readonly string[]): void;
   hasBytes(name: string): boolean | Promise<boolean>;
   /** The targets that exist of a template with placeholders. A name can come twice. */
   targets(template: string): Iterable<string> | AsyncIterable<string>;
@@ -112,5 +114,6 @@ export async function oldParts(
     if (!options.replace) throw refusal(hasRows);
     parts.push(target + file.path);
   }
+  destination.checkRemoval?.(parts);
   return parts;
 }

@@ -7,6 +7,9 @@ import { type FileSinkOptions, fixedFolder } from "../definition.ts";
 import { diskError, ifFound, keepRights, syncFolder } from "../disk.ts";
 import { namedPaths } from "../named_paths.ts";
 import type { Destination, NewFile } from "./destination.ts";
+import { draftEnding } from "./options.ts";
+
+const sticky = 0o1000;
 
 export class DiskDestination implements Destination {
   readonly kind: string;
@@ -28,10 +31,28 @@ export class DiskDestination implements Destination {
     try {
       const old = ifFound(() => Deno.statSync(name));
       if (old && !old.isFile) throw new Error("it is not a file");
+      if (!old) return;
       // A rename would ignore that the file is read-only.
-      if (old) Deno.openSync(name, { append: true }).close();
+      Deno.openSync(name, { append: true }).close();
     } catch (error) {
       throw diskError(`write to "${name}"`, error);
+    }
+    this.checkRemoval([realPath(name)]);
+  }
+
+  checkRemoval(names: readonly string[]): void {
+    for (const [dir, own] of Map.groupBy(names, (name) => dirname(name))) {
+      try {
+        const trial = Deno.makeTempFileSync({ dir, prefix: draftEnding });
+        const user = Deno.statSync(trial).uid, folder = Deno.statSync(dir);
+        Deno.removeSync(trial);
+        // In a folder such as /tmp, users remove only their own files.
+        if (!user || user === folder.uid || !(folder.mode! & sticky)) continue;
+        const other = own.find((name) => Deno.lstatSync(name).uid !== user);
+        if (other) throw new Error(`"${other}" belongs to another user`);
+      } catch (error) {
+        throw diskError(`replace files in "${dir}"`, error);
+      }
     }
   }
 

@@ -82,6 +82,9 @@ export async function draftWriter(
       : { rewrite: own.rewrite ?? true },
   }, stage);
   opened.defer(async () => await writer.close?.());
+  // A write that is still running would make the removed folder again.
+  let writing: Promise<unknown> = Promise.resolve();
+  opened.defer(async () => void await writing);
   await stage.memory?.save(memoryName, drafts);
   const parts = opened.move();
   const filesOf = (target: string): NewFile[] =>
@@ -105,7 +108,9 @@ export async function draftWriter(
     async write(batch, call) {
       await checkNewTargets();
       call.signal.throwIfAborted();
-      const failures = await writer.write(batch, call);
+      const written = writer.write(batch, call);
+      writing = Promise.allSettled([writing, written]).then(() => {});
+      const failures = await written;
       rows += failures.reduce(
         (sum, { from, to }) => sum - (to - from),
         batch.count,
