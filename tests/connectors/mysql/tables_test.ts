@@ -16,6 +16,7 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { rowOf, snapshotStage } from "../../fixtures/drivers/snapshot_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { replace } from "../replace/databases.ts";
 import { mysqlDatabase } from "../replace/mysql.ts";
 import { runSituations, secondRuns } from "../replace/second_runs.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
@@ -90,6 +91,26 @@ for (const flavor of flavors) {
       assertEquals(await writer.swap!([await writer.draft!(1)]), true);
       assertEquals(await server.count("child"), 4);
       assertEquals(await server.client("select * from made"), "z\t5\t1\n");
+
+      await server.query(
+        "create user clerk identified by 'ink'",
+        "grant all on shop.* to clerk",
+      );
+      const asClerk = (row: object) =>
+        replace(mysqlDatabase(server), { kinds: [row] }, {
+          url: url.replace("admin:dolphin", "clerk:ink"),
+          create: true,
+          key: ["id"],
+        });
+      await asClerk({ id: 1, v: "x" });
+      await server.query(
+        "create database hidden",
+        "create table hidden.child (id bigint, foreign key (id) references shop.kinds (id))",
+      );
+      await assertRejects(() => asClerk({ id: 1, v: 2 }), Error, "foreign key");
+      await server.query("insert into hidden.child values (1)");
+      assertEquals(await server.client("select v from kinds"), "x\n");
+      assertEquals(await server.client("show tables like '%_old'"), "");
 
       await server.query(
         "create table sales (user int, foreign key (user) references users (id))",

@@ -31,6 +31,7 @@ import { CreatedTable } from "./created_table.ts";
 import { checkForeignKeys } from "./foreign_keys.ts";
 import { stringOf } from "./literals.ts";
 import {
+  dropOrRestore,
   hasPrivilege,
   referringTable,
   renameObstacle,
@@ -77,6 +78,8 @@ interface Swap {
   readonly oldColumns: readonly string[];
   readonly script?: string;
   readonly rename?: string;
+  /** The name that the rename gives to the old table. */
+  readonly old?: string;
   /** Set if the script leaves out the checks of foreign keys that the table has. */
   readonly unchecked?: TablePlace | false;
 }
@@ -229,6 +232,9 @@ class MySqlDrafts implements OpenDrafts {
         }`,
       );
     }
+    for (const { target, old } of swaps) {
+      if (old) await dropOrRestore(connection, target, old, swaps.length);
+    }
     await emptied().then((found) => reportEmptied(found, this.log), () => {});
     return true;
   };
@@ -313,6 +319,7 @@ class MySqlDrafts implements OpenDrafts {
       return {
         target,
         oldColumns,
+        old: `${name}_old`,
         rename: `${target} to ${name}_old, ${name} to ${target}`,
       };
     }

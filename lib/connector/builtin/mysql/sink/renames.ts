@@ -2,6 +2,7 @@
  * Says if a draft can take the place of its table by RENAME TABLE. DDL commits, so that is the only way to
  * change types and rows in one step. Views and grants go by the name, and the draft has the indexes.
  */
+import { Code, ConveyorError } from "../../../../base/errors.ts";
 import { unknownType } from "../../../../table/data_type.ts";
 import type { OpenDraft } from "../../../sql/replace/draft_writer.ts";
 import type { Catalog, StoredColumn } from "../../../sql/table.ts";
@@ -119,4 +120,25 @@ export async function referringTable(
     !except.some((each) => each.database === database && each.name === name)
   );
   return other && quoted(other[1]);
+}
+
+/** A hidden foreign key follows the old table, and shows only by refusing its drop. That table then takes its name back. */
+export async function dropOrRestore(
+  connection: Connection,
+  target: string,
+  old: string,
+  swapped: number,
+): Promise<void> {
+  const isReferred = await connection
+    .query(`set foreign_key_checks = 1; drop table ${old}`)
+    .then(() => false, (error) => [1217, 1451, 3730].includes(error.errno));
+  if (!isReferred) return;
+  const draft = old.replace(/_old$/, "");
+  await connection.query(
+    `rename table ${target} to ${draft}, ${old} to ${target}`,
+  );
+  throw new ConveyorError(
+    swapped > 1 ? Code.Unknown : Code.FailedPrecondition,
+    `${target} keeps its old rows, because a foreign key of a table that the user cannot see refers to it. Drop that key, or use a new table`,
+  );
 }
