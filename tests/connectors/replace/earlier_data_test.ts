@@ -62,6 +62,20 @@ Deno.test("a second run says what it does to the target", async (t) => {
     });
   }
 
+  await t.step("the query gets a column behind its cursor", async () => {
+    const read = { sqlite: { ...rows.connector.sqlite, overlap: 0 } };
+    folder.pipeline({ read: { connector: read }, out: table("e1", upsert) });
+    assertEquals(await said("--data-dir e"), "");
+    await db.run("alter table b add more int default 7");
+    const warning = await said("--data-dir e");
+    assertMatch(
+      warning,
+      /^Query has new columns.*without --data-dir.*columns=more$/,
+    );
+    assertEquals([await said(), await said("--data-dir e")], ["", ""]);
+    assertEquals(await db.rows("select sum(more) from e1"), ["14"]);
+  });
+
   await t.step("a sink that no record has reached lacks nothing", async () => {
     const pipeline = (read: object) =>
       folder.pipeline({ read, out: table("c") }, {

@@ -6,6 +6,8 @@ import { systemClock } from "../../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { type Log, warningOnce } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
+import { hostedName } from "../../../metadata/state/pipeline_outline.ts";
+import type { DataType } from "../../../table/data_type.ts";
 import type {
   Reader,
   ReadEvent,
@@ -38,6 +40,9 @@ import { rowsIn } from "./spans.ts";
 
 type Events = AsyncGenerator<ReadEvent, Position>;
 
+/** In the memory of the stage: the names of the result's columns, as JSON. */
+const columnsName = "columns";
+
 export class QueryReader implements Reader {
   readonly lag?: LagMeter;
   readonly #dialect: Dialect;
@@ -49,6 +54,8 @@ export class QueryReader implements Reader {
   #ownPass: string | undefined;
   /** Set if a run of `once` has sent a mix of two results. No further read can mend that. */
   #mixed: ConveyorError | undefined;
+  /** The text under `columnsName`. */
+  #columns: string | undefined;
 
   constructor(dialect: Dialect, options: QueryOptions, stage: StageContext) {
     this.#dialect = dialect;
@@ -235,8 +242,35 @@ export class QueryReader implements Reader {
       session,
       rows: new RowBuffer(keyHead, pass !== undefined),
       spansMax: pass ? queryResultSpansMax : querySpansMax,
-      announce: (type) => stage.types?.announce(type),
+      announce: async (type) => {
+        if (!pass) await this.#noteColumns(type, start);
+        await stage.types?.announce(type);
+      },
     });
+  }
+
+  /** `select *` can get a column, which the rows before the cursor have left without. */
+  async #noteColumns(type: DataType, { floor }: Position): Promise<void> {
+    const { memory, log, run, pipelineId, stageId } = this.#stage;
+    const names = "fields" in type ? type.fields.map(([name]) => name) : [];
+    const text = JSON.stringify(names);
+    this.#columns ??= await memory?.load(columnsName);
+    if (text === this.#columns) return;
+    const known: string[] = JSON.parse(this.#columns ?? text);
+    const added = names.filter((name) => !known.includes(name));
+    if (added.length > 0 && floor !== undefined) {
+      const step = run
+        ? "run the pipeline once without --data-dir"
+        : `conveyor offsets reset ${
+          hostedName(pipelineId, stageId)
+        } --to earliest --yes`;
+      log.warn(
+        `Query has new columns, which the rows before its cursor lack at the target. To send all rows again: ${step}`,
+        { columns: added.join(", ") },
+      );
+    }
+    await memory?.save(columnsName, text);
+    this.#columns = text;
   }
 
   async #distance(
