@@ -84,7 +84,7 @@ export class HostedFunction implements TransformPort {
     this.#name = name;
     this.#settings = settings;
     this.#console = new FunctionConsole(name);
-    if (settings.lacksTypes) this.#cells = new TextCells(name);
+    if (settings.lacksTypes) this.#cells = new TextCells(name, settings.code);
     // The rate and the concurrency of requests hold for the whole stage.
     const processesMax = settings.network ? 1 : functionProcessesMax;
     this.#runners = Array.from(

@@ -1,5 +1,5 @@
 /** Warns once if a function gets cells of CSV that look like numbers or booleans, because `"19.90" + 5` is `"19.905"`. */
-import { type Log, log } from "../base/log.ts";
+import { log } from "../base/log.ts";
 import { BatchView } from "../data/batch_view.ts";
 import { readJson } from "../data/json_reader.ts";
 import {
@@ -12,15 +12,18 @@ import {
 /** A number with a zero in front is a code. */
 const value = /^\s*(-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?|true|false)\s*$/i;
 
+const conversion = /\b(Number|BigInt|parseFloat|parseInt)\([^()+]*\)/;
+const harmless = new RegExp(`${conversion.source}|[{,]\\s*\\w+:`, "g");
+
 export class TextCells {
   readonly #name: string;
-  readonly #log: Log;
+  readonly #code: string;
   #calls = 0;
   #hasWarned = false;
 
-  constructor(name: string, to: Log = log) {
+  constructor(name: string, code: string) {
     this.#name = name;
-    this.#log = to;
+    this.#code = code;
   }
 
   /** Takes a serialized ProcessBatchRequest. */
@@ -29,9 +32,9 @@ export class TextCells {
     const isSample = call < hintBatchesFirst || call % hintBatchesEvery === 0;
     if (this.#hasWarned || !isSample) return;
     const names = valueColumns(BatchView.ofRequest(request));
-    if (names.length === 0) return;
+    if (names.length === 0 || converts(this.#code, names)) return;
     this.#hasWarned = true;
-    this.#log.warn(
+    log.warn(
       'Function gets numbers or booleans as text, so "19.90" + 5 is "19.905" and "false" is true. Set "types: auto" on the source',
       {
         function: this.#name,
@@ -53,4 +56,14 @@ function valueColumns(batch: BatchView): readonly string[] {
     }
   }
   return [...scores.keys()].filter((name) => scores.get(name)! > 0);
+}
+
+/** True if the code names these columns only in calls such as `Number(record.json.total)`, and as keys. */
+function converts(code: string, names: readonly string[]): boolean {
+  const isNamed = (text: string) =>
+    names.some((name) =>
+      new RegExp(`(?<!\\w)${RegExp.escape(name)}(?!\\w)`).test(text)
+    );
+  return isNamed(code) && conversion.test(code) &&
+    !isNamed(code.replace(harmless, ""));
 }

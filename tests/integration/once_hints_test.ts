@@ -28,6 +28,9 @@ Deno.test("the first function that gets numbers as text has a warning, until the
   );
   assertEquals(await run("b.csv", { types: { total: "decimal" } }), []);
   assertEquals(await run("c.csv", { types: "auto" }), []);
+  ship.function = ship.function.replace("json.total", "Number(json.total)");
+  assertEquals(await run("d.csv"), []);
+  assertEquals(folder.lines("d.csv"), folder.lines("c.csv"));
   assertEquals(folder.lines("c.csv"), [
     "zip,total,paid,due",
     "01067,19.90,true,24.9",
