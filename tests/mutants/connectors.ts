@@ -313,6 +313,30 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a hidden foreign key of mysql stays with the old table",
+  job: "connectors/mysql/tables",
+  edits: [{
+    file: "lib/connector/builtin/mysql/sink/renames.ts",
+    from: "if (!isReferred) return;",
+    to: "return;",
+  }],
+}, {
+  name: "postgres makes NULL of a null in a json column",
+  job: "connectors/postgres/sink",
+  edits: [{
+    file: "lib/connector/builtin/postgres/sink/table.ts",
+    from: "/^jsonb?$/",
+    to: "/^jsonb$/",
+  }],
+}, {
+  name: "a late write makes the folder of drafts again",
+  job: "connectors/replace/drafts",
+  edits: [{
+    file: "lib/connector/builtin/file/drafts/draft_writer.ts",
+    from: "opened.defer(async () => void await writing);",
+    to: "",
+  }],
+}, {
   name: "clickhouse drops a repair by the token of an earlier insert",
   job: "connectors/clickhouse/clickhouse",
   edits: [{

@@ -9,6 +9,12 @@ import {
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
 
+const computedField = {
+  ...unknownField,
+  text:
+    "Field has a generated or protected column, so its values are not stored. If that is meant, set unknown_fields: ignore",
+};
+
 export class FieldWarnings {
   readonly #stage: StageContext;
   readonly #warnings: ValueWarnings;
@@ -25,12 +31,13 @@ export class FieldWarnings {
 
   /** Counts a batch that was written. */
   add(rows: Rows): void {
-    const { name: table, version, columns } = rows.table;
+    const { name: table, version, columns, names } = rows.table;
     const warnings = this.#warnings;
     if (version !== this.#version) warnings.clear();
     this.#version = version;
     for (const [name, records] of rows.unknownFields) {
-      warnings.add(unknownField, name, records, { table });
+      const warning = names.includes(name) ? computedField : unknownField;
+      warnings.add(warning, name, records, { table });
     }
     for (const [{ name }, { warning: text, records }] of rows.doubts) {
       warnings.add({ kind: "changed", text }, name, records, { table });

@@ -5,7 +5,7 @@
 import { JsonFlag, type JsonParts } from "../../data/json_scan.ts";
 import { type Cells, char } from "./cells.ts";
 import type { Member } from "./members.ts";
-import type { Column } from "./table.ts";
+import { type Column, isJsonColumn } from "./table.ts";
 import { isPlainTime } from "./times.ts";
 
 /** Debezium sends this for a large value that an update has not changed. */
@@ -32,7 +32,9 @@ export class FlatFields {
       return {
         member,
         firstCell: cells.cell(column, 0),
-        bytesMax: column.isBytes ? 0 : column.precision.exactBytes,
+        bytesMax: column.isBytes || isJsonColumn(column)
+          ? 0
+          : column.precision.exactBytes,
         timeColumn: column.isTime ? column : undefined,
       };
     });

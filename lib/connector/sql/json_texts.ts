@@ -7,6 +7,7 @@ import type { DataType } from "../../table/data_type.ts";
 import { char } from "./cells.ts";
 import { announcedFor } from "./column_types.ts";
 import type { Rows } from "./rows.ts";
+import { isJsonColumn } from "./table.ts";
 
 export function castJsonTexts(rows: Rows, atSource: DataType): void {
   const { table, cells, accepted } = rows;
@@ -14,7 +15,8 @@ export function castJsonTexts(rows: Rows, atSource: DataType): void {
     const { kind } = announcedFor(atSource, column, table);
     const cast = kind === "json" && column.isText
       ? JSON.stringify
-      : kind === "string" && column.type.startsWith("json") && documentIn;
+      : kind === "string" && isJsonColumn(column) && documentIn;
+    if (isJsonColumn(column)) rows.doubts.delete(column);
     if (!cast) continue;
     for (const i of accepted) {
       if (cells.firstByte(column, i) !== char.quote) continue;
@@ -31,7 +33,7 @@ function documentIn(json: string): string {
   const text: string = JSON.parse(json);
   try {
     JSON.parse(text);
-    return ` ${text.replace(/[\t\n\r]/g, " ")}`;
+    return text.replace(/[\t\n\r]/g, " ").replace(/^null/, " null");
   } catch {
     return json;
   }

@@ -51,12 +51,16 @@ export function versionRefusal({ name }: Column): Error {
   );
 }
 
-export function unknownFieldRefusal(field: string, { name }: Table): Error {
+export function unknownFieldRefusal(
+  field: string,
+  { name, names }: Table,
+): Error {
+  const step = names.includes(field) ? "Remove the field" : "Add the column";
   return refusal(
     `The field ${
       quote(field)
     } has no column in ${name} that the sink can write. ` +
-      "Add the column, or set unknown_fields: ignore",
+      `${step}, or set unknown_fields: ignore`,
   );
 }
 

@@ -24,7 +24,12 @@ import {
   unknownFieldRefusal,
   versionRefusal,
 } from "./row_refusals.ts";
-import type { Column, StoredColumn, Table } from "./table.ts";
+import {
+  type Column,
+  isJsonColumn,
+  type StoredColumn,
+  type Table,
+} from "./table.ts";
 import { doubtOf, isPlainTime } from "./times.ts";
 import { deletedKey } from "./tombstones.ts";
 
@@ -40,7 +45,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   readonly refusals: Map<number, Error> = new Map();
   /** The fields without a column, each with the number of its records. */
   readonly unknownFields: Map<string, number> = new Map();
-  /** The columns with times that the server may misread, each with a warning and the number of records. */
+  /** The columns with texts that the server may misread, each with a warning and the number of records. */
   readonly doubts: Map<Column, { warning: string; records: number }> =
     new Map();
   /** The columns that round values, each with the number of records. */
@@ -270,6 +275,10 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         this.#checkText(column, fieldJson(batch, start, end));
       } else if (column.isBytes && batch.bytes[start + 1] !== char.backslash) {
         this.#checkText(column, fieldJson(batch, start, end));
+      } else if (
+        first === char.quote && isJsonColumn(column) && !column.chosen
+      ) {
+        this.#checkText(column, fieldJson(batch, start, end));
       }
       if (first === char.quote || this.#fits(column, i, start, end)) {
         if (end - start > column.precision.exactBytes) {
@@ -317,7 +326,11 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   }
 
   #checkText(column: Column, value: unknown): void {
-    const warning = column.isTime ? doubtOf(column, value) : bytesDoubt(value);
+    const warning = column.isTime
+      ? doubtOf(column, value)
+      : column.isBytes
+      ? bytesDoubt(value)
+      : documentDoubt(value);
     if (!warning) return;
     const doubt = this.doubts.get(column);
     if (doubt) doubt.records++;
@@ -375,5 +388,11 @@ function bytesDoubt(value: unknown): string | undefined {
     (value.length >= 16 || value.endsWith("="));
   return isBase64
     ? 'Value looks like Base64, but the column gets its characters. Convert it in a function to hex text that begins with "\\x"'
+    : undefined;
+}
+
+function documentDoubt(text: unknown): string | undefined {
+  return /^(\{\s*".*\}|\[.*\])$/s.test(`${text}`)
+    ? 'Text looks like a JSON document, but the column gets it as a string. Give it the type json in "types" on the source, or parse it in a function'
     : undefined;
 }

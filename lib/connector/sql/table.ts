@@ -176,6 +176,10 @@ export function tableOf<C extends StoredColumn>(
   };
 }
 
+export function isJsonColumn({ type }: StoredColumn): boolean {
+  return type === "jsonb" || type === "json";
+}
+
 /** The columns that the options name. */
 export function namedColumns(
   { columns, key = [], version }: TableOptions,

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
 import { postgresNewRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
+import { driver as byTable } from "../../../lib/connector/builtin/postgres/sink.ts";
 import { driver } from "../../../lib/connector/builtin/postgres/sink/writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
@@ -12,6 +13,7 @@ import {
   stageOf,
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { rowOf, snapshotStage } from "../../fixtures/drivers/snapshot_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -52,6 +54,24 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       ]);
     },
   );
+
+  await t.step("a snapshot's text null stays a null of JSON", async () => {
+    await sql`create table docs (id int primary key, doc json)`;
+    await using sink = await openSink(
+      byTable,
+      options({ table: "{{metadata.table}}", on_conflict: "update" }),
+      snapshotStage(["docs"], ["id"], { doc: { kind: "string" } }),
+    );
+    await sink.write(
+      ["null", null, "[1]", "a"].map((doc, id) => rowOf("docs", { id, doc })),
+    );
+    assertEquals(await rows("docs"), [
+      '(0," null")',
+      "(1,)",
+      "(2,[1])",
+      '(3,"""a""")',
+    ]);
+  });
 
   await t.step("updates in order, and follows a changed table", async () => {
     await sql`create table stock (id int primary key, n int, note text, old int)`;

@@ -129,7 +129,7 @@ function columnOf(
     neverEmptyCategories.includes(category) && !column.hasEmptyLabel;
   const chosen = chosenIn(column.comment, type);
   return {
-    input: isCast ? "text" : bareType === "jsonb" ? "json" : "member",
+    input: isCast ? "text" : /^jsonb?$/.test(bareType) ? "json" : "member",
     keepsSpelling: spellingOutputs.test(output),
     emptyIsNull: isNeverEmpty && !madeFor,
     isBytes: output === "byteaout",
