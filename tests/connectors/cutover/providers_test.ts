@@ -42,7 +42,8 @@ const roles = `
   create role app role mover; create role editors;
   create role web login bypassrls password 'tiger' in role editors, cloud_group, pg_monitor;
   alter role web set search_path = 'Odd, Name', public; alter role web set statement_timeout = '7s';
-  alter role web set default_transaction_read_only = on; create role stranger login`;
+  alter role web set default_transaction_read_only = on; create role stranger login;
+  alter role web set app.jwt_secret = 'tiger'`;
 
 const obstaclesOf = ({ differences }: Report) =>
   differences.filter(({ state }) => state === "obstacle");
@@ -152,7 +153,9 @@ for (const [from, to] of versions) {
       const report = await moving.cutover(78, "--prepare", ...flags);
       assert(!/tiger|SCRAM|md5/.test(report.stdout + report.stderr));
       for (const { statement } of obstaclesOf(report)) {
-        await targetAdmin.unsafe(statement);
+        await targetAdmin.unsafe(
+          statement.replace("<the source's value>", "tiger"),
+        );
       }
       assertStringIncludes(
         (await router.ctl("cutover", "shop", "--prepare", ...flags)).stdout,

@@ -7,7 +7,7 @@ import { DatabaseObjects } from "./database_objects.ts";
 import { extensionWarnings, mayCreateExtension } from "./extensions.ts";
 import { obstaclesOf } from "./obstacles.ts";
 import { dumpSchema, requireDumper } from "./pg_dump.ts";
-import { compareRoles } from "./roles.ts";
+import { compareRoles, settingWarnings } from "./roles.ts";
 import { schemaObjects } from "./schema/objects.ts";
 import { databaseOwner } from "./schema/types.ts";
 import {
@@ -87,7 +87,7 @@ export class Dumps {
     const { roles, keepsPublic, leftOut } = selection;
     const access = hasOwners
       ? compareRoles({ source, target, roles, wanted, keepsPublic, leaveOut })
-      : { obstacles: [], steps: [], warnings: [] };
+      : { obstacles: [], steps: [], warnings: settingWarnings(selection) };
     const extensions = source.entries.filter(({ kind, tag }) =>
       kind === "EXTENSION" &&
       (!leftOut.has(`extension ${tag}`) || target.extensions.get(tag)?.owner)

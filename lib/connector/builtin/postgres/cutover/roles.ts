@@ -11,7 +11,8 @@ import { literal } from "../mirror/sql_names.ts";
 import type { Catalog, Membership, Role } from "./catalog.ts";
 import { plainName, quotedName } from "./schema/sql_text.ts";
 import type { SchemaObject, Step } from "./schema/types.ts";
-import { removal } from "./steps.ts";
+import type { Selection } from "./selection.ts";
+import { removal, shown } from "./steps.ts";
 
 export interface RoleParts {
   readonly source: Catalog;
@@ -54,7 +55,11 @@ export function compareRoles(
     const reason = `${why}. To go on without it, add ${
       leaveOutFlags([object])
     }`;
-    obstacles.push({ object, reason, statement: `${statement};` });
+    obstacles.push({
+      object,
+      reason,
+      statement: shown(object, `${statement};`),
+    });
   };
   const named = new Set(wanted.flatMap(({ roles = [] }) => roles));
   const ofAllData = source.memberships
@@ -131,6 +136,22 @@ export function compareRoles(
     steps,
     warnings: lost.length > 0 ? [`Left out: ${lost.join(", ")}`] : [],
   };
+}
+
+/** The warning for `--no-owner`, which compares no roles. */
+export function settingWarnings({ choices, roles }: Selection): string[] {
+  const { source, target } = choices;
+  const settingsOf = ({ roles }: Catalog, role: string) =>
+    new Set(roles.get(role)?.settings);
+  const lost = [
+    ...roles.values().flatMap((role) =>
+      settingsOf(source.catalog, role)
+        .difference(settingsOf(target.catalog, role)).values()
+        .map((setting) => `setting ${setting.split("=")[0]} of role ${role}`)
+    ),
+    ...source.all.keys().filter((key) => /^setting \S+ of role /.test(key)),
+  ];
+  return lost.length > 0 ? [`Left out by --no-owner: ${lost.join(", ")}`] : [];
 }
 
 function isMember(target: Catalog, wanted: Membership): boolean {

@@ -33,7 +33,15 @@ export function differenceOf(step: Step): Difference {
   ];
   const isOne = all.length === 1 && !all[0]!.startsWith("SET LOCAL");
   const script = isOne ? all : ["BEGIN", ...all, "COMMIT"];
-  return { object: key, state, isLate, statement: `${script.join(";\n")};` };
+  const statement = shown(key, `${script.join(";\n")};`);
+  return { object: key, state, isLate, statement };
+}
+
+/** Applications keep secrets in settings of their own, such as "app.jwt_secret". The gap is a syntax error. */
+export function shown(key: string, statement: string): string {
+  return /^setting \S+\.\S*(secret|pass|key|token|url|uri|dsn)/i.test(key)
+    ? statement.replace(/ TO .*/s, " TO <the source's value>;")
+    : statement;
 }
 
 /** Returns warnings. Fails if the mirror has migrated one of the tables since the comparison. */
