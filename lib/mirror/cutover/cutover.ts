@@ -74,7 +74,9 @@ class Cutover {
     // The source may be gone.
     if (seal?.isFinal) yield* schema.validate();
     yield* this.#freeze.check(this.#refusal);
-    if (!check && !prepare && !seal?.isFinal) this.#freeze.endWithRun();
+    // The freeze of a finished switch guards the application at the target.
+    const isGuard = seal?.isFinal && this.#freeze.undo;
+    if (!check && !prepare && !isGuard) this.#freeze.endWithRun();
     if (seal) {
       if (yield* this.#resume(seal)) return { phase: "switched" };
     } else if (!isEnabled) {

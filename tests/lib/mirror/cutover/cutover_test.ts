@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import type { Move, Snapshot } from "../../../../lib/connector/move.ts";
+import type { Move, Seal, Snapshot } from "../../../../lib/connector/move.ts";
 import {
   cutover,
   type CutoverParts,
@@ -15,6 +15,7 @@ class Databases {
   /** The steps that have ended the mirror. */
   readonly ended: string[] = [];
   isFrozen = false;
+  seal: Seal | undefined;
   /** The step that fails. */
   failing = "";
   readonly #notes = new Map<string, string>();
@@ -44,7 +45,7 @@ class Databases {
     };
     const move: Partial<Move> = {
       lock: nothing,
-      sealed: nothing,
+      sealed: () => Promise.resolve(this.seal),
       survey: nothing,
       rehearse: none,
       unvalidated: none,
@@ -135,6 +136,18 @@ Deno.test("cutover() opens a frozen source after a failure, unless the slot may 
         freeze: true,
       }),
       Code.Unavailable,
+    );
+    assertEquals(databases.isFrozen, isFrozen);
+  }
+});
+
+Deno.test("cutover() that fails after a finished switch leaves the source as it was", async () => {
+  for (const isFrozen of [false, true]) {
+    const seal = { snapshot: { "table orders": "0 rows" }, isFinal: true };
+    const databases = Object.assign(new Databases(), { seal, isFrozen });
+    await rejection(
+      databases.switch(() => {}, { freeze: true }),
+      Code.FailedPrecondition,
     );
     assertEquals(databases.isFrozen, isFrozen);
   }
