@@ -148,6 +148,9 @@ function summaryOf(id: string, next: string, result: CutoverResult): string {
   if (phase === "checked") return "-- The target is ready for the switch";
   if (phase === "prepared") {
     return `The target has the source's schema. Changes: ${changes}\n` +
+      (result.proof
+        ? "Write nothing to the target: the switch would not notice it\n"
+        : "") +
       `Stop the application, and run: conveyor cutover ${next}`;
   }
   const counts = [

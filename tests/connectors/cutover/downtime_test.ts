@@ -30,6 +30,7 @@ const shop = `
   alter table counters alter note set storage external;
   insert into counters values (1, 0, repeat('x', 9000));
   create table history as select 'kept' as note;
+  alter table history add check (note <> 'kept') not valid;
   create materialized view notes as table history`;
 const before = ["--verify", "before"];
 
@@ -126,13 +127,24 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
     fn: async () => {
       await using moving = await Moving.create("void", router, server);
       const { source, target } = moving;
-      await source.unsafe(shop);
+      await source.unsafe(`${shop}; create table logs (note text)`);
       await moving.mirror();
+      const publish = (kinds: string) =>
+        source.unsafe(
+          `do $$ begin execute format('alter publication %I set (publish = %L)',
+          (select pubname from pg_publication), '${kinds}'); end $$`,
+        );
       const causes: Record<string, () => Promise<unknown>> = {
         "a gap or a new copy has touched public.orders.": () =>
           router.ctl("recopy", "void", "public.orders"),
         "a migration has changed public.orders.": () =>
           source`alter table orders add state text default 'new'`,
+        "a migration has changed the publication.": async () => {
+          await publish("insert");
+          const { stdout } = await moving.cutover(78, "--prepare", ...before);
+          assertStringIncludes(stdout, "It omits update, delete, truncate");
+          await publish("insert, update, delete, truncate");
+        },
         "the pipeline was changed.": () => moving.mirror({ exclude: ["logs"] }),
         "the mirror waits. Gap": async () => {
           await router.ctl("disable", "void");
@@ -164,25 +176,32 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
       await router.ctl("verify", "void", "--repair");
       await moving.cutover(0, "--prepare", ...before);
 
-      // The mirror brings this write, but the application is evidently running.
       const held = moving.targetAdmin;
       await using client = await VerifyClient.connect(router.url);
       const request = { pipelineId: "void", verify: "before" };
-      await assertRejects(
-        async () => {
-          for await (const { activity } of client.cutover(request)) {
-            // The copy waits for this lock, so the write comes in time.
-            if (activity.startsWith("confirming")) {
-              await held.unsafe("begin; lock history in share mode");
+      const writes = {
+        // The mirror brings this write, but the application is evidently running.
+        "the mirrored tables": "update orders set total = 7 where id = 2",
+        "table public.logs": "insert into logs values ('late')",
+      };
+      for (const [name, write] of Object.entries(writes)) {
+        await assertRejects(
+          async () => {
+            for await (const { activity } of client.cutover(request)) {
+              // The copy waits for this lock, so the write comes in time.
+              if (activity.startsWith("confirming")) {
+                await held.unsafe("begin; lock history in share mode");
+              }
+              if (!activity.startsWith("copying")) continue;
+              await source.unsafe(write);
+              await held`commit`;
             }
-            if (!activity.startsWith("copying")) continue;
-            await source`update orders set total = 7 where id = 2`;
-            await held`commit`;
-          }
-        },
-        Error,
-        "still written: the mirrored tables",
-      );
+          },
+          Error,
+          `still written: ${name}`,
+        );
+      }
+      await source`delete from logs`;
       await moving.cutover(0, ...before);
       await moving.assertEqualData();
       assertEquals((await router.ctl("delete", "void")).stderr, "");
@@ -192,7 +211,14 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
   await t.step("--check tests the rights for the freeze", async () => {
     await using moving = await Moving.create("rights", router, server);
     await moving.source`create table orders (id int primary key)`;
-    await moving.mirror();
+    const url = (name: string, kind: string) => ({
+      url:
+        `${moving.sourceUrl}?application_name=${name}&target_session_attrs=${kind}`,
+    });
+    await moving.mirror(url("shop", "read-write"));
+    const { stdout } = await moving.cutover(78, "--check", "--freeze");
+    assertMatch(stdout, /application_name.*target_session_attrs=primary/s);
+    await moving.mirror(url("shop-conveyor", "primary"));
     await server.superuser.unsafe(`
       create role clerk login password 'secret'; create role boss;
       alter role clerk set default_transaction_read_only = off;
@@ -211,7 +237,16 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
       "ALTER ROLE clerk RESET default_transaction_read_only;",
     ]);
     await server.restore(statements.join(""));
-    await moving.cutover(0, "--freeze", "--no-owner");
+    // A member of a superuser may still not end its sessions.
+    await moving.sourceAdmin.unsafe(`grant postgres to mover;
+      alter role mover in database rights set work_mem = '5MB'`);
+    const { warnings } = await moving.cutover(0, "--freeze", "--no-owner");
+    await server.superuser`revoke postgres from mover`;
+    assertStringIncludes(warnings.join(), "sessions of the superuser postgres");
+    assertStringIncludes(
+      warnings.join(),
+      "--no-owner: setting work_mem of role mover in the database",
+    );
     await assertRejects(
       () => clerk`create temp table t ()`,
       Error,

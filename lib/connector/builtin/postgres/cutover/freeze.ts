@@ -4,6 +4,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import { type Sql, withDatabase } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import { cutoverSessionEndMs } from "../limits.ts";
+import { loginPlanOf } from "../login/login_plan.ts";
 import { literal } from "../mirror/sql_names.ts";
 
 const setting = "default_transaction_read_only";
@@ -11,10 +12,14 @@ const setting = "default_transaction_read_only";
 const frozen = "yes";
 /** The server's rule for ending a session of the role `r`. */
 const mayEnd =
-  "(pg_has_role(r.oid, 'usage') OR NOT rolsuper AND pg_has_role('pg_signal_backend', 'usage'))";
+  "(current_setting('is_superuser') = 'on' OR NOT rolsuper AND (pg_has_role(r.oid, 'usage') OR pg_has_role('pg_signal_backend', 'usage')))";
 const isForeign = "application_name <> current_setting('application_name')";
 
-export async function freezing(sql: Sql): Promise<Freezing> {
+export async function freezing(
+  sql: Sql,
+  { url, tls }: SourceOptions,
+): Promise<Freezing> {
+  const { known, settings } = loginPlanOf(url, tls);
   const [{ name, user, owner, isOwner, isFrozen } = {}] = await sql`
     select datname as name, quote_ident(current_user) as user, datdba::regrole::text as owner,
       pg_has_role(datdba, 'usage') as "isOwner", exists(
@@ -32,30 +37,29 @@ export async function freezing(sql: Sql): Promise<Freezing> {
       unnest(setconfig) as entry
     where coalesce(datname, current_database()) = current_database() and not rolsuper
       and case split_part(entry, '=', 1) when ${setting} then not split_part(entry, '=', 2)::boolean end`;
-  const obstacle = (reason: string, mend: string) => ({
-    object: "freeze of the source",
-    reason: `${reason}. Run at the source: ${mend};`,
-  });
+  const run = (statement: string) => `Run at the source: ${statement};`;
+  const reasons = [
+    !isOwner &&
+    `It needs the owner of the database. ${run(`GRANT ${owner} TO ${user}`)}`,
+    ...spared.filter(({ rolsuper }) => !rolsuper).map(({ role }) =>
+      `It must end the sessions of ${role}. ${
+        run(`GRANT pg_signal_backend TO ${user}`)
+      }`
+    ),
+    ...overrides.map(({ mend }) =>
+      `A setting of a role overrides it. ${run(mend)}`
+    ),
+    !/conveyor/i.test(settings.application_name!) &&
+    `It spares each session with the router's name, which the application may share. Put "conveyor" into the application_name of the source's URL`,
+    known.target_session_attrs === "read-write" &&
+    "The router could not connect to a frozen source. Set target_session_attrs=primary in the source's URL",
+  ];
   return {
     isFrozen,
     undo: undoOf(name).join("; ") + ";",
-    obstacles: [
-      ...isOwner ? [] : [
-        obstacle(
-          "It needs the owner of the database",
-          `GRANT ${owner} TO ${user}`,
-        ),
-      ],
-      ...spared.filter(({ rolsuper }) => !rolsuper).map(({ role }) =>
-        obstacle(
-          `It must end the sessions of ${role}`,
-          `GRANT pg_signal_backend TO ${user}`,
-        )
-      ),
-      ...overrides.map(({ mend }) =>
-        obstacle("A setting of a role overrides it", mend)
-      ),
-    ],
+    obstacles: reasons.flatMap((reason) =>
+      reason ? { object: "freeze of the source", reason } : []
+    ),
     warnings: [
       "The freeze does not stop a driver that sends BEGIN READ WRITE",
       // Providers keep such sessions open, so they cannot be an obstacle.

@@ -45,7 +45,7 @@ export function lateKey(
 
 /**
  * A foreign key cannot point to a table that is `copied` only at the switch. And only on a replica's writes,
- * no key, trigger or rule acts.
+ * no key, trigger or rule acts. Old rows can break a check that is NOT VALID.
  */
 export function withLateObjects(
   objects: readonly SchemaObject[],
@@ -54,12 +54,13 @@ export function withLateObjects(
 ): SchemaObject[] {
   const late = new Set<string>();
   return objects.map((object) => {
-    const { key, kind, host, needs } = object;
+    const { key, kind, host, needs, create } = object;
     const isKey = kind === "FK CONSTRAINT";
     // The rule of a view can be its query.
     const acts = isKey ||
       /^(TRIGGER|RULE)$/.test(kind) && !host?.startsWith("view ");
     const isLate = acts && !isReplica ||
+      kind === "CHECK CONSTRAINT" && create.endsWith(" NOT VALID") ||
       needs.some((each) =>
         late.has(each) || isKey && each !== host && copied.has(each)
       );

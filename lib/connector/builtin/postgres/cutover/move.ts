@@ -5,6 +5,7 @@ import type {
   Comparison,
   Freezing,
   MirroredTable,
+  MirrorLedger,
   Move,
   MoveEnd,
   MoveSettings,
@@ -14,7 +15,7 @@ import type {
   Snapshot,
 } from "../../../move.ts";
 import { disconnect, misfit, wordsOf } from "../database.ts";
-import type { SinkOptions, SourceOptions } from "../definition.ts";
+import { type SinkOptions, slotOf, type SourceOptions } from "../definition.ts";
 import { defaultTemplate } from "../mirror/sql_names.ts";
 import { hasSlot } from "../changes/slot.ts";
 import { copyLargeObjects, copyTable, largeObjectTrials } from "./copies.ts";
@@ -58,6 +59,8 @@ class PostgresMove extends TargetMove implements Move {
   #pair!: SchemaPair;
   #copies: readonly SourceRelation[] = [];
   #views: readonly string[] = [];
+  /** The tables that have no rows, and that nothing would bring a row of. */
+  #empty: string[] = [];
   #leftOut: readonly string[] = [];
   /** The definitions of the objects that were created since then. */
   #fresh = new Map<string, string>();
@@ -192,7 +195,8 @@ class PostgresMove extends TargetMove implements Move {
 
   async snapshot(only?: readonly string[]): Promise<Snapshot> {
     const schema = await this.#dumps.sourceSum();
-    const rest = await this.#source.answer(this.#source.snapshot(only));
+    const read = only?.concat(this.#empty);
+    const rest = await this.#source.answer(this.#source.snapshot(read));
     const large = this.#hidesData
       ? ""
       : await this.#source.answer(this.#source.largeObjectSum());
@@ -208,7 +212,7 @@ class PostgresMove extends TargetMove implements Move {
   }
 
   freezing(): Promise<Freezing> {
-    return this.#source.answer(freezing(this.#source.sql));
+    return this.#source.answer(freezing(this.#source.sql, this.#from.options));
   }
 
   setFrozen(isFrozen: boolean): Promise<void> {
@@ -219,6 +223,16 @@ class PostgresMove extends TargetMove implements Move {
     return this.#source.answer(this.#source.sizes(
       names.map((name) => name === largeObjects ? "pg_largeobject" : name),
     ));
+  }
+
+  /** The mirror does not notice if its publication omits a kind of change for a while. */
+  override async ledger(): Promise<MirrorLedger> {
+    const source = this.#source, { options, stage } = this.#from;
+    const ledger = await super.ledger();
+    const [publication] = await source.answer(source.sql`
+      select xmin::text as "the publication" from pg_publication
+      where pubname = ${options.publication ?? slotOf(options, stage)}`);
+    return { ...ledger, shapes: { ...ledger.shapes, ...publication } };
   }
 
   copy(name: string): Promise<readonly string[]> {
@@ -295,8 +309,12 @@ class PostgresMove extends TargetMove implements Move {
     const source = this.#source, omissions = [...coverage.omissions];
     const copies = coverage.copies.map(({ sqlName }) => sqlName);
     const unread = new Set(unreadable.map(tableKey));
+    this.#empty = [];
     for (const table of coverage.unnamed) {
-      if (!await source.hasRows(table)) continue;
+      if (!await source.hasRows(table)) {
+        this.#empty.push(table.sqlName);
+        continue;
+      }
       const reason = unread.has(tableKey(table))
         ? `The source's user may not read it. To move it, run there: GRANT USAGE ON SCHEMA ${
           quotedName(table.schema)

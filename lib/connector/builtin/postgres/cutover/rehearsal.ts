@@ -14,7 +14,15 @@ export async function rehearseSource(
   readsLargeObjects: boolean,
 ): Promise<Obstacle[]> {
   const slot = slotOf(source.options, stage);
-  const [publication] = await publicationNamed(source.sql, slot);
+  const name = source.options.publication ?? slot;
+  const [publication] = await publicationNamed(source.sql, name);
+  if (publication?.omitted.length) {
+    return [{
+      object: `publication ${name}`,
+      reason: `It omits ${publication.omitted.join(", ")}. ` +
+        "Set its parameter publish to 'insert, update, delete, truncate'",
+    }];
+  }
   const tests = [
     ...(await source.tables()).map(({ sqlName, from }) => [
       `rows of ${sqlName}`,
@@ -32,7 +40,7 @@ export async function rehearseSource(
     [
       `publication ${slot}`,
       `if not pg_has_role(pubowner, 'usage') from pg_publication where oid = ${
-        publication?.isOwn ? publication.id : 0
+        publication?.isOwn && name === slot ? publication.id : 0
       } then raise insufficient_privilege using message = 'only its owner can drop it'; end if;`,
     ],
   ];

@@ -1,9 +1,15 @@
 /** The calls of a `Move` that only ask the target, and so are the same for each source. */
+import { rowNumberName } from "../../../../data/table_change.ts";
 import type { MirrorLedger, MoveEnd, Note, Obstacle } from "../../../move.ts";
 import type { SinkOptions } from "../definition.ts";
-import { Notes } from "./notes.ts";
 import { TargetSide } from "./target_side.ts";
 import { TargetSwitch } from "./target_switch.ts";
+
+/** The stored form. Later versions must read it. */
+const notesSql = `
+  create table if not exists conveyor.cutover_notes (
+    mirror text, name text, note text not null, primary key (mirror, name)
+  )`;
 
 export abstract class TargetMove {
   protected readonly target: TargetSide;
@@ -21,16 +27,38 @@ export abstract class TargetMove {
       : `another cutover (PID ${pid} at the target)`;
   }
 
-  note(name: string): Promise<string | undefined> {
-    return new Notes(this.target).note(name);
+  async note(name: string): Promise<string | undefined> {
+    const target = this.target, { sql, mirror } = target;
+    if (!await target.answer(target.has("cutover_notes"))) return;
+    const [row] = await target.answer(sql`
+      select note from conveyor.cutover_notes where mirror = ${mirror} and name = ${name}`);
+    return row?.note;
   }
 
-  keepNote(note: Note): Promise<void> {
-    return new Notes(this.target).keepNote(note);
+  async keepNote({ name, text }: Note): Promise<void> {
+    const target = this.target, { sql, mirror } = target;
+    await target.answer(sql.unsafe(notesSql));
+    await target.answer(sql`
+      insert into conveyor.cutover_notes values (${mirror}, ${name}, ${text})
+      on conflict (mirror, name) do update set note = excluded.note`);
   }
 
-  ledger(): Promise<MirrorLedger> {
-    return new Notes(this.target).ledger();
+  /** A new column has a new number, also if it takes the name of a dropped one. */
+  async ledger(): Promise<MirrorLedger> {
+    const target = this.target, { sql, mirror } = target;
+    const [row] = await target.answer(sql<MirrorLedger[]>`
+      select
+        (select coalesce(max(position), '') from conveyor.mirrors where mirror = ${mirror}) as position,
+        coalesce(json_object_agg(name, concat_ws(' ', origin, since, lost_changes)), '{}') as copies,
+        coalesce(json_object_agg(name, c.oid || (
+          select md5(string_agg(concat_ws(' ', attnum, attname, atttypid, atttypmod), ',' order by attnum))
+          from pg_attribute where attrelid = c.oid and not attisdropped
+        )), '{}') as shapes
+      from conveyor.mirror_tables join pg_class c on c.oid = to_regclass(target),
+        concat(relnamespace::regnamespace, '.', relname) as name
+      where mirror = ${mirror}
+        and not exists(select from pg_attribute where attrelid = c.oid and attname = ${rowNumberName})`);
+    return row!;
   }
 
   unseal(): Promise<void> {
