@@ -28,7 +28,7 @@ export const fittingFields = {
   unsigned_bigint: optional(
     choice("bigint"),
     "The type for MySQL's `bigint unsigned`, `bit(64)` and `decimal(20,0)`.",
-    { unset: "`numeric(20,0)`", since: 5 },
+    { unset: `\`${nameOfType({ kind: "ulong" })}\``, since: 5 },
   ),
   time_zone: optional(
     text('must be "UTC" or a zone such as "Europe/Berlin"', isZone),
