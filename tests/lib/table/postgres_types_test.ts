@@ -19,7 +19,11 @@ Deno.test("with keep_text, each target makes of each type what the release d4ace
     for (const name of names) {
       const [type, base] = name.split(" = ");
       const found = await targetTypes(base ? ["c", type!, base] : ["c", type!]);
-      assertEquals(found, released, name);
+      // The sink casts `json` as it does `jsonb`, because a member would turn JSON's null into NULL.
+      const wanted = name === "json"
+        ? released.replace("| member |", "| json |")
+        : released;
+      assertEquals(found, wanted, name);
       count++;
     }
   }
