@@ -170,6 +170,30 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "? [] : [],",
   }],
 }, {
+  name: "mirror moves a local time that the clocks skip",
+  job: "lib/connector/builtin/postgres/mirror/conversions",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/conversions.ts",
+    from: " && !(isLocal && isSkipped(text, zone))",
+    to: "",
+  }],
+}, {
+  name: "mirror reads an instant as a local time",
+  job: "lib/connector/builtin/postgres/mirror/conversions",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/conversions.ts",
+    from: '!(from.kind === "time" && from.form === "instant")',
+    to: "true",
+  }],
+}, {
+  name: "mirror makes each column of a table a boolean",
+  job: "lib/connector/builtin/postgres/mirror/fitting",
+  edits: [{
+    file: "lib/connector/builtin/postgres/mirror/fitting.ts",
+    from: "tinyint1 && details?.[at]?.isFlag",
+    to: "tinyint1 && details?.[at]",
+  }],
+}, {
   name: "cutover switches although the source was written meanwhile",
   job: "lib/mirror/cutover/cutover",
   edits: [{

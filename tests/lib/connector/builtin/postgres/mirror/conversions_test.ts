@@ -2,13 +2,33 @@ import { assertEquals } from "@std/assert";
 import { conversionOf } from "../../../../../../lib/connector/builtin/postgres/mirror/conversions.ts";
 import type { TargetColumn } from "../../../../../../lib/connector/builtin/postgres/mirror/target_table.ts";
 
-function conversion(from: string, type: string, isKey = false) {
+function conversion(from: string, type: string, isKey = false, zone?: string) {
   const plainType = type.replace(/\(.*\)/, "");
   const column = { type, baseType: type, plainType, labels: [], comment: null };
-  return conversionOf(["v", from], column as unknown as TargetColumn, isKey);
+  return conversionOf(
+    ["v", from],
+    column as unknown as TargetColumn,
+    isKey,
+    zone,
+  );
 }
 
 const local = "timestamp without time zone";
+
+Deno.test("a zone holds only for a time that has none", () => {
+  const instant = "timestamp with time zone";
+  const { takes, cast } = conversion(local, instant, false, "Europe/Berlin")!;
+  assertEquals(cast!("v"), "v::timestamp at time zone 'Europe/Berlin'");
+  assertEquals(["2026-03-29T02:30:00", "2026-03-29T03:30:00"].map(takes), [
+    false,
+    true,
+  ]);
+  assertEquals(
+    conversion(instant, "timestamp(0) with time zone", false, "Europe/Berlin")!
+      .cast!("v"),
+    "v::timestamp at time zone 'UTC'",
+  );
+});
 
 Deno.test("conversionOf() takes only the values that stay", () => {
   const pairs: [
