@@ -180,6 +180,50 @@ async function endEarly(moving: MySqlMoving): Promise<void> {
   assertStringIncludes(stdout + stderr, "counters: public.items_id_seq");
 }
 
+/** Only the target has the first key. */
+async function liftKeys(moving: MySqlMoving): Promise<void> {
+  const { router, target } = moving;
+  await moving.source(
+    "create table kinds (id int primary key)",
+    "create table items (id int primary key, a int, b int, foreign key (b) references kinds (id))",
+    "set foreign_key_checks = 0",
+    "insert into items values (1, null, 9)",
+  );
+  await target.unsafe(`create table kinds (id int primary key);
+    create table items (id int primary key, a int references kinds, b int references kinds)`);
+  await moving.mirror({}, own);
+  const flags = ["--leave-out", "foreign key lifted.items.items_b_fkey"];
+  const advice = async (...flags: string[]) =>
+    (await moving.cutover(1, "--check", ...flags)).differences[0]!.reason;
+  assertStringIncludes(await advice(), `--leave-out '${flags[1]}'`);
+  await moving.source("alter table items rename column a to kind");
+  assertStringIncludes(await advice(...flags), "Make it at the target");
+  await target`alter table items add constraint items_a_fkey foreign key (kind) references kinds`;
+  await moving.source("insert into items (id) values (2)");
+  const { warnings } = await moving.cutover(0, ...flags);
+  assertStringIncludes(warnings.join(), `do not come back: ${flags[1]}`);
+  assertEquals(
+    await moving.texts(
+      "select conname from pg_constraint where contype = 'f' and convalidated",
+    ),
+    ["items_a_fkey"],
+  );
+  await router.ctl("delete", "lifted");
+}
+
+/** Hibernate draws its ids from such a sequence, and no column names it. */
+async function moveSequence(moving: MySqlMoving): Promise<void> {
+  await moving.source(
+    "create table items (id int primary key)",
+    "create sequence Items_SEQ increment 50 nocache",
+    "insert into items values (nextval(Items_SEQ)), (nextval(Items_SEQ))",
+  );
+  await moving.target`create sequence items_seq increment 50`;
+  await moving.mirror();
+  await moving.cutover(0);
+  assertEquals(await moving.texts("select nextval('items_seq')"), ["101"]);
+}
+
 for (const flavor of flavors) {
   testOrSkip(
     mysqlMissing(flavor) ?? postgresMissing,
@@ -196,6 +240,28 @@ for (const flavor of flavors) {
         await far.mirror({}, { table: "far.{{table}}" });
         const { warnings } = await far.cutover(0, "--prepare");
         assertStringIncludes(warnings.join(), "No table is in the search path");
+      });
+      await t.step("a lifted key comes back, or is named", async () => {
+        await using it = await MySqlMoving.create(
+          "lifted",
+          router,
+          from,
+          server,
+        );
+        await liftKeys(it);
+      });
+      await t.step({
+        name: "a sequence goes on where it was",
+        ignore: flavor === "mysql",
+        async fn() {
+          await using it = await MySqlMoving.create(
+            "drawn",
+            router,
+            from,
+            server,
+          );
+          await moveSequence(it);
+        },
       });
       await t.step("a reader can prepare, and delete warns", async () => {
         await using early = await MySqlMoving.create(

@@ -5,11 +5,12 @@ import {
 } from "../../postgres/cutover/source_side.ts";
 import type { Sql } from "../../postgres/database.ts";
 
-export interface CountedTable {
+/** A table, or a sequence of MariaDB. */
+export interface Counted {
   /** The name in SQL at the target. */
   readonly target: string;
-  /** Both are set for a table with AUTO_INCREMENT. */
-  readonly column: string | undefined;
+  /** The column with AUTO_INCREMENT. */
+  readonly column?: string | undefined;
   readonly next: string | undefined;
 }
 
@@ -18,22 +19,24 @@ export interface Sequence extends SequenceValue {
   readonly isBehind: boolean;
 }
 
-/** Each sequence that a column owns or draws from. It goes past all values, also where the source has no counter. */
+/** The sequences of columns, and the source's own. Each goes past all values, also where the source has no counter. */
 export async function sequencesOf(
   sql: Sql,
-  tables: readonly CountedTable[],
+  tables: readonly Counted[],
 ): Promise<readonly Sequence[]> {
   const queries = await sql`
+    with given as (
+      select * from json_to_recordset(${JSON.stringify(tables)}::text::json)
+        as given (target text, "column" text, next numeric)
+    )
     select format(
       'select %1$L as name, next::text as value, false as "isCalled", last_value < next - is_called::int as "isBehind"
-      from %1$s, greatest(%2$s, %3$s) as next', name, greatest(max(next), seqmin),
-      string_agg(distinct format('(select max(%I)::numeric + 1 from %s)', attname, target), ', ')) as text
+      from %1$s, greatest(%2$s) as next', name, concat_ws(', ', greatest(max(next), seqmin),
+      string_agg(distinct past, ', '))) as text
     from (
-      select target, attname, seqmin, format('%I.%I', nspname, relname) as name,
-        case attname when given."column" then next end as next
-      from json_to_recordset(${JSON.stringify(tables)}::text::json)
-        as given (target text, "column" text, next numeric)
-      join pg_attribute on attrelid = to_regclass(target) and not attisdropped
+      select id, case attname when given."column" then next end as next,
+        format('(select max(%I)::numeric + 1 from %s)', attname, target) as past
+      from given join pg_attribute on attrelid = to_regclass(target) and not attisdropped
       join pg_type t on t.oid = atttypid and typcategory = 'N'
       join lateral (
         select objid from pg_depend
@@ -42,8 +45,10 @@ export async function sequencesOf(
         join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
         where adrelid = attrelid and adnum = attnum
       ) related (id) on true
-      join pg_sequence on seqrelid = related.id and seqincrement > 0
-      join pg_class c on c.oid = seqrelid join pg_namespace n on n.oid = relnamespace
-    ) used group by name, seqmin order by name`;
+      union all select coalesce(to_regclass(target), to_regclass(lower(target))), next, null from given
+    ) used join pg_sequence on seqrelid = id and seqincrement > 0
+    join pg_class c on c.oid = id join pg_namespace n on n.oid = relnamespace,
+      format('%I.%I', nspname, relname) as name
+    group by name, seqmin order by name`;
   return await unionOf(sql, queries.map(({ text }) => text));
 }

@@ -1,6 +1,10 @@
 /** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
-import { isLeftOut } from "../../../../mirror/cutover/leave_out.ts";
+import {
+  isLeftOut,
+  leaveOutFlags,
+} from "../../../../mirror/cutover/leave_out.ts";
 import { changedNames, listed } from "../../../../mirror/cutover/names.ts";
+import type { TableName } from "../../../contract.ts";
 import type {
   Activity,
   Comparison,
@@ -14,7 +18,6 @@ import type {
   Seal,
   Snapshot,
 } from "../../../move.ts";
-import { lateKey } from "../../postgres/cutover/late_objects.ts";
 import type { Step } from "../../postgres/cutover/schema/types.ts";
 import { differenceOf, removal } from "../../postgres/cutover/steps.ts";
 import { TargetMove } from "../../postgres/cutover/target_move.ts";
@@ -67,21 +70,14 @@ class MySqlMove extends TargetMove implements Move {
   async compare(
     tables: readonly MirroredTable[],
   ): Promise<Comparison | undefined> {
-    const source = this.#source, target = this.target;
     if (tables.length === 0) {
       throw misfit("Cannot cut over: the mirror has no table");
     }
-    const found = await source.tables();
+    const found = await this.#source.tables();
     const coverage = coverageOf(found, tables, this.#settings.hasFunctions);
-    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
-    const plan = await this.#schema.plan(tables, lifted);
+    const plan = await this.#schema.plan(tables);
     if (!plan) return undefined;
-    this.#steps = [
-      ...plan.steps,
-      ...lifted.map((it) =>
-        lateKey(`fk constraint ${it.table} ${it.name}`, it)
-      ),
-    ];
+    this.#steps = plan.steps;
     return {
       differences: this.#steps.map(differenceOf),
       obstacles: coverage.obstacles,
@@ -101,7 +97,17 @@ class MySqlMove extends TargetMove implements Move {
   async rehearse(): Promise<readonly Obstacle[]> {
     const steps = [...this.#steps, ...await this.#unnumbering()];
     const sequences = await this.#sequences();
-    return await this.switch.rehearse({ steps, sequences });
+    const failed = await this.switch.rehearse({ steps, sequences });
+    // A migration can have renamed what a lifted key names.
+    return failed.map((it) => {
+      const step = this.#steps.find(({ key }) => key === it.object);
+      if (!step) return it;
+      const reason = `${it.reason}\n${differenceOf(step).statement}\n` +
+        `Make it at the target under its name, or go on without it: ${
+          leaveOutFlags([it.object])
+        }`;
+      return { ...it, reason };
+    });
   }
 
   async activity(): Promise<Activity> {
@@ -151,8 +157,12 @@ class MySqlMove extends TargetMove implements Move {
   }
 
   async seal(snapshot: Snapshot): Promise<number> {
-    const values = await this.#sequences();
-    await this.switch.seal(this.#steps, values, snapshot);
+    const target = this.target, values = await this.#sequences();
+    // A mirror that has started again can have lifted a key since the comparison.
+    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
+    const more = this.#schema.returnOf(lifted).back
+      .filter(({ key }) => !this.#steps.some((it) => it.key === key));
+    await this.switch.seal([...this.#steps, ...more], values, snapshot);
     return values.length;
   }
 
@@ -208,14 +218,15 @@ class MySqlMove extends TargetMove implements Move {
 
   async #sequences(): Promise<readonly Sequence[]> {
     const target = this.target, found = await this.#source.tables();
-    return await target.answer(sequencesOf(
-      target.sql,
-      found.filter((it) => it.isSelected).map(({ counter, ...table }) => ({
-        target: sqlNameOf(targetOf(target.options, table)),
-        column: counter && usableName(counter[0], target.options),
-        next: counter?.[1],
-      })),
-    ));
+    const nameOf = (it: TableName) => sqlNameOf(targetOf(target.options, it));
+    const tables = found.filter((it) => it.isSelected).map((it) => ({
+      target: nameOf(it),
+      column: it.counter && usableName(it.counter[0], target.options),
+      next: it.counter?.[1],
+    }));
+    const own = (await this.#source.sequences())
+      .map((it) => ({ target: nameOf(it), next: it.next }));
+    return await target.answer(sequencesOf(target.sql, [...tables, ...own]));
   }
 
   /** The application does not know the column that numbers the rows of a table without a key. */

@@ -2,7 +2,7 @@
 import type { TableName } from "../../../contract.ts";
 import type { Activity, MoveEnd, Snapshot } from "../../../move.ts";
 import { schemasOf, selectionOf } from "../changes/selection.ts";
-import { Connection } from "../connection.ts";
+import { Connection, quoted } from "../connection.ts";
 import { isServerError, serverFault } from "../faults.ts";
 import { mysqlCutoverIdleSeconds, mysqlCutoverLockSeconds } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
@@ -55,7 +55,7 @@ export class SourceSide implements Disposable {
       const tables = await read(
         "cast(auto_increment as char)",
         "tables",
-        "and table_type <> 'VIEW' order by 1, 2",
+        "and table_type not in ('VIEW', 'SEQUENCE') order by 1, 2",
       );
       const columns = Map.groupBy(
         await read(
@@ -74,6 +74,22 @@ export class SourceSide implements Disposable {
           counter: counted && [counted[2], next ?? "1"],
         };
       });
+    });
+  }
+
+  /** Only MariaDB has them. `next` is past the numbers that it has cached. */
+  sequences(): Promise<(TableName & { next: string })[]> {
+    return this.ask(async (db) => {
+      const names = await db.lists<[string, string]>(
+        "select table_schema, table_name from information_schema.tables where table_schema in (?) and table_type = 'SEQUENCE'",
+        [["", ...this.schemas]],
+      );
+      return await Promise.all(names.map(async ([schema, name]) => {
+        const [row] = await db.lists<[string]>(
+          `select next_not_cached_value from ${quoted(schema, name)}`,
+        );
+        return { schema, name, next: row![0] };
+      }));
     });
   }
 

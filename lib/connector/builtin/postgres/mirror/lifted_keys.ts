@@ -5,19 +5,17 @@ import type { Ledger } from "./ledger.ts";
 import { hasTable, sharing } from "./ledger_tables.ts";
 import type { TargetTable } from "./target_table.ts";
 
-/** A row of `conveyor.lifted_keys`. Only `columns` are not quoted for SQL. */
+/** A row of `conveyor.lifted_keys`. All are in SQL. */
 export interface LiftedKey {
   readonly table: string;
   readonly name: string;
   readonly definition: string;
-  readonly columns: readonly string[];
 }
 
 /** The stored form. Later versions must read it. */
 const tableSql = `
   create table conveyor.lifted_keys (
-    "table" text, name text, definition text not null, columns text[] not null, parent text not null,
-    mirror text not null, primary key ("table", name)
+    "table" text, name text, definition text not null, mirror text not null, primary key ("table", name)
   ); ${sharing("conveyor.lifted_keys")}`;
 
 /** False if the table has triggers or rules of its own, or the user may not alter it. */
@@ -55,28 +53,24 @@ async function lift(
   await sql`set local search_path = ''`;
   const rows = await sql`
     insert into conveyor.lifted_keys
-    select conrelid::regclass, quote_ident(conname), pg_get_constraintdef(oid), array(
-      select attname from unnest(conkey) with ordinality k (attnum, place) join pg_attribute using (attnum)
-      where attrelid = conrelid order by place
-    ), confrelid::regclass, ${mirror}::text
+    select conrelid::regclass, quote_ident(conname), pg_get_constraintdef(oid), ${mirror}::text
     from pg_constraint where contype = 'f' and conparentid = 0 and ${`${id}`}::text::oid in (conrelid, confrelid)
-    on conflict ("table", name) do update set (definition, columns, parent, mirror) =
-      (excluded.definition, excluded.columns, excluded.parent, excluded.mirror)
+    on conflict ("table", name) do update set definition = excluded.definition, mirror = excluded.mirror
     returning format('alter table %s drop constraint %s', "table", name) as text`;
   for (const { text } of rows) await sql.unsafe(text);
   return rows.map(({ text }) => text);
 }
 
-/** The keys that are still away. One whose tables or columns were renamed counts as the source's new key. */
+/** The keys that are still away. Those of an earlier pipeline count if this one has their table. */
 export async function liftedKeys(
   sql: Queries,
   mirror: string,
 ): Promise<readonly LiftedKey[]> {
   if (!await hasTable(sql, "conveyor.lifted_keys")) return [];
   return await sql<LiftedKey[]>`
-    select "table", name, definition, to_json(columns) as columns from conveyor.lifted_keys
-    where mirror = ${mirror} and to_regclass(parent) is not null
-      and columns <@ array(select attname::text from pg_attribute where attrelid = to_regclass("table"))
+    select "table", name, definition from conveyor.lifted_keys
+    where (mirror = ${mirror} or to_regclass("table") in (
+        select to_regclass(target) from conveyor.mirror_tables where mirror = ${mirror}))
       and not exists(select from pg_constraint where conrelid = to_regclass("table") and quote_ident(conname) = name)
     order by 1, 2`;
 }

@@ -75,7 +75,7 @@ function zeroDates(table: TablePair): Search[] {
   });
 }
 
-/** For the foreign keys of the source, and those that only the target has. */
+/** For the foreign keys of the target, and those that only the source has. */
 function orphans(
   table: TablePair,
   tables: ReadonlyMap<string, TablePair>,
@@ -111,9 +111,9 @@ function orphans(
     );
   });
   return [
-    ...ofSource,
-    ...ofTarget.filter((it) =>
-      !ofSource.some(({ clauses }) => clauses === it.clauses)
+    ...ofTarget,
+    ...ofSource.filter((it) =>
+      !ofTarget.some(({ clauses }) => clauses === it.clauses)
     ),
   ];
 }

@@ -5,13 +5,18 @@ import type {
   Obstacle,
 } from "../../../../move.ts";
 import { nameKey } from "../../../../names/table_patterns.ts";
+import { lateKey } from "../../../postgres/cutover/late_objects.ts";
+import type { Step } from "../../../postgres/cutover/schema/types.ts";
 import type { TargetSide } from "../../../postgres/cutover/target_side.ts";
-import type { LiftedKey } from "../../../postgres/mirror/lifted_keys.ts";
+import {
+  type LiftedKey,
+  liftedKeys,
+} from "../../../postgres/mirror/lifted_keys.ts";
 import { targetOf } from "../../../postgres/mirror/sql_names.ts";
 import { usableName } from "../../../postgres/mirror/usable_names.ts";
 import { numberColumn } from "../../copy/keyless.ts";
 import type { SourceSide } from "../source_side.ts";
-import { behaviourWarnings } from "./behaviour.ts";
+import { behaviourWarnings, listings } from "./behaviour.ts";
 import { brokenRows } from "./broken_rows.ts";
 import type { Definition } from "./definition.ts";
 import { planSchema, type SchemaPlan } from "./plan.ts";
@@ -24,6 +29,8 @@ export class SchemaComparer {
   #surveyed = "";
   /** One look at the rows is enough for a run. */
   #broken: readonly Obstacle[] | undefined;
+  /** Those of the last plan. */
+  #pairs: readonly TablePair[] = [];
 
   constructor(
     readonly source: SourceSide,
@@ -40,10 +47,9 @@ export class SchemaComparer {
     this.#surveyed = (await this.read()).sum;
   }
 
-  /** Undefined if a migration has come since `survey`. The `lifted` keys count as present. */
+  /** Undefined if a migration has come since `survey`. The lifted keys count as present, and come back at the switch. */
   async plan(
     mirrored: readonly MirroredTable[],
-    lifted: readonly LiftedKey[],
   ): Promise<SchemaPlan | undefined> {
     const schema = await this.read();
     if (schema.sum !== this.#surveyed) return undefined;
@@ -51,6 +57,7 @@ export class SchemaComparer {
       { options } = target;
     const names = mirrored.map((it) => targetOf(options, it));
     const found = await target.answer(readTargetSchema(target.sql, names));
+    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
     const definitions = new Map(schema.tables.map((it) => [nameKey(it), it]));
     const targets = new Map(
       found.tables.map((
@@ -75,21 +82,38 @@ export class SchemaComparer {
       : await source.ask((db) => brokenRows(db, tables, leaveOut));
     const created = await target.answer(target.created());
     const plan = planSchema({
-      ...{
-        ...schema,
-        tables,
-        names: found.names,
-        broken: this.#broken,
-        leaveOut,
-      },
+      ...schema,
+      ...{ tables, names: found.names, broken: this.#broken, leaveOut },
       created: new Set(created.map(({ key }) => key)),
       zone: options.time_zone ?? "UTC",
       spell: (name) => usableName(name, options),
     });
+    this.#pairs = [...tables.values()];
+    const { back, left } = this.returnOf(lifted);
     return {
       ...plan,
-      warnings: [...plan.warnings, ...behaviourWarnings([...tables.values()])],
+      steps: [...plan.steps, ...back],
+      warnings: [
+        ...plan.warnings,
+        ...listings({ "These do not come back": left.map(({ key }) => key) }),
+        ...behaviourWarnings(this.#pairs),
+      ],
     };
+  }
+
+  /** The steps that give lifted keys back, and those that the user has `left` out. */
+  returnOf(lifted: readonly LiftedKey[]): Record<"back" | "left", Step[]> {
+    const steps = lifted.map((key) => {
+      const pair = this.#pairs.find((it) => it.target.sql === key.table);
+      return lateKey(
+        `foreign key ${pair?.label ?? key.table}.${key.name}`,
+        key,
+      );
+    });
+    const left = steps.filter(({ key }) =>
+      this.settings.leaveOut.includes(key)
+    );
+    return { back: steps.filter((it) => !left.includes(it)), left };
   }
 
   #pair(

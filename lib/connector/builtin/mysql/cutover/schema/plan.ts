@@ -49,6 +49,9 @@ const vital = /^(unique key|foreign key|counter|update time) /;
 /** The mirror makes these for cascades. An index of the source takes their place. */
 const cascadeIndex = /^conveyor_[\da-f]{16}$/;
 
+const triggerNote =
+  ". A trigger stops a mirror that may not set session_replication_role. Then leave it out, and make it after the switch";
+
 export function planSchema(schemas: Schemas): SchemaPlan {
   const { tables, broken, leaveOut } = schemas, freeName = indexNamer(schemas);
   const steps: Step[] = [],
@@ -236,7 +239,8 @@ function programsBehind(
   return [
     ...programs.filter((it) => !isThere(it)).map(({ kind, schema, name }) => ({
       object: `${kind} ${schema}.${name}`,
-      reason: "The command translates no SQL",
+      reason: "The command translates no SQL" +
+        (kind === "trigger" ? triggerNote : ""),
     })),
     ...hidden.map(([schema, grant]) => ({
       object: `hidden programs ${schema}`,
