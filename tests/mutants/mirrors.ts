@@ -210,6 +210,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: '""',
   }],
 }, {
+  name: "cutover prints the secret of a setting",
+  job: "lib/connector/builtin/postgres/cutover/steps",
+  edits: [{
+    file: "lib/connector/builtin/postgres/cutover/steps.ts",
+    from: "(secret|pass|",
+    to: "(pass|",
+  }],
+}, {
   name: "cutover leaves the old rows of a late foreign key unchecked",
   job: "connectors/cutover/manual",
   edits: [{
