@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { creatingSinks } from "../../../lib/plan/snapshot_checks.ts";
-import { logged, planFrom } from "../../fixtures/flow/plans.ts";
+import { planFrom } from "../../fixtures/flow/plans.ts";
 
 const sqlite = (options: string) =>
   `connector: { sqlite: { path: a.db, ${options} } }`;
