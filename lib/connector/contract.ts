@@ -242,7 +242,7 @@ export interface Draft {
   readonly skipsConflicts: boolean;
   /** True with `require_empty`. */
   readonly isNew?: boolean;
-  /** For MySQL: the version of the table, if the draft has chosen its types anew. */
+  /** A MySQL sink notes the table's version here, if the draft has new column types. */
   readonly madeFrom?: string | undefined;
   /** For an SQL sink: the draft of each of its tables. `rows` is their sum. */
   readonly parts?: readonly Draft[];

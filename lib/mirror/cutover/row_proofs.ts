@@ -42,7 +42,7 @@ export class RowProofs {
   /** Verifies all rows while they are written. The mirror must have caught up. */
   async *prove(): News<Proof> {
     const { move, mirror } = this.#sides;
-    // The basis lacks the tables that come later, and those that each change copies again.
+    // The basis leaves out later tables. It also leaves out keyless tables, because each change copies them again.
     const names = new Set(
       (await mirror.tables()).filter(({ key }) => key[0] !== rowNumberName).map(
         nameOf,

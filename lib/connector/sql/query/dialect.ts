@@ -72,7 +72,7 @@ export interface ListedTable extends TableName {
   readonly isVisible: boolean;
   /** True if no pattern with `*` stands for it, as for a view. */
   readonly needsName: boolean;
-  /** The tables of which it is a partition. */
+  /** If this table is a partition, its parent tables. */
   readonly parents?: readonly TableName[];
   /** The tables to which its foreign keys refer. */
   readonly refersTo: readonly TableName[];

@@ -43,7 +43,7 @@ export async function swapRows(
   return await emptied();
 }
 
-/** Notes the columns that have a value. The returned function finds those that no longer have one. */
+/** Notes the columns that have a value. The returned function finds the columns that have lost all values. */
 export async function watchValues(
   tables: TableColumns,
   run: Run,

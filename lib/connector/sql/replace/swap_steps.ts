@@ -13,7 +13,7 @@ export interface DraftedTable {
   readonly draft: string;
   /** The columns of the draft, without computed ones. */
   readonly columns: readonly string[];
-  /** Those that the table has before the swap. */
+  /** The table's columns before the swap. */
   readonly oldColumns: readonly string[];
   /** The table's type for each column that has got no type in the draft, and so is text there. */
   readonly blank?: ReadonlyMap<string, string>;

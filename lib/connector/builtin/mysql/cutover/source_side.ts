@@ -20,7 +20,7 @@ const needsRight = 1227;
 
 export class SourceSide implements Disposable {
   readonly written: WrittenTables;
-  /** The databases with a table of the pipeline, also those that have lost it meanwhile. */
+  /** Each database that has had a table of the pipeline during this run. */
   readonly schemas = new Set<string>();
   readonly #db: Connection;
   readonly #closing = new AbortController();

@@ -13,7 +13,7 @@ export interface Catalog {
   readonly publicOwner: string;
   readonly roles: ReadonlyMap<string, Role>;
   readonly memberships: readonly Membership[];
-  /** Those that the database has, or could get. */
+  /** The extensions that are installed or available. */
   readonly extensions: ReadonlyMap<string, Extension>;
   /** pg_dump locks each table, so it must skip these. */
   readonly unreadable: readonly Record<"schema" | "name", string>[];

@@ -1,4 +1,4 @@
-/** Finds the extensions that the target cannot get, and those that it has in another form. */
+/** Finds each extension that the target cannot create, or has in another form. */
 import postgres from "postgres";
 import { isTemporary, type Sql } from "../database.ts";
 import type { Catalog } from "./catalog.ts";

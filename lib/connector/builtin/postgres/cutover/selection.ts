@@ -62,7 +62,7 @@ export class Selection {
     this.#list(objects);
   }
 
-  /** The relations that stay behind, and the schemas of which nothing moves: "public.logs", "auth". */
+  /** The relations and the whole schemas that stay behind: "public.logs", "auth". */
   get relations(): string[] {
     const { leftOut } = this, { all } = this.choices.source;
     const used = new Set(

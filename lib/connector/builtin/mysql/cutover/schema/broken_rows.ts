@@ -75,7 +75,7 @@ function zeroDates(table: TablePair): Search[] {
   });
 }
 
-/** For the foreign keys of the target, and those that only the source has. */
+/** Finds the orphans of each foreign key, also of a key that only the source has. */
 function orphans(
   table: TablePair,
   tables: ReadonlyMap<string, TablePair>,

@@ -101,7 +101,7 @@ export class SchemaComparer {
     };
   }
 
-  /** The steps that give lifted keys back, and those that the user has `left` out. */
+  /** Each step gives a lifted key back. `left` has the steps for keys that the user leaves out. */
   returnOf(lifted: readonly LiftedKey[]): Record<"back" | "left", Step[]> {
     const steps = lifted.map((key) => {
       const pair = this.#pairs.find((it) => it.target.sql === key.table);
