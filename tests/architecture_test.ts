@@ -90,7 +90,7 @@ const reExporters = [
   "lib/connector/connector.ts",
 ];
 const generated =
-  /^proto\/(messages\/|descriptor_set\.ts$)|^clients\/(forms\/pipeline|ctl\/(init\/templates|late_modules))\.ts$/;
+  /^proto\/(messages\/|(descriptor_set|texts)\.ts$)|^clients\/(forms\/pipeline|ctl\/(init\/templates|late_modules))\.ts$/;
 const linesMax = 400;
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */

@@ -4,6 +4,7 @@ import { clusterCommands } from "./commands/cluster.ts";
 import { letterCommands } from "./commands/letters.ts";
 import { fileCommands, pipelineCommands } from "./commands/pipelines.ts";
 import { recordCommands } from "./commands/records.ts";
+import { serviceCommands } from "./commands/services.ts";
 import { sourceCommands } from "./commands/sources.ts";
 
 export const commands: readonly Command[] = [
@@ -13,4 +14,5 @@ export const commands: readonly Command[] = [
   ...sourceCommands,
   ...clusterCommands,
   ...fileCommands,
+  ...serviceCommands,
 ];

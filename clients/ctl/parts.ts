@@ -52,6 +52,7 @@ export const parts = {
   "./records/trace": () => import("./records/trace.ts"),
   "./render": () => import("./render.ts"),
   "./serve/serve": () => import("./serve/serve.ts"),
+  "./services/proto": () => import("./services/proto.ts"),
   "./sources/gaps": () => import("./sources/gaps.ts"),
   "./sources/offsets": () => import("./sources/offsets.ts"),
   "./status/status": () => import("./status/status.ts"),

@@ -36,6 +36,7 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
     );
     await shell.output(`grep -q "<title>Conveyor" ${folder}/conveyor`);
     await shell.output(`grep -q "the order has no email" ${folder}/conveyor`);
+    await shell.output(`grep -q "package conveyor.sink;" ${folder}/conveyor`);
     for (const name of ["RunningRouter", "RunningSidecar", "DriverHost"]) {
       await shell.output(`grep -q "class ${name} " ${folder}/conveyor`);
     }

@@ -51,6 +51,12 @@ testOrSkip(
         "the bundle has all drivers, and readable stack traces",
         () => useBundle(user),
       );
+      await t.step("the command writes the contract", async () => {
+        await user.output(
+          `${runtimes.node20} ${conveyor} proto api
+          grep -q 'import "conveyor/common.proto"' api/conveyor/sink.proto`,
+        );
+      });
       await t.step("a bad cache does not change a run", () =>
         spoilCache(user, runtimes.node20));
       await t.step("a program compiles with its types", async () => {

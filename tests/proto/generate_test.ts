@@ -19,6 +19,7 @@ import {
   descriptorModule,
   messageModules,
   protoDigest,
+  textsModule,
 } from "../../proto/generate.ts";
 import {
   parseContract,
@@ -178,6 +179,11 @@ service Calls {
 
 Deno.test("descriptorSetDigest matches the .proto files", async () => {
   assertEquals(descriptorSetDigest, await protoDigest(), "run deno task proto");
+});
+
+Deno.test("proto/texts.ts has the texts of the .proto files", () => {
+  const committed = Deno.readTextFileSync(new URL("../texts.ts", folder));
+  assert(committed === textsModule(), "run deno task proto");
 });
 
 Deno.test("descriptorSetBase64 has every .proto file after its imports", () => {
