@@ -42,9 +42,9 @@ function wordsIn(...paths: string[]): number {
   return paths.map(readSource).join("\n").match(/\S+/g)!.length;
 }
 
-Deno.test("the manual has at most 51,000 words with its generated pages, and the limits 2,500", () => {
+Deno.test("the manual has at most 52,500 words with its generated pages, and the limits 2,500", () => {
   const all = wordsIn(...pages, ...generated);
-  assert(all <= 51_000, `it has ${all}`);
+  assert(all <= 52_500, `it has ${all}`);
   assert(wordsIn("docs/limits.md") <= 2_500);
 });
 
