@@ -22,6 +22,10 @@ export class AckRequestView extends ResultView {
     return super.reset(bytes);
   }
 
+  protected override ownOutcome(i: number): string {
+    return `${this.statuses[i]}`;
+  }
+
   protected override clear(i: number): void {
     this.statuses[i] = 0;
   }

@@ -46,6 +46,10 @@ export class LookupResultView extends ResultView {
     return writer.finish();
   }
 
+  protected override ownOutcome(i: number): string {
+    return `${this.statuses[i]} ${this.metadata(i, "")?.toHex()}`;
+  }
+
   protected override clear(i: number): void {
     this.statuses[i] = 0;
     this.#firstEntries[i] = this.#entryStarts.length;

@@ -50,9 +50,9 @@ export class RecordIds {
     return i;
   }
 
-  /** Merges the RecordId in the current field into id `i`. */
-  read(reader: FieldReader, i: number): void {
-    this.#read(reader, i, true);
+  /** Merges the RecordId in the current field into id `i`. Returns its RecordId.tag, or 0. */
+  read(reader: FieldReader, i: number): number {
+    return this.#read(reader, i, true);
   }
 
   /** Reads the other fields of an id whose source is not UTF-8. */
@@ -60,7 +60,8 @@ export class RecordIds {
     this.#read(reader, i, false);
   }
 
-  #read(reader: FieldReader, i: number, withSource: boolean): void {
+  #read(reader: FieldReader, i: number, withSource: boolean): number {
+    let idTag = 0;
     const outer = reader.end;
     const end = reader.end = reader.valueEnd;
     while (reader.pos < end) {
@@ -82,11 +83,15 @@ export class RecordIds {
         case 0x22:
           reader.pos = reader.valueEnd;
           break;
+        case 0xa0:
+          idTag = reader.uint32();
+          break;
         default:
-          reader.skipUnknown(tag, 4, start);
+          reader.skipUnknown(tag, tag >>> 3 === 20 ? 20 : 4, start);
       }
     }
     reader.end = outer;
+    return idTag;
   }
 
   /** The exact sequence number of id `i`, as uint64. */

@@ -16,6 +16,8 @@ const recordTag = 0x12;
 const idTag = 0x0a;
 /** RecordId.idempotency_key. The fields with lower numbers are the identity. */
 const keyTag = 0x22;
+/** RecordId.tag */
+const tagTag = 0xa0;
 const none = new Uint8Array(0);
 
 // Shared by all rewriters. Nothing waits while it uses them.
@@ -23,6 +25,9 @@ const reader = new FieldReader(none);
 /** Starts and ends of the fields that a record keeps, in its id and outside of it. */
 const keptInId: number[] = [];
 const keptOutside: number[] = [];
+
+/** A part of RecordId. */
+type IdPart = "identity" | "key" | "tag";
 
 /** Rewritten records, in order. */
 export class RecordRewriter implements RecordRanges {
@@ -78,6 +83,19 @@ export class RecordRewriter implements RecordRanges {
     this.#write(records.tail);
   }
 
+  /** Adds record `i` of `records` with this tag in its id, or with none for 0. */
+  addWithTag(records: RecordRanges, i: number, tag: number): void {
+    this.#openId(records, i, "tag", tag === 0 ? 0 : 2 + varintSize(tag));
+    this.#copy(records.bytes, keptInId);
+    if (tag !== 0) {
+      // The number of this field takes two bytes.
+      this.bytes[this.length++] = tagTag;
+      this.#writeHead(1, tag);
+    }
+    this.#copy(records.bytes, keptOutside);
+    this.#write(records.tail);
+  }
+
   /** The records as a serialized conveyor.common.RecordBatch, in a new buffer. */
   batch(): Uint8Array {
     return this.bytes.slice(0, this.length);
@@ -87,7 +105,7 @@ export class RecordRewriter implements RecordRanges {
   #openId(
     { bytes, starts, ends, tail }: RecordRanges,
     i: number,
-    replaced: "key" | "identity",
+    replaced: IdPart,
     newBytes: number,
   ): void {
     findKept(bytes, starts[i]!, ends[i]!, replaced);
@@ -144,7 +162,7 @@ function findKept(
   bytes: Uint8Array,
   start: number,
   end: number,
-  replaced: "key" | "identity",
+  replaced: IdPart,
 ): void {
   keptInId.length = keptOutside.length = 0;
   if (reader.buf !== bytes) reader.reset(bytes);
@@ -162,9 +180,9 @@ function findKept(
       const inner = reader.pos;
       const innerTag = reader.field();
       reader.skipValue(innerTag);
-      const isReplaced = replaced === "key"
-        ? innerTag === keyTag
-        : innerTag >>> 3 < keyTag >>> 3;
+      const isReplaced = replaced === "identity"
+        ? innerTag >>> 3 < keyTag >>> 3
+        : innerTag === (replaced === "key" ? keyTag : tagTag);
       if (!isReplaced) keep(keptInId, inner, reader.pos);
     }
   }

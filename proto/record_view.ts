@@ -276,7 +276,7 @@ export class RecordView {
     const tag = reader.field();
     switch (tag) {
       case 0x0a:
-        return this.ids.read(reader, i);
+        return void this.ids.read(reader, i);
       case 0x12:
         this.recordTypes[i] = this.#recordType.read(reader);
         return;

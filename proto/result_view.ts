@@ -29,6 +29,8 @@ export abstract class ResultView {
   protected readonly idFields: RecordView = new RecordView();
   /** By result: whether the service held the record back. Its other fields are then ignored. */
   readonly notTried: boolean[] = [];
+  /** By result: the tag in its id, or 0. */
+  readonly tags: number[] = [];
   readonly #errorStarts: number[] = [];
   readonly #errorEnds: number[] = [];
 
@@ -56,6 +58,11 @@ export abstract class ResultView {
     return lenientDecoder.decode(
       this.bytes.subarray(this.#errorStarts[i]!, this.#errorEnds[i]!),
     );
+  }
+
+  /** A text that is equal for results that say the same. */
+  outcome(i: number): string {
+    return this.notTried[i] ? "" : `${this.ownOutcome(i)} ${this.error(i)}`;
   }
 
   /** Adds the results of the response message in the buffer. */
@@ -87,6 +94,8 @@ export abstract class ResultView {
   protected abstract readonly resultsTag: number;
   /** Reads a field of the response other than id and results. */
   protected abstract readResponseField(tag: number, start: number): void;
+  /** The additional columns of result `i`, as a text. */
+  protected abstract ownOutcome(i: number): string;
   /** Sets the defaults of result `i` in additional columns. */
   protected abstract clear(i: number): void;
   /** Reads a field of result `i` other than the record id. */
@@ -121,14 +130,14 @@ export abstract class ResultView {
   #walk(end: number): void {
     const { reader } = this;
     const i = this.ids.add(reader.pos);
-    this.#errorStarts[i] = this.#errorEnds[i] = 0;
+    this.#errorStarts[i] = this.#errorEnds[i] = this.tags[i] = 0;
     this.notTried[i] = false;
     this.clear(i);
     reader.end = end;
     while (reader.pos < end) {
       const start = reader.pos;
       const tag = reader.field();
-      if (tag === 0x0a) this.ids.read(reader, i);
+      if (tag === 0x0a) this.tags[i] = this.ids.read(reader, i);
       else this.readField(i, tag, start);
     }
   }

@@ -88,6 +88,14 @@ export class TransformResultView extends ResultView {
     return this.outputsStart(i + 1);
   }
 
+  protected override ownOutcome(i: number): string {
+    let outcome = `${this.statuses[i]} ${this.recordAtFault[i]}`;
+    for (let at = this.outputsStart(i); at < this.outputsEnd(i); at++) {
+      outcome += ` ${this.outputs.record(at).toHex()}`;
+    }
+    return outcome;
+  }
+
   protected override clear(i: number): void {
     this.statuses[i] = 0;
     this.recordAtFault[i] = false;

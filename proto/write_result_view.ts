@@ -49,6 +49,10 @@ export class WriteResultView extends ResultView {
     return pos === length ? idFields.readNotedIds() : undefined;
   }
 
+  protected override ownOutcome(i: number): string {
+    return this.successes[i] ? "written" : `${this.retryables[i]}`;
+  }
+
   protected override clear(i: number): void {
     this.successes[i] = false;
     this.retryables[i] = false;

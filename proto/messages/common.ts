@@ -4,7 +4,9 @@ import type { Timestamp } from "./google.ts";
 
 /**
  * Identity of a record. Source, partition and sequence number are unique
- * together, and stay the same over retries and restarts.
+ * together at the source, and stay the same over retries and restarts. The
+ * parts of a split keep them, so several records of one call can have the same
+ * three. A result should therefore repeat the whole id.
  */
 export interface RecordId {
   /** Name of the source. Never empty. */
@@ -22,6 +24,12 @@ export interface RecordId {
    * needs exactly once.
    */
   idempotencyKey: Uint8Array;
+  /**
+   * Tells records with equal ids apart within one call. The router sets it only
+   * if it has such records, and it means nothing after the call. A service that
+   * does not repeat it in its results gets these records in separate calls.
+   */
+  tag?: number | undefined;
 }
 
 /** One unit of data on the way from a source to sinks. */

@@ -100,6 +100,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
   assertEquals([...new Set(added)].sort(), [
     // The mark of CSV cells.
     "conveyor.common.Record",
+    // The tag that tells equal ids apart.
+    "conveyor.common.RecordId",
     "conveyor.router.DeadLetterCount",
     "conveyor.router.DeadLetterFilter",
     "conveyor.router.DeadLetterStats",

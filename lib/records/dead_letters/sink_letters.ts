@@ -24,6 +24,7 @@ import type {
   ServiceDirectory,
   ServiceInstance,
 } from "../flow/ports.ts";
+import { type Named, pairResults } from "../flow/calls/result_pairs.ts";
 import { attemptTimeoutMs } from "../limits.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
 import { letterStageId } from "../pipeline/letter_stage.ts";
@@ -98,8 +99,8 @@ export class SinkLetters implements LetterSinkPort {
     signal: AbortSignal,
   ): Promise<readonly FailedRecord[]> {
     const { port } = this.#pick(sink, letters[0]!.pipelineId);
-    const records = letters.map(
-      typeof sink === "string" ? withReason : this.#envelope,
+    const records = withTags(
+      letters.map(typeof sink === "string" ? withReason : this.#envelope),
     );
     const request = writeRequest.encode({
       sinkId: nameOf(sink),
@@ -119,14 +120,23 @@ export class SinkLetters implements LetterSinkPort {
         throw typeof sink === "string" ? error : refusal(sink, message, code);
       }),
     );
-    const { taken, refused, reason } = outcomesOf(letters, records, answer);
+    const { taken, refused, unclear, reason } = outcomesOf(
+      letters,
+      records,
+      answer,
+    );
     if (
       answer.status === WriteStatus.Pending && taken.length > 0 &&
       !await port.flush(nameOf(sink), { ...limits, records: 0 })
     ) throw refusal(sink, "it did not flush the dead letters");
     for (const letter of taken) this.#taken.add(letter);
-    const known = taken.length + refused.length;
-    if (known === letters.length) return refused;
+    if (taken.length + refused.length + unclear.length === letters.length) {
+      const all = [...refused];
+      for (const one of unclear) {
+        all.push(...await this.put(sink, [one], signal));
+      }
+      return all;
+    }
     throw refusal(
       sink,
       `it accepted ${taken.length} of ${letters.length}${
@@ -179,28 +189,33 @@ function outcomesOf(
   readonly taken: readonly FailedRecord[];
   /** Refused for good. */
   readonly refused: readonly FailedRecord[];
+  /** The answer does not show what became of them. Each is sent again, alone. */
+  readonly unclear: readonly FailedRecord[];
   readonly reason: string;
 } {
   if (results.length === 0) {
     const all = status === WriteStatus.Success ||
       status === WriteStatus.Pending;
-    return { taken: all ? letters : [], refused: [], reason: "" };
+    return { taken: all ? letters : [], refused: [], unclear: [], reason: "" };
   }
-  const owed = Map.groupBy(
-    letters,
-    (_, at) => keyOf(records[at]!.id),
+  const { recordOf, unclear } = pairResults(
+    records.map(({ id }) => named(id)),
+    results.map(({ recordId }) => named(recordId)),
+    (at) => results[at]!.success ? "written" : `${results[at]!.retryable}`,
   );
   const taken: FailedRecord[] = [];
   const refused: FailedRecord[] = [];
   let reason = "";
-  for (const { recordId, success, retryable, error } of results) {
-    const letter = owed.get(keyOf(recordId))?.shift();
+  for (const [at, { success, retryable, error }] of results.entries()) {
+    const letter = letters[recordOf[at]!];
     if (letter === undefined) continue;
-    if (success) taken.push(letter);
-    else if (!retryable) refused.push(letter);
+    if (!success && !retryable) refused.push(letter);
+    else if (success && status !== WriteStatus.Failed) taken.push(letter);
+    else if (success && letters.length > 1) unclear.push(recordOf[at]!);
     reason ||= error;
   }
-  return { taken, refused, reason };
+  const open = unclear.sort((a, b) => a - b);
+  return { taken, refused, unclear: open.map((at) => letters[at]!), reason };
 }
 
 /** The record with the failure in its metadata. */
@@ -224,12 +239,21 @@ export function reasonMetadata(
   };
 }
 
-function keyOf(id: Record["id"]): string {
-  return JSON.stringify([
-    id?.sourceId,
-    id?.partition,
-    `${id?.sequenceNumber}`,
-  ]);
+/** Gives each record a tag if some have equal ids. */
+function withTags(records: readonly Record[]): readonly Record[] {
+  const ids = new Set(records.map(({ id }) => named(id).id));
+  if (ids.size === records.length) return records;
+  return records.map((record, at) => ({
+    ...record,
+    id: { ...record.id!, tag: at + 1 },
+  }));
+}
+
+function named(id: Record["id"]): Named {
+  return {
+    id: `${id?.partition}/${id?.sequenceNumber}/${id?.sourceId}`,
+    tag: id?.tag ?? 0,
+  };
 }
 
 function nameOf(sink: LetterSink): string {

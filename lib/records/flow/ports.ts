@@ -82,6 +82,8 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly port: StagePorts[Kind];
   /** True if the sink drops records with an idempotency_key that it has seen. Each record then carries one. */
   readonly exactlyOnce?: boolean;
+  /** True for a sink in this process, whose results are in the order of the records. */
+  readonly answersInOrder?: boolean;
 }
 
 /** Describes the stage that needs an instance. */

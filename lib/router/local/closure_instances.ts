@@ -51,7 +51,7 @@ export function sinkInstance(
   );
   // A record is written when its callback has returned, so none is ever pending.
   const flush = () => Promise.resolve(true);
-  return { id, port: { call, flush, incarnation: 0 } };
+  return { id, port: { call, flush, incarnation: 0 }, answersInOrder: true };
 }
 
 /** Ends a call at its timeout, and when its answer is no longer needed. */

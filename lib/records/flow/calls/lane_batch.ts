@@ -25,6 +25,8 @@ export enum RecordStatus {
   FailedForGood = 3,
   /** Not tried by the service. */
   NotTried = 4,
+  /** Sent again, because the answer does not show what became of it. That counts no attempt. */
+  Unclear = 5,
 }
 
 const none = new Uint32Array(0);
@@ -42,6 +44,8 @@ export class LaneBatch {
   readonly failures: Map<number, Failure> = new Map();
   /** Number of records that failed or were not tried in the latest answer. */
   refused = 0;
+  /** True once a record was unclear. Records with equal ids then go in separate calls. */
+  wasUnclear = false;
   /** Positions that failed while a later record of the same call passed. */
   readonly overtaken: Set<number> = new Set();
   /** Time of each record's first failure, by position, in ms since the epoch. */
@@ -188,6 +192,12 @@ export class LaneBatch {
     this.refused++;
   }
 
+  markUnclear(position: number): void {
+    this.statuses[position] = RecordStatus.Unclear;
+    this.wasUnclear = true;
+    this.refused++;
+  }
+
   /** Notes that each record has exactly one output. Their buffer is added next. */
   setOneOutputEach(): void {
     this.statuses.fill(RecordStatus.Done, 0, this.count);
@@ -276,6 +286,7 @@ export class LaneBatch {
     this.failures.clear();
     this.overtaken.clear();
     this.refused = 0;
+    this.wasUnclear = false;
     this.firstFailureMs.clear();
     if (this.slots.length <= laneRecordsKept) return;
     this.bufferOf = this.indexes = this.slots = none;

@@ -3,6 +3,7 @@
  * Calls a lookup and adds the metadata that it found to each record. If it found nothing, the settings of the stage
  * decide about the record. With a cache, only records without a cached answer are sent.
  */
+import { callIds, joinTagged } from "./equal_ids.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { nothingFound } from "../failure.ts";
 import { childLineage } from "../lineage.ts";
@@ -46,10 +47,10 @@ export class LookupCall implements StageCall {
   readonly #batch: LaneBatch;
   /** Answers from the cache or the service, by position. */
   readonly #answers: Map<number, LookupAnswer> = new Map();
+  readonly #isTagged: boolean;
+  #missed = 0;
 
-  /** `stageHash` identifies the stage in lineages. `cache` is shared by the lanes of the stage. */ #missed =
-    0;
-
+  /** `stageHash` identifies the stage in lineages. `cache` is shared by the lanes of the stage. */
   constructor(
     settings: LookupStage,
     stageHash: number,
@@ -63,7 +64,10 @@ export class LookupCall implements StageCall {
     this.#views = views;
     this.#cache = cache;
     this.#batch = batch;
-    this.positions = this.sent = positions;
+    const isInOrder = settings.selector.hosted?.kind === "connector";
+    const ids = callIds(batch, positions, isInOrder ? "in order" : "together");
+    this.positions = this.sent = ids.positions;
+    this.#isTagged = ids.isTagged;
   }
 
   encode(_batchId: string, nowMs: number): Uint8Array | undefined {
@@ -74,7 +78,8 @@ export class LookupCall implements StageCall {
       );
       if (this.sent.length === 0) return undefined;
     }
-    this.#batch.joinTo(join, this.sent);
+    if (this.#isTagged) joinTagged(join, this.#batch, this.sent);
+    else this.#batch.joinTo(join, this.sent);
     const request = join.lookupRequest(
       selector.serviceName,
       lookup.keyFields,
@@ -123,7 +128,8 @@ export class LookupCall implements StageCall {
 
   /** Stores the answer for each record. Returns the number of results for records that were not sent. */
   #readResults(view: LookupResultView, nowMs: number): number {
-    match.match(view.ids, this.#batch, this.sent);
+    match.match(view, this.#batch, this.sent, this.#isTagged);
+    match.markUncertain(this.#batch);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
       if (position >= 0) this.#readResult(view, result, position, nowMs);

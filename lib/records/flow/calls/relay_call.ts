@@ -90,7 +90,7 @@ export class RelayCall implements StageCall {
       return { unknown: 0, left: undefined };
     }
     let reason = view.refusal;
-    match.match(view.ids, batch, this.positions);
+    match.match(view, batch, this.positions);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
       if (position < 0) continue;

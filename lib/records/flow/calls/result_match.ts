@@ -1,7 +1,19 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds the record for each result of an answer. Most services answer in the order of the records. */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
-import type { LaneBatch } from "./lane_batch.ts";
+import type { ResultView } from "../../../../proto/result_view.ts";
+import { tagOf } from "./equal_ids.ts";
+import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
+import { pairResults } from "./result_pairs.ts";
+
+export type Results = Pick<ResultView, "ids" | "tags" | "outcome">;
+
+const noPositions: readonly number[] = [];
+const contradiction = {
+  code: "DATA_LOSS",
+  message:
+    "the service returned several results for the record, and they differ",
+};
 
 /** True if `ids` are those of the records in the positions `sent`, in order. */
 export function areIdsOf(
@@ -13,43 +25,57 @@ export function areIdsOf(
     countInOrder(ids, batch, sent) === sent.length;
 }
 
-/** Matches results with records by id. Records with the same id get their results in order. */
 export class ResultMatch {
-  /** The position for each result. -1 if the record was not sent or already has a result. */
+  /** The position for each result. -1 if it has no record, or if its record is not certain. */
   positions: Int32Array = new Int32Array(0);
   /** Number of results without a record. */
   unknown = 0;
+  /** Positions as in `Pairs`. */
+  #unclear: readonly number[] = noPositions;
+  #contradicted: readonly number[] = noPositions;
 
-  /** Matches the results for `ids` with the records in the positions `sent`. */
-  match(ids: RecordIds, batch: LaneBatch, sent: Uint32Array): void {
-    const { count } = ids;
-    if (this.positions.length < count) {
-      this.positions = new Int32Array(Math.max(64, count));
-    }
-    this.unknown = 0;
-    const inOrder = countInOrder(ids, batch, sent);
-    this.positions.set(sent.subarray(0, inOrder));
-    if (inOrder < count) this.#matchRest(ids, batch, sent, inOrder);
-  }
-
-  #matchRest(
-    ids: RecordIds,
+  /**
+   * Matches the results with the records in the positions `sent`. Without `isTagged`, their ids must differ, or the
+   * service must answer in order.
+   */
+  match(
+    results: Results,
     batch: LaneBatch,
     sent: Uint32Array,
-    from: number,
+    isTagged = false,
   ): void {
-    const owed = new Map<string, number[]>();
-    for (let n = sent.length - 1; n >= from; n--) {
-      const position = sent[n]!;
-      const key = keyOf(batch.idsOf(position), batch.indexes[position]!);
-      const same = owed.get(key);
-      if (same) same.push(position);
-      else owed.set(key, [position]);
+    const { ids, tags } = results;
+    if (this.positions.length < ids.count) {
+      this.positions = new Int32Array(Math.max(64, ids.count));
     }
-    for (let result = from; result < ids.count; result++) {
-      const position = owed.get(keyOf(ids, result))?.pop() ?? -1;
-      if (position < 0) this.unknown++;
-      this.positions[result] = position;
+    this.unknown = 0;
+    this.#unclear = this.#contradicted = noPositions;
+    if (
+      areIdsOf(ids, batch, sent) &&
+      (!isTagged || sent.every((position, n) => tags[n] === tagOf(position)))
+    ) return this.positions.set(sent);
+    const { recordOf, unclear, contradicted, unknown } = pairResults(
+      Array.from(sent, (position) => ({
+        id: keyOf(batch.idsOf(position), batch.indexes[position]!),
+        tag: isTagged ? tagOf(position) : 0,
+      })),
+      Array.from(
+        { length: ids.count },
+        (_, result) => ({ id: keyOf(ids, result), tag: tags[result]! }),
+      ),
+      (result) => results.outcome(result),
+    );
+    this.positions.set(recordOf.map((n) => sent[n] ?? -1));
+    this.unknown = unknown;
+    this.#unclear = unclear.map((n) => sent[n]!);
+    this.#contradicted = contradicted.map((n) => sent[n]!);
+  }
+
+  /** Sets the status of the records whose results could not be used. */
+  markUncertain(batch: LaneBatch): void {
+    for (const position of this.#unclear) batch.markUnclear(position);
+    for (const position of this.#contradicted) {
+      batch.fail(position, RecordStatus.Failed, contradiction);
     }
   }
 }

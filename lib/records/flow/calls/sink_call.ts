@@ -3,6 +3,7 @@
  * Calls a sink. A written record is settled, unless the sink answers that it is pending. Then it is settled after a
  * flush. A sink that drops repeated records gets an idempotency key with each record.
  */
+import { callIds, joinTagged } from "./equal_ids.ts";
 import { newIdempotencyKey } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { childLineage, sharesKey } from "../lineage.ts";
@@ -24,6 +25,10 @@ const unanswered = {
   code: "DATA_LOSS",
   message: "the sink returned no result for the record",
 };
+const batchFailed = {
+  code: "UNKNOWN",
+  message: "the sink reported that it wrote no record of the batch",
+};
 
 // Shared by all calls. A call does not wait while it uses them.
 const join = new RecordJoin();
@@ -38,6 +43,7 @@ export class SinkCall implements StageCall {
   readonly #views: Views["writes"];
   readonly #batch: LaneBatch;
   readonly #sink: PendingSink;
+  readonly #isTagged: boolean;
 
   /** `stageHash` identifies the stage in lineages. */
   constructor(
@@ -52,15 +58,18 @@ export class SinkCall implements StageCall {
     this.#stageHash = stageHash;
     this.#views = writes;
     this.#batch = batch;
-    this.positions = this.sent = positions;
+    const isInOrder = instance.answersInOrder || settings.delivery === "pull" ||
+      settings.selector.hosted?.kind === "connector";
+    const ids = callIds(batch, positions, isInOrder ? "in order" : "together");
+    this.positions = this.sent = ids.positions;
+    this.#isTagged = ids.isTagged;
     this.#sink = { instance, incarnation: instance.port.incarnation };
   }
 
   encode(batchId: string): Uint8Array {
     const { retry, selector: { serviceName } } = this.#settings;
     const { exactlyOnce = false } = this.#sink.instance;
-    if (exactlyOnce && !this.#hasRightKeys()) this.#joinKeyed();
-    else this.#batch.joinTo(join, this.positions);
+    this.#join(exactlyOnce && !this.#hasRightKeys());
     const request = join.writeRequest(serviceName, batchId, {
       requireAck: true,
       timeoutMs: retry.attemptTimeoutMs,
@@ -79,7 +88,10 @@ export class SinkCall implements StageCall {
     const view = this.#views.take().reset(answer);
     let unknown = 0;
     const written = view.idsIfAllWritten();
-    if (!areIdsOf(written, batch, positions)) {
+    // Tags do not matter if all records are written.
+    if (
+      !areIdsOf(written, batch, positions) || view.status === WriteStatus.Failed
+    ) {
       view.addResponse();
       if (view.count > 0) unknown = this.#readResults(view);
       else throwUnlessWritten(view.status);
@@ -94,13 +106,15 @@ export class SinkCall implements StageCall {
   /** Sets the status of each record. Returns the number of results for records that were not sent. */
   #readResults(view: WriteResultView): number {
     const batch = this.#batch;
-    match.match(view.ids, batch, this.positions);
+    match.match(view, batch, this.positions, this.#isTagged);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
       if (position < 0) continue;
       if (view.notTried[result]) batch.markNotTried(position);
       else if (view.successes[result]) {
-        batch.statuses[position] = RecordStatus.Done;
+        if (view.status !== WriteStatus.Failed) {
+          batch.statuses[position] = RecordStatus.Done;
+        } else batch.fail(position, RecordStatus.Failed, batchFailed);
       } else {
         const message = view.error(result) ||
           "the sink did not write the record";
@@ -115,8 +129,33 @@ export class SinkCall implements StageCall {
         }
       }
     }
+    match.markUncertain(batch);
+    if (batch.wasUnclear) this.#repeatSuccessors();
     batch.failOpen(this.positions, unanswered);
     return match.unknown;
+  }
+
+  /** An unclear record may be written twice. The later records of its key follow it, so that the newest is the last. */
+  #repeatSuccessors(): void {
+    const batch = this.#batch;
+    const keys = new Set<number>();
+    for (const position of this.positions) {
+      const status = batch.statuses[position];
+      const key = batch.orderHash(position);
+      if (status === RecordStatus.Unclear) keys.add(key);
+      else if (status === RecordStatus.Done && keys.has(key)) {
+        batch.markUnclear(position);
+      }
+    }
+  }
+
+  #join(needsKeys: boolean): void {
+    const batch = this.#batch, { positions } = this;
+    const records = needsKeys ? this.#withKeys() : undefined;
+    if (this.#isTagged) return joinTagged(join, batch, positions, records);
+    if (records === undefined) return batch.joinTo(join, positions);
+    join.clear();
+    join.addAll(records);
   }
 
   /** True if each record has an idempotency key that no other record has. Connectors make such keys. */
@@ -130,8 +169,8 @@ export class SinkCall implements StageCall {
       );
   }
 
-  /** Joins the records, each with its idempotency key. */
-  #joinKeyed(): void {
+  /** The records, each with its idempotency key. */
+  #withKeys(): RecordRewriter {
     const batch = this.#batch;
     keyed.reset();
     for (const position of this.positions) {
@@ -144,8 +183,7 @@ export class SinkCall implements StageCall {
       if (key === undefined) keyed.add(buffer.view, i);
       else keyed.addWithKey(buffer.view, i, key);
     }
-    join.clear();
-    join.addAll(keyed);
+    return keyed;
   }
 }
 

@@ -4,13 +4,16 @@
  * the original one and share its ack. They are not decoded. A function answers by position instead.
  */
 import { malformedAnswer, readAnswer } from "../../../data/function_answer.ts";
+import { callIds, joinTagged, tagOf } from "./equal_ids.ts";
 import type { Failure } from "../failure.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { childLineage, sharedKeys, sharesKey } from "../lineage.ts";
+import type { ServiceInstance } from "../ports.ts";
 import { areIdsOf, ResultMatch } from "./result_match.ts";
 import type { TextField } from "../../../../proto/bad_texts.ts";
 import { TransformStatus } from "../../../../proto/messages/transform.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
+import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
 import type { TransformResultView } from "../../../../proto/transform_result_view.ts";
 import type { TransformStage } from "../../pipeline/types.ts";
 import type { MadeRecords, SplitRecord, StageCall } from "./stage_call.ts";
@@ -41,6 +44,13 @@ const none = new Uint32Array(0);
 // Shared by all calls. A call does not wait while it uses them.
 const join = new RecordJoin();
 const match = new ResultMatch();
+const untagged = new RecordRewriter();
+
+/**
+ * Instances that have repeated a tag. Only they get equal ids in one call. Outputs nearly always differ, so any other
+ * instance would have to do its work twice.
+ */
+const repeatingTags = new WeakSet<ServiceInstance>();
 
 export class TransformCall implements StageCall {
   readonly positions: Uint32Array;
@@ -50,6 +60,8 @@ export class TransformCall implements StageCall {
   readonly #stageHash: number;
   readonly #views: Views["transforms"];
   readonly #batch: LaneBatch;
+  readonly #instance: ServiceInstance;
+  readonly #isTagged: boolean;
   readonly #filtered: number[] = [];
   readonly #split: SplitRecord[] = [];
 
@@ -60,6 +72,7 @@ export class TransformCall implements StageCall {
     { transforms }: Views,
     batch: LaneBatch,
     positions: Uint32Array,
+    instance: ServiceInstance,
     isClosure = false,
   ) {
     this.#isFunction = isClosure || settings.selector.hosted !== undefined;
@@ -67,12 +80,21 @@ export class TransformCall implements StageCall {
     this.#stageHash = stageHash;
     this.#views = transforms;
     this.#batch = batch;
-    this.positions = this.sent = positions;
+    this.#instance = instance;
+    const equalIds = repeatingTags.has(instance) ? "together" : "apart";
+    const ids = callIds(
+      batch,
+      positions,
+      this.#isFunction ? "in order" : equalIds,
+    );
+    this.positions = this.sent = ids.positions;
+    this.#isTagged = ids.isTagged;
   }
 
   encode(batchId: string): Uint8Array {
     const { selector: { serviceName }, config } = this.#settings;
-    this.#batch.joinTo(join, this.positions);
+    if (this.#isTagged) joinTagged(join, this.#batch, this.positions);
+    else this.#batch.joinTo(join, this.positions);
     const request = join.processRequest(serviceName, batchId, config, true);
     join.clear();
     return request;
@@ -84,7 +106,7 @@ export class TransformCall implements StageCall {
     const { positions } = this;
     const view = this.#views.take().reset(answer);
     if (
-      positions.length === batch.count &&
+      positions.length === batch.count && !this.#isTagged &&
       areIdsOf(view.idsIfOneOutputEach(), batch, positions) &&
       !view.outputs.ids.hasNameless
     ) {
@@ -93,14 +115,32 @@ export class TransformCall implements StageCall {
       return this.#result(view, 0, slots, this.#lineageOfOneForEach(view));
     }
     view.reset(answer).addResponse();
-    match.match(view.ids, batch, positions);
+    match.match(view, batch, positions, this.#isTagged);
+    match.markUncertain(batch);
     const slots = new Uint32Array(view.outputs.count);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
       if (position >= 0) this.#readResult(view, result, position, slots);
     }
     batch.failOpen(positions, unanswered);
-    return this.#result(view, match.unknown, slots, this.#lineageOf(view));
+    const made = this.#result(
+      view,
+      match.unknown,
+      slots,
+      this.#lineageOf(view),
+    );
+    if (!this.#isTagged) return made;
+    this.#noteTags(view);
+    removeTags(view);
+    return { ...made, spent: answer };
+  }
+
+  #noteTags({ count, tags }: TransformResultView): void {
+    const isRepeated = match.positions.subarray(0, count).some((at, result) =>
+      at >= 0 && tags[result] === tagOf(at)
+    );
+    if (this.#batch.wasUnclear) repeatingTags.delete(this.#instance);
+    else if (isRepeated) repeatingTags.add(this.#instance);
   }
 
   #decodeFunction(answer: Uint8Array): MadeRecords {
@@ -272,6 +312,13 @@ export class TransformCall implements StageCall {
       lineages[i] = childLineage(lineage, this.#stageHash, place, shares(i));
     }
   }
+}
+
+/** Moves the outputs to a new buffer, without the tags that the transform has copied with their ids. */
+function removeTags({ outputs, badTexts }: TransformResultView): void {
+  untagged.reset();
+  for (let i = 0; i < outputs.count; i++) untagged.addWithTag(outputs, i, 0);
+  outputs.reset(untagged.batch()).addBatch(0, untagged.length, badTexts);
 }
 
 /** Why a record's outputs cannot be used. Undefined if they can. */

@@ -328,7 +328,10 @@ export interface SortedAnswer {
   readonly failedForGood: readonly number[];
   /** Failed, but another attempt may pass. */
   readonly failed: readonly number[];
+  /** To be sent again without counting an attempt. */
   readonly notTried: readonly number[];
+  /** True if some of those were tried, but their results were unclear. */
+  readonly isUnclear: boolean;
 }
 
 /**
@@ -344,6 +347,7 @@ export function sortAnswer(
   const at = (status: RecordStatus): number[] =>
     Array.from(positions).filter((position) => statuses[position] === status);
   const failed = at(RecordStatus.Failed);
+  const unclear = at(RecordStatus.Unclear);
   const lastPassed = sent.findLast((position) =>
     statuses[position] === RecordStatus.Done
   );
@@ -357,6 +361,7 @@ export function sortAnswer(
       failed.some((position) => batch.failures.get(position) === nothingFound),
     failedForGood: at(RecordStatus.FailedForGood),
     failed,
-    notTried: at(RecordStatus.NotTried),
+    notTried: [...at(RecordStatus.NotTried), ...unclear],
+    isUnclear: unclear.length > 0,
   };
 }

@@ -182,7 +182,7 @@ export class LaneRetries<Kind extends ServedKind> {
     const sorted = sortAnswer(batch, positions, sent);
     const { hasPassed, failedForGood, failed, notTried } = sorted;
     if (this.#stage.settings.stopsAtFailure) return this.#keepAll(sorted, call);
-    if (!hasPassed && failedForGood.length === 0) {
+    if (!hasPassed && failedForGood.length === 0 && !sorted.isUnclear) {
       return this.#nonePassed(sorted, call);
     }
     this.#service.succeeded(call, positions.length);
@@ -261,9 +261,7 @@ export class LaneRetries<Kind extends ServedKind> {
     const { positions } = this.#calls.take();
     const left = Uint32Array.from([...failedForGood, ...failed, ...notTried])
       .sort();
-    const first = left.find((position) =>
-      this.#batch.statuses[position] !== RecordStatus.NotTried
-    );
+    const first = left.find((position) => !notTried.includes(position));
     this.#batch.setAll(left, RecordStatus.Open);
     this.#calls.put(left);
     if (hasPassed) this.#service.succeeded(call, positions.length);

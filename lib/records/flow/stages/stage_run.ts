@@ -348,13 +348,12 @@ export class StageRun implements LaneStage, FlushedStage {
         }
         return this.#serve(
           "transform",
-          (batch, positions) =>
+          (...call) =>
             new TransformCall(
               settings,
               hash,
               views,
-              batch,
-              positions,
+              ...call,
               this.run.context.ports.isClosure?.(settings.selector.serviceName),
             ),
         );

@@ -117,6 +117,7 @@ function outcomeOf(
     case RecordStatus.Done:
       return [!isMade && result.pendingIn ? "pending" : "done"];
     case RecordStatus.NotTried:
+    case RecordStatus.Unclear:
       return ["not_tried"];
     default:
       return [

@@ -38,7 +38,8 @@ function matched(
   ...results: readonly (number | bigint)[]
 ): { positions: number[]; unknown: number } {
   const match = new ResultMatch();
-  match.match(viewOf(recordsOf(...results)).ids, batch, sent);
+  const { ids } = viewOf(recordsOf(...results));
+  match.match({ ids, tags: [], outcome: () => "alike" }, batch, sent);
   return {
     positions: Array.from(match.positions.subarray(0, results.length)),
     unknown: match.unknown,
@@ -65,7 +66,7 @@ Deno.test("ResultMatch marks results for records that were not sent or have a re
   });
 });
 
-Deno.test("ResultMatch gives records with the same id their results in order", () => {
+Deno.test("ResultMatch gives alike results to the records with their id", () => {
   const batch = batchOf(5, 6, 5);
   assertEquals(matched(batch, firstPositions(3), 6, 5, 5).positions, [1, 0, 2]);
 });

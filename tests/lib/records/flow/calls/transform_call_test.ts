@@ -25,7 +25,10 @@ const records = recordsOf(1, 2, 3, 4);
 /** A call for all records, and its batch. */
 function planned(): { call: TransformCall; batch: LaneBatch } {
   const { batch, all } = batchOf(records);
-  const call = new TransformCall(settings, 7, new Views(), batch, all);
+  const call = new TransformCall(settings, 7, new Views(), batch, all, {
+    id: "t",
+    port: { call: () => Promise.reject() },
+  });
   return { call, batch };
 }
 

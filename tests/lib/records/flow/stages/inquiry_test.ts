@@ -152,6 +152,7 @@ Deno.test("sortAnswer() finds records that failed before others that passed", ()
     failedForGood: [4],
     failed: [0, 2],
     notTried: [3],
+    isUnclear: false,
   });
   assertEquals([...batch.overtaken], [0]);
 });
