@@ -28,6 +28,16 @@ export const owedRecordsMax = 1_000_000;
 export const pushBatchRecords = 500;
 /** Bytes of records in such a batch, which every router accepts. A larger record goes alone. */
 export const pushBatchBytes = 1024 * 1024;
+/** Push streams that end well before a lowered quota of bytes is doubled again. */
+export const quotaHoldStreams = 16;
+/**
+ * A record is rejected if so many streams in a row are reset at it, each within this time. A later
+ * reset can be the timeout of a proxy.
+ */
+export const recordResetsMax = 4;
+export const recordResetMsMax = 10_000;
+/** A record up to this size, or up to a size that has passed, needs four times as many resets. */
+export const passingBytes = 16 * 1024;
 /** Time that a source client waits for a batch to fill. */
 export const pushLingerMs = 5;
 /** Time without credit after which a source client requests some. */

@@ -19,7 +19,7 @@ import { AckStatus } from "../proto/messages/source.ts";
 import { recordCodec } from "../proto/shared_codecs.ts";
 import { pushBatchBytes } from "./limits.ts";
 import type { PushAck } from "./push_wire.ts";
-import { recordBytes } from "./record_bytes.ts";
+import { pushedBytes } from "./record_bytes.ts";
 import { rangesOf, RefusedRecords } from "./refused_records.ts";
 
 /** Result of one pushed record. */
@@ -105,6 +105,12 @@ export class PushLedger {
     return this.#unsent.length > 0;
   }
 
+  /** The record that is sent next. */
+  get nextUnsent(): MessageInit<Record> | undefined {
+    const push = this.#unsent[0];
+    return push?.records[push.states.indexOf(State.Unsent, push.from)];
+  }
+
   /** Adds records. Resolves with their results, in order. */
   add(
     given: readonly MessageInit<Record>[],
@@ -164,8 +170,8 @@ export class PushLedger {
     }
   }
 
-  /** Takes up to `max` records to send now, limited by the bytes of a batch. */
-  next(max: number): PushBatch | undefined {
+  /** Takes up to `max` records to send now. A record above `bytesMax` goes alone. */
+  next(max: number, bytesMax = pushBatchBytes): PushBatch | undefined {
     for (const each of this.#givenUp) {
       if (each.batchId !== undefined) continue;
       each.batchId = `${++this.#count}`;
@@ -178,14 +184,14 @@ export class PushLedger {
     let at = push.from;
     for (; at < push.records.length && places.length < max; at++) {
       if (push.states[at] !== State.Unsent) continue;
-      bytes += recordBytes(push.records[at]!);
-      if (bytes > pushBatchBytes && places.length > 0) break;
+      bytes += pushedBytes(push.records[at]!);
+      if (bytes > bytesMax && places.length > 0) break;
       places.push(at);
     }
     for (const place of places) push.states[place] = State.Sent;
     push.from = at;
     if (at === push.records.length) this.#unsent.shift();
-    if (places.length === 0) return this.next(max);
+    if (places.length === 0) return this.next(max, bytesMax);
     const batchId = `${++this.#count}`;
     this.#batches.set(batchId, { push, places, left: places.length });
     return { batchId, records: places.map((place) => push.records[place]!) };

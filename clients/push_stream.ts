@@ -1,9 +1,10 @@
 /**
  * One push stream of a source. Sends only as many records as the router has granted, and pauses if
- * the router asks for it. Requests credit if it has none and no pending answer can bring any.
+ * the router asks for it. Requests credit if it has none and no pending answer can bring any. Ends
+ * its requests when it has used up its quota of bytes.
  */
 import { systemClock } from "../lib/base/clock.ts";
-import { creditRequestMs, pushBatchRecords } from "./limits.ts";
+import { creditRequestMs, pushBatchBytes, pushBatchRecords } from "./limits.ts";
 import { creditTtlMs } from "../lib/records/limits.ts";
 import { timeoutMsMax } from "../lib/base/limits.ts";
 import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
@@ -11,14 +12,20 @@ import { systemRandom } from "../lib/base/random.ts";
 import { Credits } from "../lib/records/flow/admission/credits.ts";
 import type { PushBatch, PushLedger } from "./push_ledger.ts";
 import type { PushAnswer, PushCredit, PushWire } from "./push_wire.ts";
+import { pushedBytes } from "./record_bytes.ts";
+import type { StreamQuota, StreamSummary } from "./stream_quota.ts";
 import type { Transport } from "../lib/net/transport.ts";
 
 const policy = resolveRetryPolicy();
+/** Begins the id of an empty batch. Its ack comes at once, and proves that all bytes before it arrived. */
+const receipt = "receipt-";
 
 export class PushStream {
   readonly #transport: Transport;
   readonly #wire: PushWire;
   readonly #ledger: PushLedger;
+  readonly #quota: StreamQuota;
+  readonly #openedMs = systemClock.monotonicMs();
   readonly #onAnswer: (answer: PushAnswer) => void;
   readonly #credit = new Credits();
   /** All times here are monotonic, as a change of the wall clock must not lengthen a pause. */
@@ -26,7 +33,16 @@ export class PushStream {
   #batchRecords = pushBatchRecords;
   #wake: (() => void) | undefined;
   #over = false;
+  #answered = false;
   #acked = false;
+  #isUsedUp = false;
+  #bytes = 0;
+  /** Records that were sent, and those of them without an ack. */
+  #records = 0;
+  #unanswered = 0;
+  /** The number of records that were sent before the last receipt that was requested, and received. */
+  #asked = -1;
+  #received = -1;
   /** Consecutive acks with records to send again. */
   #refusals = 0;
   /** Whether a batch was sent after the last ack. */
@@ -37,17 +53,27 @@ export class PushStream {
     transport: Transport,
     wire: PushWire,
     ledger: PushLedger,
+    quota: StreamQuota,
     onAnswer: (answer: PushAnswer) => void,
   ) {
     this.#transport = transport;
     this.#wire = wire;
     this.#ledger = ledger;
+    this.#quota = quota;
     this.#onAnswer = onAnswer;
   }
 
-  /** Whether an ack has settled a record. */
-  get acked(): boolean {
-    return this.#acked;
+  get summary(): StreamSummary {
+    return {
+      answered: this.#answered,
+      acked: this.#acked,
+      bytes: this.#bytes,
+      records: this.#records,
+      lastedMs: systemClock.monotonicMs() - this.#openedMs,
+      hasReceipt: this.#received >= 0,
+      hasArrived: this.#unanswered === 0 || this.#received === this.#records,
+      isUsedUp: this.#isUsedUp,
+    };
   }
 
   /**
@@ -79,29 +105,68 @@ export class PushStream {
   async *#batches(
     signal: AbortSignal,
   ): AsyncGenerator<PushBatch, void, void> {
+    const quota = this.#quota;
+    if (quota.suspectsRecord) yield this.#askForReceipt();
     while (!this.#over && !signal.aborted) {
       const nowMs = systemClock.monotonicMs();
       // After a refusal, batches are sent one at a time: a later one must not be accepted before an
       // earlier one.
       const isProbing = this.#refusals > 0 && this.#probing;
-      const room = isProbing || nowMs < this.#pausedUntilMs
+      const waits = quota.suspectsRecord && this.#received < 0;
+      const isFull = this.#isFull;
+      const room = isProbing || waits || isFull || nowMs < this.#pausedUntilMs
         ? 0
         : Math.min(this.#credit.available(nowMs), this.#batchRecords);
-      const batch = this.#ledger.next(room);
+      const batch = this.#ledger.next(
+        room,
+        Math.min(pushBatchBytes, quota.bytes - this.#bytes),
+      );
       if (batch !== undefined) {
         this.#credit.spend(batch.records.length, nowMs);
         this.#probing = true;
+        for (const each of batch.records) this.#bytes += pushedBytes(each);
+        this.#records += batch.records.length;
+        this.#unanswered += batch.records.length;
         yield batch;
         continue;
       }
+      if (
+        quota.wantsReceipts && !this.#acked && this.#unanswered > 0 &&
+        this.#asked < this.#records
+      ) {
+        yield this.#askForReceipt();
+        continue;
+      }
+      // The router ends the stream when it has answered every record.
+      this.#isUsedUp = isFull;
+      if (isFull) return;
       const woken = await this.#change(this.#patienceMs(nowMs));
       if (!woken && this.#ledger.hasUnsent) await this.#askForCredits(signal);
     }
   }
 
+  /** True if the next record exceeds the quota. The first record of a stream is always sent. */
+  get #isFull(): boolean {
+    const { bytes } = this.#quota;
+    if (bytes === Infinity || this.#records === 0) return false;
+    const next = this.#ledger.nextUnsent;
+    return next !== undefined && this.#bytes + pushedBytes(next) > bytes;
+  }
+
+  #askForReceipt(): PushBatch {
+    this.#asked = this.#records;
+    return { batchId: `${receipt}${this.#records}`, records: [] };
+  }
+
   #take(answer: PushAnswer): void {
+    this.#answered = true;
     switch (answer?.kind) {
       case "acks": {
+        if (answer.batchId.startsWith(receipt)) {
+          this.#received = Number(answer.batchId.slice(receipt.length));
+          return;
+        }
+        this.#unanswered -= answer.acks.length;
         const again = this.#ledger.ack(answer.batchId, answer.acks);
         this.#probing = false;
         this.#acked ||= again < answer.acks.length;

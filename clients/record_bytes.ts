@@ -12,3 +12,8 @@ export function recordBytes(
   }
   return bytes;
 }
+
+/** The same with the id and the framing, which count if records are tiny. */
+export function pushedBytes(record: MessageInit<Record>): number {
+  return recordBytes(record) + 64;
+}

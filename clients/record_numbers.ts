@@ -6,14 +6,11 @@
  * only if the router confirms that no other producer had the number. Otherwise the record is sent
  * under a new one. Its idempotency key is random, and does not change with the number.
  */
-import { asConveyorError, Code, invalidArgument } from "../lib/base/errors.ts";
+import { asConveyorError, invalidArgument } from "../lib/base/errors.ts";
 import { pause } from "../lib/base/pause.ts";
 import { systemRandom } from "../lib/base/random.ts";
-import {
-  backoffMs,
-  isTransient,
-  resolveRetryPolicy,
-} from "../lib/base/retry.ts";
+import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
+import { mayReopen } from "../lib/net/reopening.ts";
 import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
@@ -136,9 +133,7 @@ export class RecordNumbers {
       } catch (thrown) {
         signal.throwIfAborted();
         const error = asConveyorError(thrown);
-        if (!isTransient(error.code) && error.code !== Code.Canceled) {
-          throw error;
-        }
+        if (!mayReopen(error)) throw error;
         notice.failed(error);
       }
       await pause(backoffMs(retries, attempts, systemRandom), signal);

@@ -182,11 +182,18 @@ export class RouterChannel implements Transport {
     requireCallOptions(options);
     const router = this.#router;
     const channel = await this.#to(router, method.path);
+    let hasAnswered = false;
     try {
-      yield* channel.stream(method, requests, options);
+      for await (const answer of channel.stream(method, requests, options)) {
+        hasAnswered = true;
+        yield answer;
+      }
     } catch (thrown) {
       const error = asConveyorError(thrown);
-      this.#leave(router, error);
+      // After a reset by a proxy, this router still has the records in flight, and drops their copies.
+      const stays = hasAnswered && error instanceof UnansweredError &&
+        error.reason === "proxy";
+      if (!stays) this.#leave(router, error);
       throw error;
     }
   }

@@ -1,15 +1,15 @@
 /** Pushes the records of a source to a router or a sidecar, and reports the result of each. */
-import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  hasCode,
+} from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
 import { requiredObject, requiredString } from "../lib/base/options.ts";
 import { pause } from "../lib/base/pause.ts";
-import { systemRandom } from "../lib/base/random.ts";
-import {
-  backoffMs,
-  isTransient,
-  resolveRetryPolicy,
-} from "../lib/base/retry.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { isReset, mayReopen, Reopening } from "../lib/net/reopening.ts";
 import { asOversized } from "../lib/net/runtime/oversized.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import { recordsInFlightMax } from "../lib/records/limits.ts";
@@ -29,6 +29,7 @@ import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
 import { connected, noticeOf } from "./source_connection.ts";
 import { StallNotice } from "./stall_notice.ts";
+import { neverPasses, StreamQuota } from "./stream_quota.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
 
 /** Options of a push to a sidecar. */
@@ -59,12 +60,12 @@ export interface PushSummary {
 
 /**
  * Pushes records to a router or to the sidecar of a pod, within the credit and at the pace that it
- * allows. Keeps each record until it is settled. If the connection breaks, the client dials again
+ * allows. Keeps each record until it is settled. If the stream breaks, the client opens it again
  * with growing pauses, uses the next address if there are several, and sends unacked records again.
  * The router drops repeated records.
  *
  * A rejected record is no error: its outcome has the reason, and the caller still has the record. A
- * record over the message limit is rejected, and the others continue. A sidecar rejects only what
+ * record over the message limit of the router or a proxy is rejected, and the others continue. A sidecar rejects only what
  * it can never accept. Other records are sent again until it accepts them, and `refusal` has the
  * reason meanwhile. Methods reject with a `ConveyorError`: `InvalidArgument` if only some records
  * have a number (nothing is sent), the router's own status for an error that a retry cannot
@@ -312,48 +313,42 @@ export class SourceClient implements AsyncDisposable {
   /** Keeps a stream open until the client is closed. */
   async #pushOn(): Promise<void> {
     const { signal } = this.#closing;
-    const policy = resolveRetryPolicy();
-    let failures = 0;
+    const reopening = new Reopening();
+    const quota = new StreamQuota();
     while (!signal.aborted) {
-      const stream = new PushStream(
+      const stream = this.#stream = new PushStream(
         this.#transport,
         this.#wire,
         this.#ledger,
+        quota,
         (answer) => this.#answered(answer),
       );
-      this.#stream = stream;
-      try {
-        await stream.run(signal);
-        failures = 0;
-      } catch (thrown) {
-        const error = asConveyorError(asOversized(thrown));
-        if (signal.aborted) return;
-        const isRejected = error.code === Code.OutOfRange &&
+      const error = await stream.run(signal).then(
+        () => undefined,
+        (thrown) =>
+          asConveyorError(isReset(thrown) ? thrown : asOversized(thrown)),
+      );
+      if (signal.aborted) return;
+      const end = isReset(error) ? "reset" : error ? "error" : "ok";
+      const verdict = quota.ended(stream.summary, end);
+      const isRejected = verdict === "too large"
+        ? this.#ledger.rejectLargest(neverPasses(stream.summary))
+        : hasCode(error, Code.OutOfRange) &&
           this.#ledger.rejectLargest(error.message);
-        if (isRejected) this.#stall.settled(!this.#ledger.isEmpty);
-        // This client did not cancel, so the other side has stopped or is stopping.
-        if (
-          !isRejected && !isTransient(error.code) &&
-          error.code !== Code.Canceled
-        ) {
-          this.#failure = error;
-          this.#fail(error);
-          return;
-        }
-        // A stream that settled records ends the series of failures.
-        failures = isRejected || stream.acked ? 0 : failures + 1;
-        // Another router, or the same after a restart, usually answers before this.
-        if (failures >= failuresUnsaid) this.#notice.failed(error);
+      if (isRejected) this.#stall.settled(!this.#ledger.isEmpty);
+      else if (error && !mayReopen(error)) {
+        this.#failure = error;
+        return this.#fail(error);
       }
       this.#ledger.sendAgain();
-      const pauseMs = backoffMs(policy, Math.max(1, failures), systemRandom);
-      await pause(pauseMs, signal);
+      const { acked, answered } = stream.summary;
+      const progressed = acked || isRejected || verdict === "narrowed";
+      const pauseMs = reopening.ended({ progressed, answered });
+      if (error && reopening.isFailing) this.#notice.failed(error);
+      if (verdict !== "used up" || !acked) await pause(pauseMs, signal);
     }
   }
 }
-
-/** After this many failures in a row, the log says that the push waits. */
-const failuresUnsaid = 4;
 
 function countOf(status: AckStatus): keyof PushSummary {
   switch (status) {

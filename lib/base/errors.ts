@@ -93,7 +93,7 @@ export class ConveyorError extends Error {
  * Why a call ended without an answer of its service. `unsent`: the call did not reach the service.
  * `refused`: the server refused the call unread, for instance before a restart. `lost`: the
  * connection was lost. `proxy`: a proxy answered instead of the service, with a page or a bare HTTP
- * status.
+ * status, or the stream was reset.
  */
 export type NoAnswer = "unsent" | "refused" | "lost" | "proxy";
 

@@ -152,3 +152,8 @@ export const expiryReminderMs = 24 * 3_600_000;
 /** Different warnings about refused clients in one period. Further ones are not logged. */
 export const warningsMax = 100;
 export const warningsPeriodMs = 60_000;
+
+/** A stream whose peer answers and that lasts so long has worked, even if it was idle. */
+export const streamWorkedMs = 500;
+/** Streams that fail in a row before that is reported. A restart of the peer usually ends earlier. */
+export const streamFailuresUnsaid = 4;

@@ -67,12 +67,6 @@ export class ClientSession extends Session {
 
 /** A call of a client. */
 export class ClientStream extends Stream {
-  override end(): this {
-    super.end();
-    this.checkEnd();
-    return this;
-  }
-
   override onDrained(): void {
     this.session.connection.finish(this.state);
     this.checkEnd();
@@ -80,6 +74,7 @@ export class ClientStream extends Stream {
 
   protected override isDone(isReadEnded: boolean): boolean {
     // A server that has answered may never read the rest of the request, so the stream ends here.
-    return isReadEnded && (this.state.isLocalEnded || this.writableEnded);
+    // After an answer without trailers, grpc-js would otherwise wait for ever.
+    return isReadEnded;
   }
 }

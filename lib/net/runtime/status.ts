@@ -90,6 +90,19 @@ const refused: readonly RegExp[] = [
   startedTooLate,
 ];
 
+/**
+ * Texts for a stream that was reset while its connection lives on: those of grpc-js for each code of
+ * RST_STREAM and for an end without a status, then that of Envoy for an idle stream.
+ */
+const reset: readonly RegExp[] = [
+  /^Received RST_STREAM with code \d+/,
+  /^(Call cancelled|Protocol not secure enough)$/,
+  /^Bandwidth exhausted or memory limit exceeded$/,
+  /^No status information received$/,
+  /^Received HTTP status code (200|408)$/,
+  /^stream timeout$/,
+];
+
 /** Text of grpc-js for an HTTP status without a gRPC status. */
 const bareStatus = /^Received HTTP status code \d+/;
 /** Text of grpc-js for a page. It reads the first bytes of the page as the length of a message. */
@@ -115,7 +128,15 @@ function noAnswer({ code, details }: FailedCall): NoAnswer | undefined {
   ) return "proxy";
   const mayBeLost = code === grpc.status.INTERNAL ||
     code === grpc.status.UNAVAILABLE;
-  return mayBeLost && isOneOf(lostConnection) ? "lost" : undefined;
+  if (mayBeLost && isOneOf(lostConnection)) return "lost";
+  return isOneOf(reset) ? "proxy" : undefined;
+}
+
+/** The HTTP status with which a proxy answered in place of the service, if it did. */
+export function httpStatusOf(error: unknown): number | undefined {
+  if (!(error instanceof UnansweredError)) return undefined;
+  const status = /: Received HTTP status code (\d+)/.exec(error.message)?.[1];
+  return status === undefined ? undefined : Number(status);
 }
 
 /** True if the server refused the call unread. Such a call can be sent again safely. */
@@ -137,10 +158,15 @@ export function errorFromStatus(
 ): ConveyorError {
   const reason = noAnswer(status);
   const unreachable = unconnected.exec(status.details)?.[1];
-  const isPage = reason === "proxy" && !bareStatus.test(status.details);
+  const isReset = reason === "proxy" &&
+    reset.some((text) => text.test(status.details));
+  const isPage = reason === "proxy" && !isReset &&
+    !bareStatus.test(status.details);
   const isLate = startedTooLate.test(status.details);
   const text = reason === "lost"
     ? "the connection was lost"
+    : isReset
+    ? `the server or a proxy reset the stream: ${status.details}`
     : isLate
     ? "the server was closing the connection"
     : unreachable !== undefined
@@ -151,7 +177,7 @@ export function errorFromStatus(
   const message = `Cannot call "${path}": ${text}`;
   const metadata = metadataFromGrpc(status.metadata);
   if (reason !== undefined) {
-    const code = reason === "lost" || isPage || isLate
+    const code = reason === "lost" || isReset || isPage || isLate
       ? Code.Unavailable
       : knownCode(status.code);
     return new UnansweredError(reason, code, message, { metadata });

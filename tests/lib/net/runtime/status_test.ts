@@ -20,7 +20,7 @@ function failed(code: number, details: string): ConveyorError {
   });
 }
 
-Deno.test("errorFromStatus() turns a lost connection into UNAVAILABLE, and keeps other INTERNAL errors", () => {
+Deno.test("errorFromStatus() turns a lost connection and a reset into UNAVAILABLE, and keeps other INTERNAL errors", () => {
   const lost = failed(
     13,
     "Received RST_STREAM with code 0 (Call ended without gRPC status)",
@@ -43,7 +43,7 @@ Deno.test("errorFromStatus() turns a lost connection into UNAVAILABLE, and keeps
       "Received RST_STREAM with code 2",
       "Received RST_STREAM with code 2 triggered by internal client error: Protocol error",
     ]
-  ) assertEquals(failed(13, text).code, Code.Internal, text);
+  ) assertEquals(failed(13, text).code, Code.Unavailable, text);
   assertEquals(failed(13, "bug").code, Code.Internal);
 });
 

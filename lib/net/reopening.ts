@@ -1,0 +1,74 @@
+/**
+ * The one rule for long streams: which ends are a reason to open the stream again, after what pause,
+ * and when that is worth a warning. Proxies reset healthy streams all the time: after some bytes,
+ * after an idle minute, and at each reload. So a single reset is no failure of the peer.
+ */
+import { type Clock, systemClock } from "../base/clock.ts";
+import { Code, type ConveyorError, UnansweredError } from "../base/errors.ts";
+import { type Random, systemRandom } from "../base/random.ts";
+import { backoffMs, isTransient, resolveRetryPolicy } from "../base/retry.ts";
+import { streamFailuresUnsaid, streamWorkedMs } from "./limits.ts";
+import { httpStatusOf } from "./runtime/status.ts";
+
+/**
+ * True if the transport or a proxy ended the call, and not the peer. A proxy that denies the call or
+ * has no route for it refuses it like a peer.
+ */
+export function isReset(error: unknown): error is UnansweredError {
+  if (!(error instanceof UnansweredError)) return false;
+  const status = httpStatusOf(error) ?? 0;
+  return error.code === Code.Unavailable || status === 413 || status >= 500;
+}
+
+/**
+ * True if a new stream can succeed. The caller checks its own signal first, so Canceled means that the
+ * peer stops.
+ */
+export function mayReopen(error: ConveyorError): boolean {
+  return isReset(error) || isTransient(error.code) ||
+    error.code === Code.Canceled;
+}
+
+/** What a stream achieved before it ended. */
+export interface EndedStream {
+  /** True if it moved the work on, for instance by an ack. */
+  readonly progressed: boolean;
+  /** True if the peer is known to have been there. */
+  readonly answered: boolean;
+}
+
+/** Counts the streams that fail in a row. Create it when the first stream opens. */
+export class Reopening {
+  readonly #policy: Parameters<typeof backoffMs>[0];
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #random: Random;
+  #opensMs: number;
+  #failures = 0;
+
+  constructor(
+    policy = resolveRetryPolicy(),
+    clock: Pick<Clock, "monotonicMs"> = systemClock,
+    random: Random = systemRandom,
+  ) {
+    this.#policy = policy;
+    this.#clock = clock;
+    this.#random = random;
+    this.#opensMs = clock.monotonicMs();
+  }
+
+  /** True if so many streams have failed in a row that the user should know. */
+  get isFailing(): boolean {
+    return this.#failures >= streamFailuresUnsaid;
+  }
+
+  /** Returns the pause before the next stream, in ms. It grows while streams fail, and is never 0. */
+  ended({ progressed, answered }: EndedStream): number {
+    const nowMs = this.#clock.monotonicMs();
+    const worked = progressed ||
+      answered && nowMs - this.#opensMs >= streamWorkedMs;
+    this.#failures = worked ? 0 : this.#failures + 1;
+    const ms = backoffMs(this.#policy, this.#failures || 1, this.#random);
+    this.#opensMs = nowMs + ms;
+    return ms;
+  }
+}
