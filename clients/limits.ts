@@ -102,3 +102,11 @@ export const peekLineCharsMax = 1_000;
 
 /** Tables that `peek` lists, and columns that `copy` shows at its end. The rest is cut. */
 export const catalogRowsMax = 100_000;
+
+/** Records that `check-service` takes from a file of samples, and from a source. */
+export const checkSamplesMax = 20;
+/** The largest batch of `check-service`, if a service states a larger one. */
+export const checkBatchRecordsMax = 10_000;
+export const checkBatchBytesMax = 1024 * 1024;
+/** How long `check-service` reads a source that has few records. */
+export const checkPullWaitMs = 3_000;

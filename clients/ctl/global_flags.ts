@@ -69,3 +69,10 @@ export const globalFlags: readonly Flag[] = [
   },
   ...commonFlags,
 ];
+
+/** The same flags for a call to a service. Their variables are its own: CONVEYOR_SERVICE_BEARER_TOKEN. */
+export const serviceFlags: readonly Flag[] = globalFlags.map((flag) =>
+  flag.variable && /^(tls|bearer)-/.test(flag.name)
+    ? { ...flag, variable: flag.variable.replace("_", "_SERVICE_") }
+    : flag
+);

@@ -7,6 +7,7 @@ export const parts = {
   "../../lib/cli/deno_launcher": () => import("../../lib/cli/deno_launcher.ts"),
   "../../lib/cli/sidecar_command": () =>
     import("../../lib/cli/sidecar_command.ts"),
+  "../../lib/net/channel": () => import("../../lib/net/channel.ts"),
   "../../lib/router/local/local_services": () =>
     import("../../lib/router/local/local_services.ts"),
   "../../lib/router/local/prepare_workers": () =>
@@ -52,6 +53,7 @@ export const parts = {
   "./records/trace": () => import("./records/trace.ts"),
   "./render": () => import("./render.ts"),
   "./serve/serve": () => import("./serve/serve.ts"),
+  "./services/check_service": () => import("./services/check_service.ts"),
   "./services/proto": () => import("./services/proto.ts"),
   "./sources/gaps": () => import("./sources/gaps.ts"),
   "./sources/offsets": () => import("./sources/offsets.ts"),

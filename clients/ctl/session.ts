@@ -28,7 +28,7 @@ import { needsOfAddress } from "../../lib/base/permissions.ts";
 import type { CallOptions, Transport } from "../../lib/net/transport.ts";
 import type { Flag, Flags } from "../../lib/cli/flags.ts";
 import { omitUndefined } from "../../lib/cli/omit_undefined.ts";
-import { globalFlags, routerDefault } from "./global_flags.ts";
+import { globalFlags, routerDefault, serviceFlags } from "./global_flags.ts";
 import { load } from "./load.ts";
 import { requirePermissions } from "./require_permissions.ts";
 import type { Terminal } from "./terminal.ts";
@@ -36,10 +36,17 @@ import type { Terminal } from "./terminal.ts";
 export class Session implements AsyncDisposable {
   readonly #flags: Flags;
   readonly #variable: Terminal["variable"];
+  /** The flags of the connection, each with its variable. */
+  readonly #known: readonly Flag[];
   /** The router that this process runs for `--data-dir`. */
   #local: Promise<LocalRouter> | undefined;
 
-  constructor(flags: Flags, variable: Terminal["variable"]) {
+  constructor(
+    flags: Flags,
+    variable: Terminal["variable"],
+    known = globalFlags,
+  ) {
+    this.#known = known;
     this.#flags = flags;
     this.#variable = variable;
   }
@@ -145,6 +152,18 @@ export class Session implements AsyncDisposable {
     }
   }
 
+  /** A connection to a user's service. It never gets the token or the certificate of the routers. */
+  service(url: string): Promise<Transport> {
+    if (this.#flags.text("router") !== undefined) {
+      throw notAccepted("--router", "this command calls no router");
+    }
+    const own = new Session(this.#flags, this.#variable, serviceFlags);
+    return own.#connected(async (options) => {
+      const { Channel } = await load("../../lib/net/channel");
+      return await Channel.connect(url, options);
+    }, [url]);
+  }
+
   /** Only with `--data-dir`. */
   local(): Promise<LocalRouter> {
     return this.#local ??= this.#startLocal(this.#flags.text("data-dir")!);
@@ -175,12 +194,13 @@ export class Session implements AsyncDisposable {
   /** Translates errors about an option to the flag or variable that set it. */
   async #connected<Client>(
     connect: (options: ConnectOptions) => Promise<Client>,
+    urls = this.routers,
   ): Promise<Client> {
     if (this.#flags.text("data-dir") !== undefined) {
       throw notAccepted("--data-dir", "this command needs a running router");
     }
     try {
-      return await connect(this.#options());
+      return await connect(this.#options(urls));
     } catch (error) {
       throw this.#inOperatorsWords(error);
     }
@@ -201,13 +221,13 @@ export class Session implements AsyncDisposable {
 
   /** The flag or variable that set a value. */
   #placeOf(flag: string): string {
-    const { name, variable } = globalFlag(flag);
+    const { name, variable } = this.#flag(flag);
     const isFlag = this.#flags.text(name) !== undefined;
     return isFlag ? `--${name}` : variable ?? name;
   }
 
   /** Builds the connection options. PermissionDenied names missing permissions. */
-  #options(): ConnectOptions {
+  #options(urls: readonly string[]): ConnectOptions {
     const caFile = this.#value("tls-ca");
     const certFile = this.#value("tls-cert");
     const keyFile = this.#value("tls-key");
@@ -215,7 +235,7 @@ export class Session implements AsyncDisposable {
     const files = [caFile, certFile, keyFile].filter((each) =>
       each !== undefined
     );
-    requirePermissions(...this.routers.map(needsOfAddress), { read: files });
+    requirePermissions(...urls.map(needsOfAddress), { read: files });
     const tls = omitUndefined({ caFile, certFile, keyFile, serverName });
     const timeoutMs = this.#timeoutMs();
     return omitUndefined({
@@ -238,12 +258,12 @@ export class Session implements AsyncDisposable {
 
   /** A flag overrides its variable. */
   #value(name: string): string | undefined {
-    const { variable } = globalFlag(name);
+    const { variable } = this.#flag(name);
     return this.#flags.text(name) ??
       (variable && this.#variable(variable) || undefined);
   }
-}
 
-function globalFlag(name: string): Flag {
-  return globalFlags.find((flag) => flag.name === name)!;
+  #flag(name: string): Flag {
+    return this.#known.find((flag) => flag.name === name)!;
+  }
 }

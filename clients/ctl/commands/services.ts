@@ -1,5 +1,6 @@
 /** The commands for the authors of services. */
 import { type Command, late } from "../command.ts";
+import { inputFlags } from "./shared_flags.ts";
 
 export const serviceCommands: readonly Command[] = [
   {
@@ -12,5 +13,31 @@ export const serviceCommands: readonly Command[] = [
       help: "module of the Go stubs (default: from go.mod)",
     }],
     run: late("./services/proto", "writeContract"),
+  },
+  {
+    name: "check-service",
+    words: ["URL"],
+    help: "try a service against the contract, and say what it does wrong",
+    flags: [
+      {
+        name: "role",
+        value: "ROLE",
+        choices: ["transform", "lookup", "sink", "source"],
+        help: "check only this role (default: all that it has)",
+      },
+      {
+        name: "allow-writes",
+        help: "write samples to a sink, and acknowledge a record of a source",
+      },
+      { name: "name", value: "NAME", help: "its transform_id, or the like" },
+      {
+        name: "file",
+        short: "f",
+        value: "FILE",
+        help: "file with sample records",
+      },
+      ...inputFlags,
+    ],
+    run: late("./services/check_service", "checkService"),
   },
 ];

@@ -294,7 +294,8 @@ function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
   };
 }
 
-function recordMaker(
+/** Makes a record of a row, with the type, key and metadata of the flags. */
+export function recordMaker(
   flags: Flags,
   file: string,
   source: SourceReading | undefined,

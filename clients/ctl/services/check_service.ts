@@ -1,0 +1,122 @@
+/** `check-service`: tries a service against the contract, and says what it does wrong. */
+import { dialUrl } from "../../../lib/base/address_forms.ts";
+import { Code, ConveyorError, hasCode } from "../../../lib/base/errors.ts";
+import { Channel } from "../../../lib/net/channel.ts";
+import { tlsFailed } from "../../../lib/net/tls/refusal_reasons.ts";
+import { HealthCheckResponseServingStatus as Serving } from "../../../proto/messages/health.ts";
+import { adminService, healthService } from "../../../proto/services.ts";
+import { operatorConnectTimeoutMs } from "../../limits.ts";
+import type { Call } from "../command.ts";
+import { tryLookup, trySink, tryTransform } from "./batch_trials.ts";
+import { failedCall, type Finding, isWrong, ok, wrong } from "./finding.ts";
+import { trySource } from "./source_trial.ts";
+import { ask, isMissing, readSamples, stated, type Trial } from "./trial.ts";
+
+const trials = {
+  transform: tryTransform,
+  lookup: tryLookup,
+  sink: trySink,
+  source: trySource,
+};
+type Role = keyof typeof trials;
+/** "service" is for findings about the whole server. */
+type Row = Finding & { readonly role: Role | "service" };
+
+export async function checkService(call: Call): Promise<void> {
+  const { words, flags, session, show, fail } = call;
+  const url = dialUrl("URL", words[0]!);
+  const samples = await readSamples(call);
+  let rows: Row[], code = Code.Unknown;
+  try {
+    const transport = await session.service(url);
+    rows = await tryService({ transport, flags, samples })
+      .finally(() => transport.close());
+  } catch (error) {
+    if (!hasCode(error, Code.Unavailable)) throw error;
+    code = error.code;
+    rows = [ofService(wrong("connection", await whyUnreachable(url, error)))];
+  }
+  const count = (verdict: Finding["verdict"]): number =>
+    rows.filter((row) => row.verdict === verdict).length;
+  const roles = [...new Set(rows.map(({ role }) => role))]
+    .filter((role) => role !== "service");
+  show({
+    forms: {
+      url,
+      passed: count("wrong") === 0,
+      roles,
+      findings: rows.map((row) => ({ ...row })),
+    },
+    table: () => [
+      ["ROLE", "CHECK", "VERDICT", "FINDING"],
+      ...rows.map((row) => [row.role, row.check, row.verdict, row.message]),
+    ],
+    below: [
+      `${count("ok")} ok, ${count("wrong")} wrong, ${
+        count("unchecked")
+      } unchecked`,
+    ],
+  });
+  if (rows.some(isWrong)) {
+    fail(new ConveyorError(code, `The service at ${url} failed the check`));
+  }
+}
+
+async function tryService(trial: Trial): Promise<Row[]> {
+  const named = trial.flags.text("role") as Role | undefined;
+  const health = await ask(trial, healthService.methods.check, {});
+  const rows = [ofService(healthFinding(health))];
+  // Each further call would fail in the same way.
+  if (health instanceof ConveyorError && rows.some(isWrong)) return rows;
+  // A router serves PullRecords too.
+  if (!named && await stated(trial, adminService.methods.listPipelines)) {
+    const text = "This is a router. Give the address of the service.";
+    return [ofService(wrong("role", text))];
+  }
+  const roles = named ? [named] : Object.keys(trials) as Role[];
+  for (const role of roles) {
+    rows.push(...(await trials[role](trial)).map((it) => ({ role, ...it })));
+  }
+  if (rows.length > 1) return rows;
+  const text = named
+    ? `It is no ${named}. Without --role, this command finds its roles.`
+    : "It has no ProcessBatch, BatchLookup, Lookup, WriteBatch or PullRecords. " +
+      "Check the port, and that the server adds its service.";
+  return [...rows, ofService(wrong("role", text))];
+}
+
+function healthFinding(answer: { status: Serving } | ConveyorError): Finding {
+  if (isMissing(answer) || hasCode(answer, Code.NotFound)) {
+    return ok("health", "It has no health check, and needs none.");
+  }
+  if (answer instanceof ConveyorError) return failedCall("health", answer, "");
+  if (answer.status === Serving.Serving) return ok("health", "It is SERVING.");
+  const status = answer.status === Serving.NotServing
+    ? "NOT_SERVING"
+    : "UNKNOWN";
+  return wrong("health", `It is ${status}, so the router sends it nothing.`);
+}
+
+/** A server with TLS only closes a plain connection, so this tries TLS. It sends no call and no token. */
+async function whyUnreachable(
+  url: string,
+  { message }: ConveyorError,
+): Promise<string> {
+  const hasTls = url.startsWith("http:") && await Channel.connect(
+    `https://${new URL(url).hostname}:${new URL(url).port || 80}`,
+    { connectTimeoutMs: operatorConnectTimeoutMs },
+  ).then(
+    (channel) => channel.close().then(() => true),
+    (error) =>
+      error.message.includes(tlsFailed) && !/plaintext/.test(error.message),
+  );
+  return `${message}. ${
+    hasTls
+      ? "The server uses TLS: write https://."
+      : "Check that a gRPC server listens at this address."
+  }`;
+}
+
+function ofService(finding: Finding): Row {
+  return { role: "service", ...finding };
+}
