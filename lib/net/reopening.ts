@@ -61,6 +61,11 @@ export class Reopening {
     return this.#failures >= streamFailuresUnsaid;
   }
 
+  /** True if the error of the last stream is an alarm: the peer has sent it, or resets do not stop. */
+  isWorthSaying(error: unknown): boolean {
+    return !isReset(error) || this.isFailing;
+  }
+
   /** Returns the pause before the next stream, in ms. It grows while streams fail, and is never 0. */
   ended({ progressed, answered }: EndedStream): number {
     const nowMs = this.#clock.monotonicMs();

@@ -1,5 +1,6 @@
 /** Counts the records in calls to services, so that a service can leave after its last one. */
 import { abortable } from "../base/abortable.ts";
+import { nextTurn } from "../base/pause.ts";
 
 export class CallsInFlight {
   readonly #records: Map<string, number> = new Map();
@@ -23,6 +24,12 @@ export class CallsInFlight {
     for (const resolve of waiting) resolve();
   }
 
+  /** Counts records until the returned function is called. */
+  hold(id: string, records: number): () => void {
+    this.start(id, records);
+    return () => this.end(id, records);
+  }
+
   /** Records in flight to an instance. */
   of(id: string): number {
     return this.#records.get(id) ?? 0;
@@ -34,6 +41,8 @@ export class CallsInFlight {
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#waiting.set(id, [...this.#waiting.get(id) ?? [], resolve]);
       await abortable(promise, signal);
+      // The answer of a sink can make its records pending.
+      await nextTurn();
     }
   }
 }

@@ -66,6 +66,9 @@ export class StateDirectory implements ServiceDirectory {
   readonly #inProcess: ReadonlyMap<string, ServiceInstance> | undefined;
   /** Replicas of sources by their shared id. */
   #replicas: ReadonlyMap<string, RegisteredService> = new Map();
+  #listed: readonly RegisteredService[] = [];
+  /** The addresses of deregistered services with calls in flight, by id. */
+  readonly #leaving: Map<string, string> = new Map();
   #version = 0;
 
   constructor(
@@ -94,7 +97,24 @@ export class StateDirectory implements ServiceDirectory {
     this.#replicas = new Map(
       all.map((service) => [sourceIdFor(service), service]),
     );
-    this.#pool.keepOnly(new Set(urls));
+    for (const service of this.#listed) this.#finishCalls(service);
+    this.#listed = all;
+    this.#pool.keepOnly(new Set([...urls, ...this.#leaving.values()]));
+  }
+
+  /**
+   * Keeps the connection to a healthy service that has deregistered, until its calls end. The router
+   * that deregistered it has waited only for its own calls.
+   */
+  #finishCalls(service: RegisteredService): void {
+    const { identity: { serviceId: id }, endpoint } = service;
+    if (this.calls.of(id) === 0 || this.#state.services.get(id)) return;
+    if (!endpoint || healthOf(service) === HealthStatus.Unhealthy) return;
+    this.#leaving.set(id, urlOf(endpoint));
+    void this.calls.none(id, new AbortController().signal).then(() => {
+      this.#leaving.delete(id);
+      this.changed();
+    });
   }
 
   pick<Kind extends ServedKind>(
@@ -170,6 +190,7 @@ export class StateDirectory implements ServiceDirectory {
       const port = portOf(kind, {
         call: this.#caller(id, url, selected.balancer),
         incarnation: () => this.#pool.incarnation(url),
+        hold: (records) => this.calls.hold(id, records),
       });
       return [id, {
         id,

@@ -6,23 +6,28 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
+import { RunningWork } from "./running_work.ts";
 
 type StreamHandler = (
   input: unknown,
   context: CallContext,
 ) => AsyncIterable<unknown>;
 
-/** Wraps `handlers` so that their streams end when `draining` aborts. */
+/** Wraps `handlers` so that their streams end when `draining` aborts. `running` tracks their calls. */
 export function drainable<M extends { readonly [P in keyof M]: MethodTypes }>(
   service: Service<M>,
   handlers: Handlers<M>,
   draining: AbortSignal,
+  running = new RunningWork(),
 ): Handlers<M> {
   const wrapped: { [name: string]: unknown } = { ...handlers };
   for (const [name, { kind }] of Object.entries<Method>(service.methods)) {
     const handler = wrapped[name] as StreamHandler | undefined;
     if (!handler) continue;
-    if (kind === "bidi") {
+    if (kind === "unary") {
+      wrapped[name] = (request: unknown, call: CallContext) =>
+        running.during(handler(request, call));
+    } else if (kind === "bidi") {
       wrapped[name] = (requests: AsyncIterable<unknown>, call: CallContext) =>
         handler(untilDraining(requests, draining), call);
     } else if (kind === "server_stream") {

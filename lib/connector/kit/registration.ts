@@ -3,7 +3,7 @@
  * close. If a router is lost, another one gets the heartbeats. While all are away, the service
  * keeps serving, as callers may know its address.
  */
-import { pause } from "../../base/pause.ts";
+import { inTime, pause } from "../../base/pause.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { RegistryClient } from "../../../clients/registry_client.ts";
 import {
@@ -11,7 +11,8 @@ import {
   waitForRouter,
 } from "../../../clients/wait_for_router.ts";
 import { bareHost } from "../../base/address_forms.ts";
-import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
+import { mayReopen, Reopening } from "../../net/reopening.ts";
+import { serviceDrainMsMax } from "../../../clients/limits.ts";
 import {
   asConveyorError,
   Code,
@@ -31,7 +32,6 @@ import {
   type ResolvedRegisterOptions,
   routersOf,
 } from "./register_options.ts";
-import { systemRandom } from "../../base/random.ts";
 
 /** Called with errors between heartbeats. */
 type Report = (where: string, error: unknown) => void;
@@ -42,7 +42,10 @@ export class Registration {
   readonly #serving: (serving: boolean) => void;
   readonly #report: Report;
   readonly #notice: RouterNotice;
+  /** Aborts when the service begins to leave. Its heartbeats go on, so that the lease outlasts the drain. */
+  readonly #leaving = new AbortController();
   readonly #closing = new AbortController();
+  #left: Promise<void> = Promise.resolve();
   #registry: RegistryClient | undefined;
   #registrationId = "";
   /** Address of the service that took the id; empty if none did. */
@@ -81,19 +84,21 @@ export class Registration {
     this.#beating = this.#keepAlive(registry);
   }
 
-  /** Stops the heartbeats and deregisters, if the router answers within `timeoutMs`. */
-  async close(timeoutMs: number): Promise<void> {
-    this.#closing.abort();
-    await this.#beating;
-    const registry = this.#registry;
-    if (!registry) return;
-    try {
-      if (this.#registrationId !== "") {
-        await this.#deregister(registry, timeoutMs);
-      }
-    } finally {
-      await registry.close();
+  /** Deregisters. The router first waits up to `drainMs` for its calls in flight. Never rejects. */
+  leave(drainMs: number): Promise<void> {
+    this.#leaving.abort();
+    if (this.#registry && this.#registrationId !== "") {
+      this.#left = this.#deregister(this.#registry, drainMs);
     }
+    return this.#left;
+  }
+
+  /** Waits at most `graceMs` for the end of `leave`, and stops the heartbeats. */
+  async close(graceMs: number): Promise<void> {
+    await inTime(graceMs, this.#left);
+    this.#closing.abort();
+    await Promise.all([this.#beating, this.#left]);
+    await this.#registry?.close();
   }
 
   async #connect(options: ConnectOptions): Promise<RegistryClient> {
@@ -118,57 +123,61 @@ export class Registration {
       endpoint: { ...this.#endpoint, useTls: useTls ?? false },
       metadata,
       heartbeatInterval: durationOf(heartbeatIntervalMs),
-    }, { signal: this.#closing.signal });
+    }, { signal: this.#leaving.signal });
     this.#registrationId = registrationId;
   }
 
   async #deregister(
     registry: RegistryClient,
-    timeoutMs: number,
+    drainMs: number,
   ): Promise<void> {
+    const { signal } = this.#closing;
     try {
       await registry.deregister(
         this.#options.service.serviceId,
         this.#registrationId,
         {
           graceful: true,
-          drainTimeoutMs: timeoutMs / 2,
-          timeoutMs: Math.max(1, timeoutMs),
+          drainTimeoutMs: Math.min(drainMs, serviceDrainMsMax),
+          signal,
           // Tries each router once, and the leader that one of them names.
           retry: { maxAttempts: routersOf(this.#options).length + 1 },
         },
       );
     } catch (error) {
       // No error if all routers are away: the lease expires by itself.
-      const { code } = asConveyorError(error);
-      const isAway = code === Code.Unavailable ||
-        code === Code.DeadlineExceeded;
-      if (!isAway) this.#report("registration", error);
+      if (!mayReopen(asConveyorError(error))) {
+        this.#report("registration", error);
+      }
     }
   }
 
   /** Sends heartbeats until closing. Registers again if the router has lost the service. */
   async #keepAlive(registry: RegistryClient): Promise<void> {
     const { signal } = this.#closing;
-    const policy = resolveRetryPolicy();
-    let failures = 0;
+    const { signal: leaving } = this.#leaving;
+    const reopening = new Reopening();
     while (!signal.aborted) {
+      let answered = false;
+      let error: unknown;
       try {
-        if (this.#registrationId === "" && !await this.#isReplaced(registry)) {
-          await this.#register(registry);
+        if (this.#registrationId === "") {
+          if (leaving.aborted) return;
+          if (!await this.#isReplaced(registry)) await this.#register(registry);
         }
         if (this.#registrationId !== "") {
           for await (const _ of this.#beat(registry)) {
-            failures = 0;
+            answered = true;
             this.#notice.answered();
           }
         }
-      } catch (error) {
-        failures++;
-        if (!signal.aborted) this.#notice.failed(error);
+      } catch (thrown) {
+        error = thrown;
       }
-      if (signal.aborted) return;
-      const pauseMs = backoffMs(policy, Math.max(1, failures), systemRandom);
+      const pauseMs = reopening.ended({ progressed: answered, answered });
+      if (error && !leaving.aborted && reopening.isWorthSaying(error)) {
+        this.#notice.failed(error);
+      }
       const { heartbeatIntervalMs } = this.#options;
       await pause(Math.min(pauseMs, heartbeatIntervalMs), signal);
     }
@@ -179,7 +188,7 @@ export class Registration {
    */
   async #isReplaced(registry: RegistryClient): Promise<boolean> {
     const { service: { serviceId, name } } = this.#options;
-    const { signal } = this.#closing;
+    const { signal } = this.#leaving;
     const found = await registry.endpoints({ serviceName: name }, { signal });
     const holder = found.find((each) => each.serviceId === serviceId)?.endpoint;
     const { host, port } = this.#endpoint;
@@ -229,7 +238,7 @@ export class Registration {
   }
 
   async #obey(command: RouterCommand): Promise<void> {
-    const { signal } = this.#closing;
+    const { signal } = this.#leaving;
     if (signal.aborted) return;
     if (command.drain) this.#serving(false);
     if (command.resume) this.#serving(true);

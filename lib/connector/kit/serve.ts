@@ -1,7 +1,8 @@
 /**
  * The server that the kit starts: one gRPC service with health checks and reflection, which drains
  * when the process gets a signal. To close, it deregisters, sets health to NOT_SERVING, refuses new
- * calls, waits for calls in flight until a deadline, and then cancels the rest.
+ * calls, waits for calls in flight until a deadline, and then cancels the rest. All steps share that
+ * deadline, and each can take all of the time.
  */
 import type { MethodTypes, Service } from "../../../proto/service.ts";
 import { systemClock } from "../../base/clock.ts";
@@ -15,6 +16,7 @@ import {
   requiredString,
   timeOption,
 } from "../../base/options.ts";
+import { inTime } from "../../base/pause.ts";
 import { onEndSignal } from "../../base/platform.ts";
 import { drainTimeoutMs } from "../../net/limits.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
@@ -26,13 +28,14 @@ import {
 import { RpcServer } from "../../net/rpc/server.ts";
 import type { RpcServerOptions } from "../../net/rpc/server_options.ts";
 import { drainable } from "./drainable.ts";
-import { recordsAtOnceMax } from "./limits.ts";
+import { closeGraceMs, finishGraceMs, recordsAtOnceMax } from "./limits.ts";
 import { orderOption, type RecordOrder } from "./record_order.ts";
 import {
   type RegisterOptions,
   resolveRegisterOptions,
 } from "./register_options.ts";
 import { Registration } from "./registration.ts";
+import { RunningWork } from "./running_work.ts";
 
 /** Options of every service. */
 export interface ConnectorOptions extends RpcServerOptions {
@@ -76,7 +79,10 @@ export interface ConnectorOptions extends RpcServerOptions {
 export interface Connector extends AsyncDisposable {
   /** The address to dial, with the actual port. */
   readonly address: string;
-  /** Resolves when the server has closed, for any reason. */
+  /**
+   * Resolves when the server has closed and the last call of its functions has ended. A function that
+   * ignores its signal gets 5 s beyond `drainTimeoutMs`.
+   */
   readonly finished: Promise<void>;
   /** Refuses new calls, and waits up to `drainTimeoutMs` for those in flight. Idempotent. */
   close(): Promise<void>;
@@ -120,9 +126,21 @@ export function resolveConnectorOptions(
   };
 }
 
+/** The steps that a kind of service adds to its drain. */
+export interface DrainSteps {
+  /** Work that outlives its handler. Unary handlers are added to it. */
+  readonly running?: RunningWork;
+  /** Runs first, while the service is registered and takes calls. */
+  readonly leave?: () => Promise<void>;
+  /** Runs when the server has closed. It counts as running work. */
+  readonly finish?: () => Promise<void>;
+  /** Runs last, without a deadline. */
+  readonly closed?: (() => Promise<void>) | undefined;
+}
+
 /**
  * Starts the server. Rejects if an option is invalid, the address is in use, or the router refuses
- * the registration. `closed` runs after the last call has ended.
+ * the registration.
  */
 export async function serveHandlers<
   M extends { readonly [P in keyof M]: MethodTypes },
@@ -130,7 +148,7 @@ export async function serveHandlers<
   service: Service<M>,
   handlers: Handlers<M>,
   options: ConnectorOptions = {},
-  closed?: () => Promise<void>,
+  { running = new RunningWork(), leave, finish, closed }: DrainSteps = {},
 ): Promise<Connector> {
   const { address, drainTimeoutMs, signals, report } = resolveConnectorOptions(
     options,
@@ -141,7 +159,7 @@ export async function serveHandlers<
   const draining = new AbortController();
   const health = new Health([service.name]);
   const server = new RpcServer(options, report);
-  server.add(service, drainable(service, handlers, draining.signal));
+  server.add(service, drainable(service, handlers, draining.signal, running));
   health.addTo(server);
   const names = [
     service.name,
@@ -151,20 +169,31 @@ export async function serveHandlers<
   for (const reflection of reflectionServices) {
     server.add(
       reflection,
-      drainable(reflection, reflectionHandlers(names), draining.signal),
+      drainable(
+        reflection,
+        reflectionHandlers(names),
+        draining.signal,
+      ),
     );
   }
   const bound = await server.listen(address);
   let registration: Registration | undefined;
   const stop = async (): Promise<void> => {
-    const startMs = systemClock.monotonicMs();
-    // The router must know first, so that it sends nothing new. If it does not answer, this takes
-    // half of the drain timeout at most.
-    await registration?.close(drainTimeoutMs / 2);
+    const endMs = systemClock.monotonicMs() + drainTimeoutMs;
+    const leftMs = (): number => Math.max(0, endMs - systemClock.monotonicMs());
+    if (leave) await inTime(leftMs(), leave());
+    // The router must know first, so that it sends nothing new. It answers when its calls have ended.
+    const left = registration?.leave(leftMs()).then(() => true);
+    // An idle service does not wait longer for a router that is frozen.
+    if (left && !await inTime(leftMs() / 2, left)) await running.idle(leftMs());
     health.drain();
     draining.abort();
-    const usedMs = systemClock.monotonicMs() - startMs;
-    await server.close(Math.max(0, drainTimeoutMs - usedMs));
+    await server.close(leftMs());
+    if (finish) void running.during(finish());
+    await Promise.all([
+      running.idle(leftMs() + closeGraceMs),
+      registration?.close(closeGraceMs),
+    ]);
     await closed?.();
   };
   try {
@@ -179,23 +208,33 @@ export async function serveHandlers<
     await stop();
     throw error;
   }
-  return connectorOf(bound, stop, signals);
+  return connectorOf(bound, stop, running, signals);
 }
 
 function connectorOf(
   address: string,
   stop: () => Promise<void>,
+  running: RunningWork,
   signals: boolean,
 ): Connector {
-  const { promise: finished, resolve, reject } = Promise.withResolvers<void>();
-  let closing = false;
+  const { promise: finished, resolve } = Promise.withResolvers<void>();
+  const lastCall = async (): Promise<void> => {
+    if (await running.idle(finishGraceMs)) return;
+    log.warn(
+      "Drain timeout reached: a function ignores its signal and still runs",
+      { address },
+    );
+  };
+  let closing: Promise<void> | undefined;
   const close = (): Promise<void> => {
     if (!closing) {
-      closing = true;
       stopListening?.();
-      stop().then(resolve, reject);
+      closing = stop();
+      resolve(closing.then(lastCall));
+      // The caller of `close()` gets the error too.
+      finished.catch(() => {});
     }
-    return finished;
+    return closing;
   };
   const stopListening = signals ? onEndSignal(() => void close()) : undefined;
   return { address, finished, close, [Symbol.asyncDispose]: close };

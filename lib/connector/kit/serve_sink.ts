@@ -15,7 +15,7 @@ import {
   resolveConnectorOptions,
   serveHandlers,
 } from "./serve.ts";
-import { sinkHandlers } from "./sink_service.ts";
+import { flushesOf, sinkHandlers } from "./sink_service.ts";
 
 /** What a sink function gets besides its records. */
 export interface SinkContext {
@@ -49,7 +49,7 @@ export interface SinkHandlers {
   /**
    * Makes held records durable. Resolves with their number. Called for a commit after the records
    * before it are written. Called for a flush after all writes in flight, unless the caller does
-   * not wait.
+   * not wait. Called once more when the server closes, if records were written since.
    * @default nothing is held
    */
   readonly flush?: () => Promise<bigint>;
@@ -107,9 +107,11 @@ export async function serveSink(
   // Tells sidecars that discover the sink what routers learn from its registration.
   const { capabilities = [] } = options.register?.service ?? {};
   const exactlyOnce = capabilities.includes("exactly_once");
+  const flushes = flushesOf(handlers, resolved.report);
   return await serveHandlers(
     sinkService,
-    sinkHandlers(handlers, resolved, exactlyOnce),
+    sinkHandlers(handlers, resolved, exactlyOnce, flushes),
     options,
+    { finish: () => flushes.close() },
   );
 }

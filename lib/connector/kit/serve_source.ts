@@ -22,6 +22,7 @@ import { CursorPulls } from "./cursor_pulls.ts";
 import type { CursorSource } from "./cursor_record.ts";
 import type { RegisterOptions } from "./register_options.ts";
 import { RouterCursors } from "./router_cursors.ts";
+import { RunningWork } from "./running_work.ts";
 import {
   type Connector,
   type ConnectorOptions,
@@ -111,6 +112,13 @@ export async function serveSource(
   if (sourceId !== undefined && register === undefined) {
     throw invalidArgument("sourceId", 'requires "register"', sourceId);
   }
+  const leaving = new AbortController();
+  const draining = new RunningWork();
+  // Acks come only while the pull is open, and the router ends it when the service deregisters.
+  const leave = (): Promise<void> => {
+    leaving.abort();
+    return draining.present();
+  };
   const serve = (
     source: NumberedSource,
     capabilities: readonly string[],
@@ -121,6 +129,9 @@ export async function serveSource(
       sourceHandlers({
         ...resolved,
         source,
+        leaving: leaving.signal,
+        draining,
+        isRegistered: register !== undefined,
         messageBytesMax: options.messageBytesMax ?? messageBytesMax,
       }),
       {
@@ -134,7 +145,7 @@ export async function serveSource(
           ),
         },
       },
-      closed,
+      { leave, closed },
     );
   if (!hasCursors(handlers)) {
     requiredFunction("source.pull", handlers.pull);

@@ -42,6 +42,7 @@ import {
   workInOrder,
 } from "./record_order.ts";
 import { requireId } from "./require_id.ts";
+import { RunningWork } from "./running_work.ts";
 import {
   type Connector,
   type ConnectorOptions,
@@ -151,10 +152,14 @@ export async function serveTransform(
   const work = typeof transform === "function"
     ? oneByOne(transform, resolved)
     : together(requiredObject("transform", transform));
+  // The records of a cancelled stream outlive its handler.
+  const running = new RunningWork();
+  const tracked: Work = (...call) => running.during(work(...call));
   return await serveHandlers(
     service,
-    handlersOf(work, recordTypes, resolved),
+    handlersOf(tracked, recordTypes, resolved),
     options,
+    { running },
   );
 }
 

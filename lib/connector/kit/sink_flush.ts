@@ -3,13 +3,16 @@
  * records are pending too. If not, the flush only starts. At most one such flush runs and one
  * follows it, for any number of requests.
  */
+import { RunningWork } from "./running_work.ts";
 
 /** Tracks the writes in flight of a sink, and runs its flushes. */
 export class SinkFlush {
   readonly #flush: () => Promise<bigint>;
   readonly #report: (error: unknown) => void;
-  readonly #writing = new Set<Promise<unknown>>();
-  #running = false;
+  readonly #writing = new RunningWork();
+  #running: Promise<void> | undefined;
+  /** True if a write has ended since the last flush began. */
+  #holdsRecords = false;
   #again = false;
 
   /**
@@ -25,39 +28,51 @@ export class SinkFlush {
   }
 
   /** Tracks `write` until it settles. */
-  async during<T>(write: Promise<T>): Promise<T> {
-    this.#writing.add(write);
-    try {
-      return await write;
-    } finally {
-      this.#writing.delete(write);
-    }
+  during<T>(write: Promise<T>): Promise<T> {
+    return this.#writing.during(write.finally(() => this.#holdsRecords = true));
   }
 
   /**
    * Waits for the writes in flight, then flushes. Resolves with the number of records made durable.
    */
   async complete(): Promise<bigint> {
-    await Promise.allSettled(this.#writing);
-    return await this.#flush();
+    await this.#writing.present();
+    return await this.now();
   }
 
-  /** Starts a flush without waiting for it. */
-  begin(): void {
+  /** Flushes the writes that have ended. */
+  async now(): Promise<bigint> {
+    this.#holdsRecords = false;
+    try {
+      return await this.#flush();
+    } catch (error) {
+      this.#holdsRecords = true;
+      throw error;
+    }
+  }
+
+  /** Starts a flush. Resolves when it has ended, and never rejects. */
+  begin(): Promise<void> {
     this.#again = true;
-    if (!this.#running) this.#run();
+    return this.#running ??= this.#run();
+  }
+
+  /** Flushes the last writes, because their records are acked and nobody else will ask. */
+  async close(): Promise<void> {
+    await this.#writing.present();
+    await this.#running;
+    if (this.#holdsRecords) await this.begin();
   }
 
   async #run(): Promise<void> {
-    this.#running = true;
     while (this.#again) {
       this.#again = false;
       try {
-        await this.#flush();
+        await this.now();
       } catch (error) {
         this.#report(error);
       }
     }
-    this.#running = false;
+    this.#running = undefined;
   }
 }

@@ -39,11 +39,8 @@ export function sinkHandlers(
     "id" | "concurrency" | "order" | "report"
   >,
   exactlyOnce: boolean,
+  flushes: SinkFlush = flushesOf(sink, report),
 ): Handlers<SinkServiceMethods> {
-  const flushes = new SinkFlush(
-    async () => await sink.flush?.() ?? 0n,
-    (error) => report(sinkService.methods.flush.path, error),
-  );
   const write = (
     records: readonly Record[],
     options: WriteOptions | undefined,
@@ -89,7 +86,7 @@ export function sinkHandlers(
           if (!commit) return undefined;
           const { streamId, upToSequence: committedSequence } = commit;
           return async () => {
-            await sink.flush?.();
+            await flushes.now();
             return { commitAck: { streamId, committedSequence } };
           };
         },
@@ -97,7 +94,7 @@ export function sinkHandlers(
     },
     flush: async ({ waitForCompletion }) => {
       if (!waitForCompletion) {
-        flushes.begin();
+        void flushes.begin();
         return { success: true };
       }
       return { success: true, flushedRecords: await flushes.complete() };
@@ -108,6 +105,16 @@ export function sinkHandlers(
       ...await sink.capacity?.(),
     }),
   };
+}
+
+export function flushesOf(
+  sink: SinkHandlers,
+  report: ResolvedConnectorOptions["report"],
+): SinkFlush {
+  return new SinkFlush(
+    async () => await sink.flush?.() ?? 0n,
+    (error) => report(sinkService.methods.flush.path, error),
+  );
 }
 
 async function writeEach(

@@ -27,6 +27,7 @@ import {
   recordsInFlightMax,
 } from "../../records/limits.ts";
 import { batchedRecords, type Yielded } from "./batched_records.ts";
+import type { RunningWork } from "./running_work.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { PullStart, SourceHandlers } from "./serve_source.ts";
 
@@ -44,6 +45,11 @@ interface SourceParts extends Pick<ResolvedConnectorOptions, "id" | "report"> {
   readonly source: NumberedSource;
   /** Largest message that may be sent. */
   readonly messageBytesMax: number;
+  /** Aborts when the service stops. Each pull then reads no more, and waits in `draining` for its acks. */
+  readonly leaving: AbortSignal;
+  readonly draining: RunningWork;
+  /** True if routers pull, which ack each record, also after the end of its pull. */
+  readonly isRegistered: boolean;
 }
 
 export function sourceHandlers(
@@ -72,10 +78,11 @@ export function sourceHandlers(
 }
 
 async function* pullBatches(
-  { source, report, messageBytesMax }: SourceParts,
+  { source, report, messageBytesMax, leaving, draining, isRegistered }:
+    SourceParts,
   pulls: Map<string, Set<PullWindow>>,
   request: PullRequest,
-  { signal }: CallContext,
+  call: CallContext,
 ): AsyncGenerator<
   { readonly batchId: string; readonly records: MessageInit<Record>[] },
   void,
@@ -85,13 +92,21 @@ async function* pullBatches(
   if (sourceId === "") {
     throw invalidArgument("sourceId", "must be a non-empty string", sourceId);
   }
+  if (leaving.aborted) return;
   const key = keyOf(sourceId, consumerId);
   const window = new PullWindow(
     request.maxInFlight || recordsInFlightMax,
-    signal,
+    call.signal,
+    `${request.partitions}`,
   );
+  const signal = AbortSignal.any([call.signal, leaving]);
   const siblings = pulls.get(key) ?? new Set();
+  for (const earlier of siblings) earlier.followedBy(window);
   pulls.set(key, siblings.add(window));
+  void draining.during(window.closed).then(() => {
+    siblings.delete(window);
+    if (siblings.size === 0) pulls.delete(key);
+  });
   const positions = new Map(
     start.map(({ partition, nextSequence }) => [partition, nextSequence]),
   );
@@ -102,6 +117,7 @@ async function* pullBatches(
     Number(request.maxMessageBytes) || Infinity,
   );
   let batches = 0;
+  let awaitsAcks = false;
   try {
     const pulled = batchedRecords(
       wanted(
@@ -142,9 +158,10 @@ async function* pullBatches(
         `${reason}. The source waits at this record: raise ${limit}`,
       );
     }
+    if (leaving.aborted) await window.drain();
+    else awaitsAcks = isRegistered;
   } finally {
-    siblings.delete(window);
-    if (siblings.size === 0) pulls.delete(key);
+    window.end(awaitsAcks);
   }
 }
 
@@ -207,12 +224,35 @@ class PullWindow {
   readonly #max: number;
   readonly #signal: AbortSignal;
   readonly #inFlight = new Set<string>();
+  readonly #partitions: string;
+  readonly #closing = Promise.withResolvers<void>();
+  /** Resolves when no more acks are expected. */
+  readonly closed: Promise<void> = this.#closing.promise;
+  #hasEnded = false;
   #wake: (() => void) | undefined;
 
-  constructor(max: number, signal: AbortSignal) {
+  constructor(max: number, signal: AbortSignal, partitions: string) {
     this.#max = max;
     this.#signal = signal;
-    signal.addEventListener("abort", () => this.#wake?.(), { once: true });
+    this.#partitions = partitions;
+    signal.addEventListener("abort", () => {
+      this.#wake?.();
+      this.end(false);
+    }, { once: true });
+  }
+
+  /** The pull sends no more records. */
+  end(awaitsAcks: boolean): void {
+    this.#hasEnded = true;
+    if (!awaitsAcks) this.#closing.resolve();
+    else void this.drain().then(this.#closing.resolve);
+  }
+
+  /** A new pull of the same partitions gets the unacknowledged records again. */
+  followedBy(next: PullWindow): void {
+    if (this.#hasEnded && next.#partitions === this.#partitions) {
+      this.end(false);
+    }
   }
 
   /** At least 1, so that a batch of one can wait. */

@@ -54,6 +54,8 @@ export interface SinkPort {
    * then written again instead of flushed.
    */
   readonly incarnation: number;
+  /** Counts pending records as in flight, so that a sink that drains gets its flush. Returns the end of that. */
+  readonly hold?: ((records: number) => () => void) | undefined;
 }
 
 /** Calls another sidecar, which runs a stage and all stages behind it. Errors are those of TransformPort. */

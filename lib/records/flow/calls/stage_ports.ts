@@ -25,6 +25,7 @@ export interface InstanceConnection {
   readonly call: CallBytes;
   /** Changes with each new connection. */
   readonly incarnation: () => number;
+  readonly hold?: SinkPort["hold"];
   /** Id of the sending sidecar, if the instance is another sidecar. */
   readonly sender?: string;
 }
@@ -77,8 +78,9 @@ async function callOnce(
   return answer;
 }
 
-function sinkPort({ call, incarnation }: InstanceConnection): SinkPort {
+function sinkPort({ call, incarnation, hold }: InstanceConnection): SinkPort {
   return {
+    hold,
     call: (request, limits) => callOnce(call, writeBatch, request, limits),
     flush: async (sinkId, limits) => {
       const request = flushRequest.encode({ sinkId, waitForCompletion: true });

@@ -104,6 +104,8 @@ export class SinkFlusher {
       );
     }
     const { length } = positions;
+    const release = sink.instance.port.hold?.(length);
+    if (release) group.ends.push(release);
     for (let from = 0; from < length;) {
       const buffer = batch.buffer(positions[from]!);
       let to = from + 1;
