@@ -1,5 +1,6 @@
 /** The levels of the settings of earlier releases. The newest release has its own file. */
 import {
+  fourthRelease,
   secondRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
@@ -7,3 +8,4 @@ import { testSettingLevels } from "./setting_levels.ts";
 
 await testSettingLevels(secondRelease, 2, "lib/connector/hosted");
 await testSettingLevels(thirdRelease, 3, "lib/connector/host");
+await testSettingLevels(fourthRelease, 4, "lib/connector");

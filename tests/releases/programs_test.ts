@@ -6,6 +6,7 @@
 import { assert } from "@std/assert";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  fifthRelease,
   firstRelease,
   fourthRelease,
   packageOf,
@@ -35,6 +36,7 @@ for (
     [secondRelease, "second_program.ts"],
     [thirdRelease, "third_program.ts"],
     [fourthRelease, "fourth_program.ts"],
+    [fifthRelease, "fifth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

@@ -11,7 +11,7 @@
  * 1. Add it to proto/state.proto, under a number of its own. Put a new field directly into the
  *    command, not into a message within it.
  * 2. Add a row to `introduced`. Levels up to 5 are released, so the row needs level 6.
- *    tests/releases/fourth_levels_test.ts checks that, also for options.
+ *    tests/releases/last_levels_test.ts checks that, also for options.
  *
  * Nothing else is needed. Until every member knows the new kind, `ReplicatedState.change()` refuses
  * it with FAILED_PRECONDITION and names the members that must be updated. A new field is left out

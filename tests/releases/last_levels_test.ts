@@ -1,6 +1,6 @@
 /**
- * Goal: level 4 is closed. Its commands do what they did, and a new command or setting needs level 5.
- * Method: the fourth release comes from the Git history, and runs beside this version in one process.
+ * Goal: the released levels are closed. Their commands do what they did, and a new command or setting needs a
+ * higher level. Method: the last release comes from the Git history, and runs beside this version in one process.
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Root, Type } from "protobufjs";
@@ -19,19 +19,19 @@ import { State } from "../../lib/metadata/state/state.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  fourthRelease,
+  lastLevel as level,
+  lastRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
 import { bytesOf } from "../fixtures/state/machine.ts";
 import { testSettingLevels } from "./setting_levels.ts";
 
-const level = 4;
-const missing = await releaseMissing(fourthRelease);
+const missing = await releaseMissing(lastRelease);
 const released = async (path: string) =>
-  await import(await packageOf(fourthRelease) + path);
+  await import(await packageOf(lastRelease) + path);
 
-await testSettingLevels(fourthRelease, level, "lib/connector");
+await testSettingLevels(lastRelease, level, "lib/connector");
 
 /** Each kind of command and each of its fields, with its number and type. */
 function partsOf(root: Root): Map<CommandPart, string> {
