@@ -73,21 +73,44 @@ export function hasUnicodeTable(
     others.every(({ length }) => length === header.length);
 }
 
-/** For `format: auto`. If the first lines are neither JSON nor a table, the name decides. */
-export function formatOfContent(
-  start: Uint8Array,
-  named: InputFormat,
-  options: ReadOptions,
-): InputFormat {
+const ofJson = /^\s*(\[\s*)?\{\s*["}]|^\s*\[\s*\]/;
+
+/** True if the first lines are no prose: they are JSON, or most have the same fields, the same width or one word. */
+export function hasRecords(start: Uint8Array, options: ReadOptions): boolean {
+  const lines = firstLines(start, options);
+  const delimiter = options.delimiter ?? delimiterOf(lines.join(""));
+  // Prose has a space after a comma, and indents with tabs.
+  const fields = (line: string) =>
+    fieldsOf(line.trimStart().replaceAll(", ", ""), delimiter).length;
+  const areMost = (count: number) => count > Math.max(1, lines.length * 0.75);
+  const areAlike = (sizeOf: (line: string) => number) =>
+    [...Map.groupBy(lines, sizeOf)]
+      .some(([size, { length }]) => size > 1 && areMost(length));
+  return ofJson.test(lines.join("")) || areAlike(fields) ||
+    areAlike(({ length }) => length) ||
+    areMost(lines.filter((line) => !line.trim().includes(" ")).length);
+}
+
+/** The first lines that are not blank. */
+function firstLines(start: Uint8Array, options: ReadOptions): string[] {
   const lines: string[] = [];
   new LineSplitter(options.encoding, (line) => {
     const text = line.toString();
     if (line.line > options.skip_lines && text.trim()) lines.push(text);
     return lines.length < csvTitleLines;
   }).push(start, true);
-  const first = lines.join("");
+  return lines;
+}
+
+/** For `format: auto`. If the first lines are neither JSON nor a table, the name decides. */
+export function formatOfContent(
+  start: Uint8Array,
+  named: InputFormat,
+  options: ReadOptions,
+): InputFormat {
+  const lines = firstLines(start, options), first = lines.join("");
   if (named === "text" || named === "jsonl") return named;
-  if (/^\s*(\[\s*)?\{\s*["}]|^\s*\[\s*\]/.test(first)) return "json or jsonl";
+  if (ofJson.test(first)) return "json or jsonl";
   if (named.includes("csv") || /^\s*[{[]/.test(first)) return named;
   if (options.delimiter || options.columns) return "csv";
   // The header is the first line with as many fields as half of the lines from there on.

@@ -19,7 +19,7 @@ const messages = {
   beside:
     "An empty column seems to part two tables, which are read as one. Save each table by itself",
   unnamed:
-    "A value to the right of the header is in a column that is named by its number",
+    "A value has no name in the header, so its column is named by its number. In CSV, a stray delimiter may have shifted the row: put that cell in quotes",
   serial:
     "A column of dates has a spreadsheet's numbers of days. Format it as dates, and save the file again",
   total: `A row that looks like a total ${dropIt}`,
@@ -106,9 +106,7 @@ export class TableDoubts {
     const kind = hasSum ? "total" : this.#kindOf(cells, isApart);
     if (kind) this.#warn(kind, cells, line);
     else if (this.#top) this.#checkTop(this.#top, cells, line);
-    if (cells.findLastIndex(Boolean) >= this.#named && !kind) {
-      this.#warn("unnamed", cells.slice(this.#named), line);
-    }
+    if (!kind && this.#mayBeShifted(cells)) this.#warn("unnamed", cells, line);
     [this.isAfterGap, this.#wasAfterGap] = [false, isAfterGap];
     if (kind || this.#rows >= summedRowsMax) return;
     this.#rows++;
@@ -119,6 +117,15 @@ export class TableDoubts {
       column.sum += amount;
       column.largest = Math.max(column.largest, Math.abs(amount));
     });
+  }
+
+  /** True for a value behind the last name, or below a gap in the names if the row is too long. */
+  #mayBeShifted(cells: Cells): boolean {
+    const names = this.#names;
+    const from = cells.length > names.length
+      ? names.findIndex(Boolean)
+      : this.#named;
+    return cells.some((cell, at) => at >= from && cell && !names[at]);
   }
 
   #kindOf(cells: Cells, isApart: boolean): keyof typeof messages | undefined {

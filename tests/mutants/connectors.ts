@@ -30,6 +30,24 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "? row.cells.every(({ isText }) => isText)",
   }],
 }, {
+  name: "zip leaves out a table that is named license.txt",
+  job: "lib/formats/zip",
+  filter: "license.txt",
+  edits: [{
+    file: "lib/formats/zip/members.ts",
+    from: "hasRecords(await startOf(member), options)",
+    to: "false",
+  }],
+}, {
+  name: "csv stores a shifted row without a warning",
+  job: "lib/formats/table_doubts",
+  filter: "stray comma",
+  edits: [{
+    file: "lib/formats/table_doubts.ts",
+    from: "cells.length > names.length",
+    to: "false",
+  }],
+}, {
   name: "csv passes on a late total without a warning",
   job: "lib/formats/table_doubts",
   edits: [{

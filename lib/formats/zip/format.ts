@@ -4,8 +4,6 @@
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
-import { quote } from "../../base/errors.ts";
-import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import {
   type BinaryInput,
   binaryNameOf,
@@ -21,6 +19,7 @@ import { noBytes, type PartOutput } from "../row.ts";
 import { RowReader } from "../row_reader.ts";
 import { readWholeFile } from "../whole_file.ts";
 import { Archive, type Member, unpackedBytesMax } from "./archive.ts";
+import { dataMembers, isOwnFile } from "./members.ts";
 
 const workbookModule = new URL("../excel/workbook.ts", import.meta.url);
 
@@ -38,7 +37,11 @@ export const format: BinaryReader = {
       const part = { offset: 0, packedBytes: input.size };
       return yield* workbookRows(archive, out, skipped, reading, part);
     }
-    const chosen = dataMembers(archive.members, reading.options.members);
+    const chosen = await dataMembers(
+      archive,
+      reading.options,
+      (member) => startOf(archive, member, input.size),
+    );
     Archive.requireUsualSize([...chosen], input.size);
     out.listMembers?.(Array.from(chosen, ({ name }) => name));
     warnOfLeftovers(archive.members, out);
@@ -80,18 +83,6 @@ async function* workbookRows(
   yield* (await import(workbookModule.href)).readWorkbook(...given);
 }
 
-/** Hidden names, and what macOS, Windows and Excel leave beside data. */
-const ofDesktop = /^(\.(?!\.?$)|(__MACOSX|Thumbs\.db|desktop\.ini)$)/i;
-/** The texts that come with a download. `licenses.csv` is data. */
-const ofPublisher =
-  /(^|\/)(([^/]*[-_ ])?read[-_ ]?me([-_ ][^/.]*)?|licen[cs]e|copying)(\.(txt|md|rst|pdf|html?|rtf|docx?))?$/i;
-
-/** False for a folder, and for the leftover of a job. */
-function isOwnFile({ name }: Member): boolean {
-  return !name.endsWith("/") &&
-    !name.split("/").some((each) => isLeftover(each));
-}
-
 function warnOfLeftovers(members: readonly Member[], out: PartOutput): void {
   const names = members.map(({ name }) => name)
     .filter((name) => name.split("/").some((each) => isLeftover(each)));
@@ -106,25 +97,22 @@ function warnOfLeftovers(members: readonly Member[], out: PartOutput): void {
   );
 }
 
-function dataMembers(
-  members: readonly Member[],
-  patterns: readonly string[] | undefined,
-): ReadonlySet<Member> {
-  const files = members.filter(isOwnFile).filter(({ name }) =>
-    !name.split("/").some((each) => ofDesktop.test(each))
-  );
-  if (patterns === undefined) {
-    const data = files.filter(({ name }) => !ofPublisher.test(name));
-    return new Set(data.length > 0 ? data : files);
+/** Empty if the member cannot be read. Throws DamagedFile if it unpacks to too much. */
+async function startOf(
+  archive: Archive,
+  member: Member,
+  zipBytes: number,
+): Promise<Uint8Array> {
+  Archive.requireUsualSize([member], zipBytes);
+  const content = new MemberContent(() => archive.chunks(member));
+  try {
+    return await content.readAt(0);
+  } catch (error) {
+    if (error instanceof DamagedFile) return new Uint8Array(0);
+    throw error;
+  } finally {
+    await content.close();
   }
-  const tests = patterns.map(textPattern);
-  const chosen = files.filter(({ name }) =>
-    tests.some((test) => test(name) || test(name.replace(/.*\//s, "")))
-  );
-  if (chosen.length > 0 || files.length === 0) return new Set(chosen);
-  throw new DamagedFile(
-    `no member matches "members"; the first one is ${quote(files[0]!.name)}`,
-  );
 }
 
 interface OpenMember {

@@ -70,7 +70,7 @@ Deno.test("a row that may be no data gets one warning, and stays a record", asyn
     ],
     ["id,name,,id,price\n1,Ann,,7,2\n2,Bob,,8,3", /two tables/],
     ["id,name,,item,price\n1,Ann,,a,2\n,,,b,3", /two tables/],
-    ["id,name,\n1,Ann,\n2,Bob,7", /right of the header.*7 3$/],
+    ["id,name,\n1,Ann,\n2,Bob,7", /no name in the header.* 2, Bob, 7 3$/],
   ];
   for (const [text, warning] of cases) {
     const rows = text.split("\n").filter((line) => /[^,]/.test(line)).length -
@@ -84,6 +84,15 @@ Deno.test("a row that may be no data gets one warning, and stays a record", asyn
       assertMatch(warnings[0]!, warning);
     }
   }
+});
+
+Deno.test("a row that a stray comma has shifted below an empty name is shown", () => {
+  for (
+    const text of [
+      "id,name,city,\n1,Ann,Rome\n2,Lee, Bob,Oslo",
+      "id,name,,note\n1,Ann,,\n2,Lee, Bob,,",
+    ]
+  ) assertMatch(`${csvRead(text).warnings}`, /shifted the row.* 2, Lee, Bob/);
 });
 
 Deno.test("clean tables get no warning", async () => {

@@ -67,6 +67,37 @@ Deno.test("a zip applies the options to its members", async () => {
   ]);
 });
 
+Deno.test("a zip's license.txt is read if it has records, or if no other member can have any", async () => {
+  const read = async (content: string, others: Record<string, string>) => {
+    const zip = zipOf({ "x/license.txt": content, ...others });
+    const { rows } = await zipRows(zip);
+    return [...new Set(rows.map(({ part }) => part!.member))].join();
+  };
+  const codes = { "codes.csv": "n\n1\n", "README.txt": "Hello\n" };
+  for (
+    const records of [
+      "no\tholder\n1\tAnn Lee\n22\tBob\n",
+      'no,holder\n1,"Lee, Ann"\n22,Bob Roy\n',
+      "no | holder\n1 | Ann Lee\n22 | Bob\n",
+      '{"no": 1}\n',
+      "0001 Ann Lee\n0022 Bob    \n",
+      "A-17\nB-2041\n",
+    ]
+  ) assertEquals(await read(records, codes), "x/license.txt,codes.csv");
+  for (
+    const prose of [
+      "CC0\n",
+      "Copyright 2026, Town hall\nUse it freely, but name us.\n",
+      "\tTerms of use\n\tYou may share the data.\n",
+      Deno.readTextFileSync(new URL("../../../LICENSE", import.meta.url)),
+    ]
+  ) assertEquals(await read(prose, codes), "codes.csv", prose);
+  assertEquals(
+    await read("1 Ann Lee\n22 Bob\n", { "layout.pdf": "%PDF-1.4\n\0" }),
+    "x/license.txt,layout.pdf",
+  );
+});
+
 Deno.test("a member that cannot be read gives no row, and costs no other member", async () => {
   const content = "n\n1\n";
   const cases = [
