@@ -1,0 +1,50 @@
+/** Compares the results of two versions, and ties each difference to an upgrade note. */
+
+/** What each run has changed, under names such as "prices 2: postgres prices types". */
+export type Results = ReadonlyMap<string, string>;
+
+export interface Allowance {
+  /** The last release with the old results. The note is in its section. */
+  readonly release: string;
+  /** Words of the note. */
+  readonly note: string;
+  /** The new results. Null if the run no longer changes that target. */
+  readonly now: Readonly<Record<string, string | null>>;
+}
+
+export function differing(old: Results, own: Results): string[] {
+  return [...new Set([...old.keys(), ...own.keys()])]
+    .filter((name) => old.get(name) !== own.get(name));
+}
+
+/** Names each difference without an allowance, each allowance without its difference, and each missing note. */
+export function faultsOf(
+  old: Results,
+  own: Results,
+  allowed: readonly Allowance[],
+  manual: string,
+): string[] {
+  const show = (text?: string | null) => JSON.stringify(text ?? null);
+  const names = differing(old, own);
+  const wanted = new Map(allowed.flatMap(({ now }) => Object.entries(now)));
+  return [
+    ...names.filter((name) => wanted.get(name) !== (own.get(name) ?? null))
+      .map((name) =>
+        `No note allows "${name}": ${show(own.get(name))}\n  It was ${
+          show(old.get(name))
+        }`
+      ),
+    ...wanted.keys().filter((name) => !names.includes(name))
+      .map((name) => `"${name}" is allowed to differ, but does not`),
+    ...allowed.filter(({ release, note }) =>
+      !sectionOf(manual, release).includes(note)
+    )
+      .map(({ release, note }) => `The section on ${release} lacks "${note}"`),
+  ];
+}
+
+function sectionOf(manual: string, release: string): string {
+  return (manual.split("\n## ").find((it) =>
+    it.startsWith(`From ${release}`)
+  ) ?? "").replace(/\s+/g, " ");
+}

@@ -1,0 +1,110 @@
+/**
+ * Goal: a pipeline gives the results that it gave with the last release, unless an upgrade note says otherwise.
+ * Method: both versions run the same cases, and the targets are read after each run. The argument `long` also runs
+ * the fourth release, to show that the comparison finds what the fifth has changed.
+ */
+import { assert, assertEquals } from "@std/assert";
+import {
+  postgresMissing,
+  PostgresServer,
+} from "../connectors/servers/postgres.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import {
+  fifthRelease,
+  fourthRelease,
+  lastLevel,
+  lastRelease,
+  packageOf,
+  releaseMissing,
+} from "../fixtures/releases/released_source.ts";
+import { allowed } from "./results/allowed.ts";
+import { cases } from "./results/cases.ts";
+import {
+  type Allowance,
+  differing,
+  faultsOf,
+  type Results,
+} from "./results/differences.ts";
+import { resultsOf } from "./results/results.ts";
+
+const root = new URL("../../", import.meta.url).pathname;
+const manual = Deno.readTextFileSync(`${root}docs/upgrade.md`);
+const missing = postgresMissing ?? await releaseMissing(lastRelease);
+
+/** The results of the releases in the cases of a level, and last those of this version. */
+async function run(level: number, ...releases: string[]): Promise<Results[]> {
+  await using server = await PostgresServer.start();
+  const known = cases.filter(({ since = 4 }) => since <= level);
+  const homes = [...await Promise.all(releases.map(packageOf)), root];
+  return await Promise.all(homes.map((home) => resultsOf(home, known, server)));
+}
+
+function assertNoted(release: string, old: Results, own: Results): void {
+  const faults = faultsOf(
+    old,
+    own,
+    allowed.filter((it) => it.release === release),
+    manual,
+  );
+  assert(
+    faults.length === 0,
+    `${
+      faults.join("\n")
+    }\nMend the change, or write a note in docs/upgrade.md and name it in tests/releases/results/allowed.ts`,
+  );
+}
+
+testOrSkip(
+  missing,
+  `each result that differs from ${lastRelease} has a note`,
+  async () => {
+    const [old, own] = await run(lastLevel, lastRelease);
+    assertNoted(lastRelease, old!, own!);
+  },
+);
+
+if (Deno.args.includes("long")) {
+  testOrSkip(
+    missing,
+    `the comparison finds what ${fifthRelease} has changed`,
+    async () => {
+      const [fourth, fifth, own] = await run(4, fourthRelease, fifthRelease);
+      assertEquals(
+        new Set(
+          differing(fourth!, fifth!).map((name) => name.replace(/ \d+:.*/, "")),
+        ),
+        new Set([
+          "prices",
+          "digits",
+          "refunds",
+          "stray comma",
+          "merged years",
+          "register",
+        ]),
+      );
+      assertNoted(fourthRelease, fourth!, own!);
+    },
+  );
+}
+
+Deno.test("an allowance needs its difference, its new result and its note", () => {
+  const old = new Map([["a", "1"], ["b", "1"]]), own = new Map([["a", "2"]]);
+  const notes = "\n## From new\nNow it\nis 2.\n## From old\nOther words";
+  const faults = (change: Partial<Allowance>) =>
+    faultsOf(old, own, [{
+      release: "new",
+      note: "it is 2",
+      now: { a: "2", b: null },
+      ...change,
+    }], notes)
+      .map((fault) => fault.split("\n")[0]);
+  assertEquals(faults({}), []);
+  assertEquals(faults({ now: { a: "3", c: "1" } }), [
+    'No note allows "a": "2"',
+    'No note allows "b": null',
+    '"c" is allowed to differ, but does not',
+  ]);
+  assertEquals(faults({ note: "Other words" }), [
+    'The section on new lacks "Other words"',
+  ]);
+});
