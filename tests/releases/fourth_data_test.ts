@@ -14,12 +14,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { LeftShares } from "../../lib/records/pull/left_shares.ts";
 import { shareKey, StoredShare } from "../../lib/records/pull/stored_share.ts";
 import { rowsXml, workbookOf, zipOf } from "../fixtures/formats/zips.ts";
-import { inFolder } from "../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   chain,
@@ -29,8 +27,9 @@ import {
   once,
   parquetRows,
   push,
+  query,
 } from "../fixtures/releases/pipelines.ts";
-import { unpack } from "../fixtures/releases/released_data.ts";
+import { inWritten, unpack } from "../fixtures/releases/released_data.ts";
 import {
   fourthRelease,
   releaseMissing,
@@ -41,21 +40,6 @@ import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { StateCluster } from "../fixtures/state/state_cluster.ts";
 
 const written = new URL("../fixtures/releases/fourth/", import.meta.url);
-
-function inWritten(
-  name: "router" | "once" | "shares",
-  test: (cwd: string) => Promise<void>,
-): Promise<void> {
-  return inFolder(async (cwd) => {
-    await unpack(new URL(`${name}/`, written), cwd);
-    await test(cwd);
-  });
-}
-
-function query(cwd: string, sql: string): unknown[][] {
-  using database = new DatabaseSync(`${cwd}/shop.db`, { timeout: 30_000 });
-  return database.prepare(sql).all().map(Object.values);
-}
 
 function assertCells(cwd: string): void {
   assertEquals(
@@ -72,7 +56,7 @@ async function assertPlaced(router: HostedRouter): Promise<void> {
 }
 
 Deno.test("a data directory of the fourth release", (t) =>
-  inWritten("router", async (cwd) => {
+  inWritten("fourth/router", async (cwd) => {
     await using router = await HostedRouter.start({ cwd });
 
     await t.step("replays dead letters with their NULL cells", async () => {
@@ -116,7 +100,7 @@ Deno.test("a data directory of the fourth release", (t) =>
   }));
 
 Deno.test("a router reports the loss of dead letters that the fourth release has counted", () =>
-  inWritten("router", async (cwd) => {
+  inWritten("fourth/router", async (cwd) => {
     for (const path of globSync(`${cwd}/data/letters.*`)) rmSync(path);
     await using router = await HostedRouter.start({ cwd });
     assertMatch(
@@ -126,7 +110,7 @@ Deno.test("a router reports the loss of dead letters that the fourth release has
   }));
 
 Deno.test("a backup of the fourth release brings back a pipeline of level 4", () =>
-  inWritten("router", async (cwd) => {
+  inWritten("fourth/router", async (cwd) => {
     rmSync(`${cwd}/data`, { recursive: true });
     await using router = await HostedRouter.start({ cwd });
     await said(router, "backup", "restore", "--file", "backup");
@@ -134,7 +118,7 @@ Deno.test("a backup of the fourth release brings back a pipeline of level 4", ()
   }));
 
 Deno.test("the files of once of the fourth release", (t) =>
-  inWritten("once", async (cwd) => {
+  inWritten("fourth/once", async (cwd) => {
     writeFileSync(`${cwd}/in.csv`, "id\n4\n");
 
     await t.step("replays refused rows with their NULL cells", async () => {
@@ -168,7 +152,7 @@ Deno.test("the files of once of the fourth release", (t) =>
   }));
 
 Deno.test("a partition of the fourth release keeps its doubt about a crashed router, but not about a stopped one", () =>
-  inWritten("shares", async (folder) => {
+  inWritten("fourth/shares", async (folder) => {
     await using cluster = await StateCluster.start(1);
     const { replicated } = cluster.node(1), { signal } = new AbortController();
     const saveCheckpoint = {

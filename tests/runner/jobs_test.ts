@@ -1,6 +1,7 @@
 /** Checks `tests/jobs.txt` against the tree, the planted faults and the budgets. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { gateOf, queueSeconds, turnsOf } from "./gate.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
@@ -91,7 +92,8 @@ Deno.test("each gate has the README, verify, a failover, a mirror from MySQL, an
       "connectors/mirror/verify",
       "connectors/mirror/failover",
       "connectors/mysql/mirror",
-      "update/ad00571",
+      `update/${lastRelease}`,
+      "releases/results",
     ]
   ) assert(isInEachGate(jobs.find((job) => job.name === name)), name);
 });

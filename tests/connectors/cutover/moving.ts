@@ -56,7 +56,7 @@ export class Moving implements AsyncDisposable {
   /** `server` has the target, and its programs can read both. */
   private constructor(
     readonly id: string,
-    readonly router: TestRouter,
+    public router: TestRouter,
     readonly server: PostgresServer,
     from: PostgresServer,
   ) {

@@ -15,7 +15,7 @@ export class MySqlMoving implements AsyncDisposable {
 
   private constructor(
     readonly id: string,
-    readonly router: TestRouter,
+    public router: TestRouter,
     readonly from: MySqlServer,
     readonly server: PostgresServer,
   ) {

@@ -11,6 +11,7 @@ import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
 import {
+  fifthRelease,
   fourthRelease,
   packageOf,
   secondRelease,
@@ -25,6 +26,7 @@ import { until } from "../../fixtures/time/until.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { fifthChecks } from "./fifth_update.ts";
 import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
 import { thirdChecks } from "./third_update.ts";
@@ -37,6 +39,7 @@ const checksOf: Record<
   [secondRelease]: secondChecks,
   [thirdRelease]: thirdChecks,
   [fourthRelease]: fourthChecks,
+  [fifthRelease]: fifthChecks,
 };
 
 /** The numbers that are sent at a time. */

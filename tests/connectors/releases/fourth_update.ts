@@ -9,7 +9,9 @@ import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { applyUnique, assertUnique } from "./unique_keys.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
-export async function fourthChecks(update: Update): Promise<UpdateChecks> {
+export async function fourthChecks(
+  update: Update,
+): Promise<UpdateChecks & { readonly mysql: MySqlServer }> {
   const missing = mysqlMissing("mysql");
   if (missing) throw new Error(missing);
   const { routers, database: { sql, url }, stack, applyLine } = update;
@@ -32,6 +34,7 @@ export async function fourthChecks(update: Update): Promise<UpdateChecks> {
   }
 
   return {
+    mysql,
     stepNumbers: 500,
     pauseMs: 1_000,
 
