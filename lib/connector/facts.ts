@@ -65,6 +65,8 @@ interface SourceFacts {
   readonly gives?: "data" | "text" | Protocol | undefined;
   /** Set if equal content gets equal idempotency keys. With `content`, that holds across its stages. */
   readonly keysFrom?: "content" | "stage and content";
+  /** True if none of its records has a key. */
+  readonly lacksKeys?: boolean;
   /** True if its records have what a mirror needs. The option for that is `existing_rows`. */
   readonly feedsMirror?: boolean;
   /** Why it cannot read its records again, and the way out. `ctl offsets reset` is then refused. */
@@ -139,6 +141,8 @@ interface SinkFacts {
    * because the target appends or refuses it. Undefined if that is unknown, or only the server can say it.
    */
   readonly replacesBy?: readonly string[] | undefined;
+  /** True if its target replaces records, although the options do not say by which parts. */
+  readonly needsKey?: boolean;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;
   /** True if its target gets a repeated record a second time. */

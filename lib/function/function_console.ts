@@ -7,12 +7,15 @@ import {
   functionLinesPerSecondMax,
   hintNamesMax,
 } from "./limits.ts";
-import { hintStart } from "./sandbox/protocol.ts";
+import type { Effect } from "../records/pipeline/types.ts";
+import { effectStart, hintStart } from "./sandbox/protocol.ts";
 
 /** V8 prints this before it ends a process. The stack trace behind it does not help a user. */
 const fullHeap = /^<--- Last few GCs --->|^# Fatal (JavaScript|process out of)/;
 
 export class FunctionConsole {
+  /** Of the requests of all processes so far. */
+  effect: Effect = "reads";
   readonly #name: string;
   readonly #log: Log;
   #secondStartMs = -Infinity;
@@ -52,7 +55,15 @@ export class FunctionConsole {
     return isHeapFull;
   }
 
+  raiseEffect(to: string): void {
+    if (this.effect === "replaces") return;
+    this.effect = to === "replaces" ? to : "writes";
+  }
+
   #print(line: string, hide: (line: string) => string): void {
+    if (line.startsWith(effectStart)) {
+      return this.raiseEffect(line.slice(effectStart.length));
+    }
     if (line === "" || this.#hints.has(line)) return;
     if (line.startsWith(hintStart) && this.#hints.size < hintNamesMax) {
       this.#hints.add(line);

@@ -18,7 +18,7 @@ import { systemRandom } from "../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
-import type { FunctionSettings } from "../records/pipeline/types.ts";
+import type { Effect, FunctionSettings } from "../records/pipeline/types.ts";
 import { functionIdleMsMax, functionProcessesMax } from "./limits.ts";
 import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
@@ -70,6 +70,8 @@ export class HostedFunction implements TransformPort {
   #processes: FunctionProcess[] = [];
   /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
   #failed: { count: number; untilMs: number; error: Error } | undefined;
+  /** That of the running call. A function with `hosts` runs one at a time. */
+  #lostAnswer: CallLimits["lostAnswer"];
   #isClosed = false;
 
   /** `name` is `pipeline/stage`. No process starts before the first call. */
@@ -93,6 +95,11 @@ export class HostedFunction implements TransformPort {
     );
   }
 
+  /** What its requests have done so far. */
+  get effect(): Effect {
+    return this.#console.effect;
+  }
+
   /**
    * Answers a serialized ProcessBatchRequest with a serialized FunctionAnswer.
    *
@@ -111,7 +118,11 @@ export class HostedFunction implements TransformPort {
       if (--runner.pending === 0) this.#endWhenIdle(runner);
     };
     runner.last = answer.then(end, end);
-    const response = await abortable(answer, limits.signal);
+    const response = await abortable(answer, limits.signal).catch((error) => {
+      const goesOn = limits.signal.aborted && this.effect !== "reads";
+      if (goesOn) limits.lostAnswer?.();
+      throw error;
+    });
     // No record is at fault for a process that `close` has killed.
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     return response;
@@ -154,8 +165,9 @@ export class HostedFunction implements TransformPort {
   async #run(
     runner: Runner,
     request: Uint8Array,
-    { signal, lease }: CallLimits,
+    { signal, lease, lostAnswer }: CallLimits,
   ): Promise<Uint8Array> {
+    this.#lostAnswer = lostAnswer;
     const requireLease = (): void => {
       if (!lease || lease.leftMs() > 0) return;
       throw unsent(
@@ -215,7 +227,12 @@ export class HostedFunction implements TransformPort {
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
     try {
       const process = NetworkProcess
-        ? new NetworkProcess(settings, this.#granted(), this.#console)
+        ? new NetworkProcess(
+          settings,
+          this.#granted(),
+          this.#console,
+          () => this.#lostAnswer?.(),
+        )
         : new FunctionProcess(settings, this.#console);
       this.#processes = this.#processes.filter(({ isClosed }) => !isClosed);
       this.#processes.push(process);

@@ -24,11 +24,15 @@ const variables = [
 ];
 
 export class NetworkProcess extends FunctionProcess {
-  /** The caller has checked that the operator grants the hosts. */
+  readonly #output: FunctionConsole;
+  readonly #lostAnswer: () => void;
+
+  /** The caller has checked that the operator grants the hosts. `lostAnswer` is called if a server can still apply a write. */
   constructor(
     settings: Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">,
     setup: NetworkSetup,
     output: FunctionConsole,
+    lostAnswer = (): void => {},
   ) {
     const isOpen = setup.hosts.length > 0 && !setup.standIns;
     super(settings, output, {
@@ -40,6 +44,8 @@ export class NetworkProcess extends FunctionProcess {
       })),
       silenceMs: functionRequestsMsMax,
     });
+    this.#output = output;
+    this.#lostAnswer = lostAnswer;
   }
 
   /** Rejects with Unavailable if the first record must wait for a server. */
@@ -58,8 +64,15 @@ export class NetworkProcess extends FunctionProcess {
 
   async #ask(request: Uint8Array): Promise<Reply | Crash> {
     const answer = await super.run(request);
-    if (!(answer instanceof Uint8Array)) return answer;
+    if (!(answer instanceof Uint8Array)) {
+      if (this.#output.effect !== "reads") this.#lostAnswer();
+      return answer;
+    }
     const reply = replyIn(answer);
+    if (reply.note.lost) {
+      this.#output.raiseEffect(reply.note.lost);
+      this.#lostAnswer();
+    }
     if (!reply.note.failure) return reply;
     const { message, isOutage, retryDelayMs, isStuck, servesOthers } =
       reply.note.failure;

@@ -4,6 +4,7 @@
  * PageRequest for a source. Each reply is a body, a Note as JSON, and the length of that JSON in four bytes.
  */
 import type {
+  Effect,
   FetchStandIn,
   NetworkSettings,
 } from "../records/pipeline/types.ts";
@@ -35,6 +36,8 @@ export interface Note {
     /** Set if the record may be at fault. See ServerFailure. */
     readonly servesOthers?: boolean | undefined;
   };
+  /** Set if a server can still apply a request. It is the effect of all requests so far. */
+  readonly lost?: Effect | undefined;
   /** The cursor of a page, as JSON. Absent if the cursor stays. */
   readonly cursor?: string | undefined;
   /** True if the poll has no further page. */

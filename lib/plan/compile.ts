@@ -132,7 +132,7 @@ const guessedKey: TargetKey = { parts: ["key"], from: "guess" };
 /** A mirror orders its rows by their versions, and consumers that pull drop repeats. */
 function targetKeyOf(
   stage: CompiledStage,
-  { config, options, facts: { replacesBy } }: PlannedStage,
+  { config, options, facts: { replacesBy, needsKey } }: PlannedStage,
 ): TargetKey | undefined {
   const { hosted } = stage.selector, { replacesBy: parts = [] } = config;
   if (isMirror(options) || parts.includes(replacesNothing)) return undefined;
@@ -141,7 +141,9 @@ function targetKeyOf(
     ? hosted.network !== undefined && stage.kind === "transform"
     : stage.kind === "sink" && stage.delivery !== "pull";
   if (!writes || replacesBy?.length === 0) return undefined;
-  return replacesBy ? { parts: replacesBy, from: "connector" } : guessedKey;
+  if (replacesBy) return { parts: replacesBy, from: "connector" };
+  // Nothing is known about the target of a service.
+  return { ...guessedKey, needsKey: needsKey ?? hosted === undefined };
 }
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */

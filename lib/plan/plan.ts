@@ -13,6 +13,7 @@ import { bufferFaults } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { letterSinkFaults } from "./letter_checks.ts";
+import { lateWriteWarnings } from "./late_write_checks.ts";
 import { lookupWarnings } from "./lookup_checks.ts";
 import { repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
@@ -113,6 +114,7 @@ export class Plan {
     return [
       ...batchWarnings(this),
       ...edgeWarnings(this),
+      ...lateWriteWarnings(this),
       ...lookupWarnings(this),
       ...repeatWarnings(this),
       ...secretWarnings(this),

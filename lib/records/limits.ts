@@ -58,6 +58,10 @@ export const suspectRecordsMax = 250_000;
 export const watchedBytesMax = 64 * 1024 * 1024;
 /** Bytes that each such key and record counts beside its own. */
 export const watchedKeyBytes = 100;
+/** The keys in doubt that a router stores for the next owner of a partition, as JSON. With more, that one reads again. */
+export const storedSuspectsBytesMax = 32 * 1024;
+/** A stage leaves the note of open writes after one to two such times without a call. */
+export const openWritesMs = 500;
 /** Time that a router keeps a partition of another owner, to repair from memory. Then the owner reads again. */
 export const keepShareMs = 90_000;
 /** Pause after a repair that has failed. */

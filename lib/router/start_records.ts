@@ -48,6 +48,7 @@ import { letterEnvelopes } from "./letters/letter_envelopes.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
+import { openWritesIn } from "./open_writes.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
 import { Peers } from "./placement/peers.ts";
 import { RouterPlacement } from "./placement/router_placement.ts";
@@ -115,6 +116,8 @@ export async function startRecords(
       commit: (positions) => pulls.commit(positions),
     },
     targetKeyOf: (pipelineId, stage) => targetKeyOf(state, pipelineId, stage),
+    effectOf: (...stage) => targets.hosted.effectOf(...stage),
+    noteOpenWrites: await openWritesIn(options.dataDir),
     random: systemRandom,
     release: releaseBytes,
     // A router without ports sends no messages, and has no flag for their size.

@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { isGivenUp } from "../../base/gateway.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { compressed } from "../../formats/compression.ts";
@@ -12,7 +13,12 @@ import type { Compression } from "../../formats/format.ts";
 import { takeTurn } from "../connection/dial_turns.ts";
 import { joined } from "../connection/node_buffer.ts";
 import { type Share, Shared } from "../connection/shared.ts";
-import { type Answer, answerError, isTemporary } from "./http_answer.ts";
+import {
+  type Answer,
+  answerError,
+  isTemporary,
+  textOf,
+} from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
 import { HttpPool } from "./http_pool.ts";
 import {
@@ -71,8 +77,7 @@ export class HttpClient implements Disposable {
     using _ = await takeTurn(url.origin, httpRequestsAtOnceMax, request.signal);
     if (request.checkLease) await request.checkLease();
     const answer = await this.#exchange(url, request);
-    // A proxy has given up, and the server behind it may go on.
-    if (answer.status === 502 || answer.status === 504) request.lostAnswer?.();
+    if (isGivenUp(answer.status, () => textOf(answer))) request.lostAnswer?.();
     if (isTemporary(answer.status)) {
       const asked = answer.headers.get("retry-after");
       const untilMs = systemClock.monotonicMs() +

@@ -16,6 +16,9 @@ export interface FunctionSecrets {
 /** A line of standard error with this start is a warning about the function's code. */
 export const hintStart = "\0hint ";
 
+/** A line of standard error with this start has the Effect of the function's requests. */
+export const effectStart = "\0effect ";
+
 /** The exit codes for the two limits. */
 export const LimitExit = { time: 90, memory: 91 } as const;
 

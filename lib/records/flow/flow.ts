@@ -8,7 +8,6 @@
 import { AckTracker } from "./acks/ack_tracker.ts";
 import { Budget } from "./acks/budget.ts";
 import type { Fence } from "./acks/fence.ts";
-import type { WatchedStage } from "./acks/watch.ts";
 import { CallHold } from "./call_hold.ts";
 import { CallLedger } from "./call_ledger.ts";
 import type { InboundBatch } from "./acks/inbound_batch.ts";
@@ -28,8 +27,8 @@ import { type FlowOptions, resolveFlowOptions } from "./flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { OffsetCommitter } from "./acks/offset_committer.ts";
 import { Pipelines } from "./pipelines/pipelines.ts";
-import { type WriterBehind, writersBehind } from "./pipelines/repair_routes.ts";
-import { repair } from "./admission/repairer.ts";
+import { UnwatchedWrites } from "./unwatched_writes.ts";
+import { Repairer } from "./admission/repairer.ts";
 import type { CreditAnswer } from "./admission/credits.ts";
 import { grantCredits } from "./admission/credit_requests.ts";
 import { heldPartitions } from "./admission/held_partitions.ts";
@@ -70,6 +69,7 @@ export interface SourceOpening {
 export class Flow implements AsyncDisposable {
   readonly counters: FlowCounters = new FlowCounters();
   readonly taps: FlowContext["taps"] = new Set();
+  readonly repairer: Repairer;
   readonly #context: FlowContext;
   readonly #sources: Sources;
   readonly #pipelines: Pipelines;
@@ -106,6 +106,7 @@ export class Flow implements AsyncDisposable {
       },
       calls: new CallLedger(),
       deadLetterLog: new DeadLetterLog(ports.clock, ports.warn ?? log.warn),
+      unwatched: new UnwatchedWrites(ports),
       replays: new Map(),
       failedConditions: [],
       hold: new CallHold(() => this.#flushAcks()),
@@ -117,6 +118,7 @@ export class Flow implements AsyncDisposable {
     const entry = this.#entry = new StageEntry(this.#context);
     this.#replayer = new Replayer(this.#context, this.#pipelines, entry);
     this.#receiver = new Receiver(this.#context, this.#pipelines, entry);
+    this.repairer = new Repairer(this.#context, this.#pipelines);
     this.#host = this.#sessionHost("");
     this.#cancelTick = this.#tickLater();
   }
@@ -211,17 +213,6 @@ export class Flow implements AsyncDisposable {
   withdraw(): void {
     this.#pipelines.withdraw();
     this.#flushAcks();
-  }
-
-  /** The stages at which a late write with records of this source could replace newer ones. */
-  writersOf(sourceId: string): readonly WriterBehind[] {
-    return this.#pipelines.entriesOf(sourceId)
-      .flatMap(({ run, stage }) => writersBehind(run, stage));
-  }
-
-  /** Writes the kept records of a stage once more. Resolves with false if they must be tried again. */
-  repair(fence: Fence, stage: WatchedStage): Promise<boolean> {
-    return repair(this.#context, this.#pipelines, fence, stage);
   }
 
   /** The status of a pipeline. Undefined if it does not run here. */
@@ -334,6 +325,7 @@ export class Flow implements AsyncDisposable {
     for (const session of this.#sessions) session.close();
     this.#pipelines.close();
     this.#entry.close();
+    this.#context.unwatched.close();
     this.#committer.close();
     this.#context.tracer?.close();
     return Promise.resolve();

@@ -1,7 +1,7 @@
 /** The state and the ports that all parts of a flow share. */
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import type { Goal } from "../pipeline/replay_routes.ts";
-import type { CompiledStage } from "../pipeline/types.ts";
+import type { CompiledStage, Effect } from "../pipeline/types.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
@@ -22,6 +22,7 @@ import type { DeadLetterLog } from "./dead_letter_log.ts";
 import type { FlowCounters } from "./counters.ts";
 import type { ResolvedFlowOptions } from "./flow_options.ts";
 import type { StageTap } from "./stage_tap.ts";
+import type { UnwatchedWrites } from "./unwatched_writes.ts";
 import type { Views } from "./views.ts";
 import type { SpanPort, Tracer } from "./tracing/tracer.ts";
 
@@ -72,6 +73,13 @@ export interface FlowPorts {
     pipelineId: string,
     stage: CompiledStage,
   ) => readonly string[] | undefined;
+  /** What the requests of a function have done so far. Undefined if it has not run here. */
+  readonly effectOf?: (
+    pipelineId: string,
+    stageId: string,
+  ) => Effect | undefined;
+  /** Keeps the stages with open writes that no watch can repair, so that the user hears of them after a crash. */
+  readonly noteOpenWrites?: (stages: readonly string[]) => void;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
   /** Undefined if tracing is off. */
@@ -123,6 +131,7 @@ export interface FlowContext {
   /** Open calls of all stages. */
   readonly calls: CallLedger;
   readonly hold: CallHold;
+  readonly unwatched: UnwatchedWrites;
   /** Histories of the dead letters that are being replayed, by slot. */
   readonly replays: Map<number, ReplayHistory>;
   /** Failed conditions that are not logged yet. */

@@ -55,7 +55,12 @@ export interface TargetKey {
   readonly parts: readonly string[];
   /** Who says so: `replaces_by` of the stage, the options of its connector, or nobody. */
   readonly from: "stage" | "connector" | "guess";
+  /** True if the target may also replace a record that has no key, as after a PUT. */
+  readonly needsKey?: boolean | undefined;
 }
+
+/** What the requests of a stage do at most. With `writes`, a record without a key counts as appended. */
+export type Effect = "reads" | "writes" | "replaces";
 
 /** A stage where records enter the pipeline. */
 export interface SourceStage extends StageSettings {

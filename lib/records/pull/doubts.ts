@@ -3,14 +3,16 @@ import type { Clock } from "../../base/clock.ts";
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { Fence } from "../flow/acks/fence.ts";
-import { Watch, type WatchRoom } from "../flow/acks/watch.ts";
-import type { Flow } from "../flow/flow.ts";
-import { suspectRecordsMax } from "../limits.ts";
+import { Watch, type WatchRoom, type Writer } from "../flow/acks/watch.ts";
+import type { Repairer } from "../flow/admission/repairer.ts";
+import { storedSuspectsBytesMax, suspectRecordsMax } from "../limits.ts";
 import {
   type Doubt,
   doubtIn,
+  isOfLease,
   type Place,
   type ShareRecord,
+  suspectsLevel,
   withDoubt,
   withoutLease,
 } from "./share_record.ts";
@@ -19,7 +21,7 @@ import type { Share } from "./stored_share.ts";
 export interface DoubtsParts {
   readonly replicated: ReplicatedState;
   readonly clock: Clock;
-  readonly intake: Pick<Flow, "writersOf">;
+  readonly repairer: Pick<Repairer, keyof Repairer>;
   readonly room: WatchRoom;
   /** The stored cursor, as this router knows it. */
   readonly placeOf: (share: Share) => Place;
@@ -75,26 +77,36 @@ export class Doubts {
     return this.#settled.some(({ hasGivenUp }) => !hasGivenUp);
   }
 
+  get writers(): readonly Writer[] {
+    return this.#parts.repairer.writersOf(this.#share.sourceId);
+  }
+
   get #settled(): Watch[] {
     return [...this.fence.watches].filter(({ hasSettled }) => hasSettled);
   }
 
   /** The doubt about a holder that has lost its lease. Nothing is known about its calls. */
   ofLostHolder(): Pick<Doubt, "from" | "waitMs"> {
-    const { intake, placeOf } = this.#parts;
-    const waits = intake.writersOf(this.#share.sourceId).map((it) => it.waitMs);
+    const waits = this.writers.map(({ waitMs }) => waitMs);
     const waitMs = waits.length > 0 ? Math.max(...waits) : undefined;
-    return { from: placeOf(this.#share), waitMs };
+    return { from: this.#parts.placeOf(this.#share), waitMs };
   }
 
-  /** The records of a fresh doubt come again, as the first ones of this tenure. */
+  /** The records of a fresh doubt come again, as the first ones of this tenure. Another doubt can name its keys. */
   watchFresh(record: ShareRecord | undefined): void {
-    for (const { leaseId, isFresh } of record?.doubts ?? []) {
-      if (!isFresh) continue;
+    for (const doubt of record?.doubts ?? []) {
+      const { leaseId, isFresh, suspects } = doubt;
+      if (!isFresh && !suspects) continue;
       const watch = new Watch(leaseId, this.#parts.room, {
-        firstRecords: suspectRecordsMax,
+        // The last owner may not have come to all records of a lost one.
+        firstRecords: isFresh || isOfLease(doubt) ? suspectRecordsMax : 0,
         mayBeNewer: this.#parts.readsLatest(this.#share),
       });
+      for (const [name, { keyParts, keys }] of Object.entries(suspects ?? {})) {
+        const writer = this.writers.find((writer) => writer.name === name);
+        if (writer?.keyParts.join() !== keyParts.join()) watch.giveUp();
+        else watch.resume(writer, keys);
+      }
       this.fence.watches.add(watch);
     }
   }
@@ -118,7 +130,10 @@ export class Doubts {
     const wasNamed = this.#wasNamed;
     this.#wasNamed ||= record.holder === id || lost !== undefined;
     if (this.#holds(record)) {
-      return withoutLease(this.#withWatches(record, true), id);
+      return withoutLease(
+        this.#withSuspects(this.#withWatches(record, true)),
+        id,
+      );
     }
     if (!this.hasOwn) return withoutLease(record, id);
     // An earlier attempt has succeeded without an answer.
@@ -181,7 +196,23 @@ export class Doubts {
       const doubt = own
         ? { leaseId, from: own.from, waitMs: own.waitMs, stages, revision }
         : doubtIn(record, leaseId);
-      if (doubt) record = withDoubt(record, { ...doubt, isFresh });
+      if (!doubt || isFresh && !own) continue;
+      record = withDoubt(record, { ...doubt, isFresh, suspects: undefined });
+    }
+    return record;
+  }
+
+  #withSuspects(record: ShareRecord): ShareRecord {
+    const { levelOpen } = this.#parts.replicated.metadata.levels;
+    for (const watch of levelOpen < suspectsLevel ? [] : this.#settled) {
+      const doubt = doubtIn(record, watch.id);
+      if (doubt?.waitMs === undefined || watch.mayNeedRepair) continue;
+      const suspects = Object.fromEntries(watch.written.map((
+        { writer: { name, keyParts }, suspects },
+      ) => [name, { keyParts, keys: [...suspects.keys()] }]));
+      const { length } = new TextEncoder().encode(JSON.stringify(suspects));
+      if (length > storedSuspectsBytesMax) continue;
+      record = withDoubt(record, { ...doubt, suspects });
     }
     return record;
   }
@@ -195,6 +226,6 @@ export class Doubts {
   }
 }
 
-function stagesOf({ stages }: Watch): string[] {
-  return [...stages.keys()];
+export function stagesOf({ written }: Watch): string[] {
+  return written.map(({ writer }) => writer.name);
 }

@@ -194,11 +194,19 @@ export class PullAttempt implements Attempt, SourceListener {
     while (!this.#session.mayRead) await this.#nextChange(signal);
   }
 
-  #sendAcks(request: Uint8Array): Promise<Uint8Array> {
-    return this.#ports.channels.call(this.#target.url, acknowledge, request, {
-      timeoutMs: callTimeoutMs,
-      signal: this.#signals.closing,
-    });
+  async #sendAcks(request: Uint8Array): Promise<Uint8Array> {
+    const { fence } = this.#target.tenure ?? {};
+    const stored = fence && new Promise<void>((go) => fence.whenStored(go));
+    if (stored) await abortable(stored, this.#signals.closing);
+    return await this.#ports.channels.call(
+      this.#target.url,
+      acknowledge,
+      request,
+      {
+        timeoutMs: callTimeoutMs,
+        signal: this.#signals.closing,
+      },
+    );
   }
 
   #acksChanged(failure: ConveyorError | undefined): void {

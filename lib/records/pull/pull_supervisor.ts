@@ -4,6 +4,7 @@
  * source cannot change its offsets. A `Tenure` keeps the writes of two owners apart.
  */
 import type { Clock } from "../../base/clock.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
 import { type Lease, NodeLease } from "../../metadata/consensus/node_lease.ts";
 import { commitOffsets } from "../../metadata/consensus/offset_changes.ts";
@@ -44,7 +45,10 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly leases: Pick<LeaseKeeper, "renew">;
   readonly leaseMs?: number;
   readonly dataDir?: string;
-  readonly intake: PullPorts["intake"] & TenureParts["intake"];
+  readonly intake:
+    & PullPorts["intake"]
+    & TenureParts["intake"]
+    & Pick<TenureParts, "repairer">;
   readonly lateWrites: LateWrites;
   readonly beforeRead?: TenureParts["beforeRead"];
   readonly clock: Clock;
@@ -82,6 +86,7 @@ export class PullSupervisor {
     this.#tenures = new Tenures({
       ...parts,
       ...parts.lateWrites,
+      repairer: parts.intake.repairer,
       reread: (share, read) => this.#reread(share, read),
       lease: () => this.#lease?.current,
       owns: (share) => this.#owns(share),
@@ -124,6 +129,13 @@ export class PullSupervisor {
   /** Commits offsets. Those of partitions that this node no longer owns are left to the owner. */
   async commit(positions: readonly PartitionCommit[]): Promise<void> {
     const { replicated, nodeId } = this.#parts;
+    // A service is pulled from its offset. One that passed a doubt would hide it after a crash.
+    if (!await this.#tenures.storeDoubts()) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        "Cannot store a late write yet",
+      );
+    }
     for (let left = positions; left.length > 0;) {
       const outcomes = await commitOffsets(replicated, left, {
         nodeId,

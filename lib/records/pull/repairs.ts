@@ -1,19 +1,19 @@
 /**
  * Acts on the doubts of a share when their waits are over. If this tenure has watched a doubt from its start, the
  * stages write the kept records once more. Otherwise they get the records from the source again. If the source cannot
- * go back, the router reports that.
+ * go back, or the stage is gone, the router reports that.
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
-import { log } from "../../base/log.ts";
+import { log, type LogFields } from "../../base/log.ts";
 import type { Fence } from "../flow/acks/fence.ts";
 import type { Repair } from "../flow/acks/inbound_batch.ts";
 import type { Watch, Writer } from "../flow/acks/watch.ts";
-import type { Flow } from "../flow/flow.ts";
+import type { Repairer } from "../flow/admission/repairer.ts";
 import { isRepaired } from "../flow/pipelines/repair_routes.ts";
 import { rereadPauseMs } from "../limits.ts";
 import { DoubtTimes } from "./doubt_times.ts";
-import type { Doubts, StoreChange } from "./doubts.ts";
+import { type Doubts, stagesOf, type StoreChange } from "./doubts.ts";
 import {
   type Doubt,
   isOfLease,
@@ -35,7 +35,7 @@ export interface Reread {
 
 export interface RepairsParts {
   readonly clock: Clock;
-  readonly intake: Pick<Flow, "writersOf" | "repair">;
+  readonly repairer: Pick<Repairer, keyof Repairer>;
   readonly placeOf: (share: Share) => Place;
   /** False if the operator wants only a report. */
   readonly mayRepair: boolean;
@@ -64,6 +64,8 @@ export class Repairs {
   readonly #closing = new AbortController();
   /** Infinity during a repair. */
   #nextMs = -Infinity;
+  /** The names of the writers when the tenure first saw a doubt about all of them. */
+  #writers: readonly string[] = [];
 
   constructor(
     share: Share,
@@ -81,7 +83,16 @@ export class Repairs {
   look(record: ShareRecord | undefined): void {
     const { clock } = this.#parts, nowMs = clock.monotonicMs();
     const { fence } = this.#doubts;
+    for (const watch of fence.watches) {
+      // Under another name, the stage writes records that the watch does not see.
+      if (this.#missing(stagesOf(watch)).length > 0) watch.giveUp();
+    }
     const doubt = this.#times.due(record?.doubts ?? [], fence, nowMs);
+    if (!record?.doubts.some((it) => !it.stages && it.waitMs !== undefined)) {
+      this.#writers = [];
+    } else if (this.#writers.length === 0) {
+      this.#writers = this.#doubts.writers.map(({ name }) => name);
+    }
     if (nowMs < this.#nextMs) return;
     this.#doubts.endClosed(record);
     if (doubt === undefined) return;
@@ -99,6 +110,29 @@ export class Repairs {
   /** Ends a reread. */
   close(): void {
     this.#closing.abort();
+  }
+
+  /** Reports the doubts that the tenure leaves open, if their stages or their source are gone. No owner may follow. */
+  reportLeft(record: ShareRecord | undefined): void {
+    const { repairer } = this.#parts, { watches } = this.#doubts.fence;
+    const isReplaced = repairer.isReplaced(this.#share.sourceId);
+    const names = record?.doubts.flatMap(({ leaseId, waitMs, stages }) => {
+      const watch = watches.values().find(({ id }) => id === leaseId);
+      const isHarmless = watch?.mayNeedRepair === false && !isReplaced;
+      if (waitMs === undefined || isHarmless) return [];
+      return stages ?? (watch ? stagesOf(watch) : this.#writers);
+    });
+    this.#reportMissing([...new Set(names)]);
+  }
+
+  #reportMissing(names: readonly string[]): void {
+    for (const name of this.#missing(names)) {
+      warnOfLateWrite(name, this.#fields);
+    }
+  }
+
+  #missing(names: readonly string[]): readonly string[] {
+    return this.#parts.repairer.missing(this.#share.sourceId, names);
   }
 
   /** False if the doubt must be tried again. */
@@ -122,8 +156,8 @@ export class Repairs {
     repair: Repair,
     watch: Watch,
   ): Promise<boolean> {
-    const { intake, mayRepair, report } = this.#parts;
-    const stages = [...watch.stages.values()]
+    const { repairer, mayRepair, report } = this.#parts;
+    const stages = watch.written
       .filter(({ writer, kept }) =>
         kept.size > 0 && isRepaired(repair, writer)
       );
@@ -138,7 +172,7 @@ export class Repairs {
         stage: stage.writer.name,
         records: stage.kept.size,
       });
-      return intake.repair(this.#doubts.fence, stage);
+      return repairer.repair(this.#doubts.fence, stage);
     }));
     return written.every(Boolean);
   }
@@ -147,11 +181,11 @@ export class Repairs {
     { leaseId, from }: Doubt,
     repair: Repair,
   ): Promise<boolean> {
-    const { intake, placeOf, mayRepair, report } = this.#parts;
+    const { repairer, placeOf, mayRepair, report } = this.#parts;
     const share = this.#share;
     // After a reset, the operator has chosen what the targets get.
     if (from.epoch !== placeOf(share).epoch) return true;
-    const writers = intake.writersOf(share.sourceId)
+    const writers = repairer.writersOf(share.sourceId)
       .filter((writer) => isRepaired(repair, writer));
     // A dedupe stage would drop the records.
     const stages = writers.filter(({ isBehindDedupe }) => !isBehindDedupe)
@@ -162,6 +196,7 @@ export class Repairs {
       !isRead || !stages.includes(name)
     );
     if (left.length > 0) await report(share, leaseId, left);
+    this.#reportMissing(repair.stages ?? this.#writers);
     return true;
   }
 
@@ -191,4 +226,14 @@ export class Repairs {
   get #fields(): { source: string; partition: number } {
     return { source: this.#share.sourceId, partition: this.#share.partition };
   }
+}
+
+/** `name` is `PIPELINE/STAGE`. */
+export function warnOfLateWrite(name: string, fields: LogFields): void {
+  const at = name.lastIndexOf("/");
+  log.warn("A write may have arrived after newer ones", {
+    pipeline: name.slice(0, at),
+    stage: name.slice(at + 1),
+    ...fields,
+  });
 }

@@ -27,7 +27,18 @@ export interface Doubt {
   readonly isFresh?: boolean | undefined;
   /** Rises when another call joins the doubt, so that its wait begins again. */
   readonly revision?: number | undefined;
+  /** By writer. A router that ends its tenure leaves them if none has changed. The next owner then needs no reread. */
+  readonly suspects?: Readonly<Record<string, Suspects>> | undefined;
 }
+
+/** The keys that a late write can have. */
+export interface Suspects {
+  readonly keyParts: readonly string[];
+  readonly keys: readonly string[];
+}
+
+/** The command level from which each router drops `suspects` when it settles a record. */
+export const suspectsLevel = 6;
 
 export interface ShareRecord {
   /** The id of a lease. Undefined after its router has released the share. */

@@ -27,7 +27,7 @@ import {
 export interface TenureParts extends DoubtsParts, RepairsParts {
   readonly replicated: ReplicatedState;
   readonly scheduler: Scheduler;
-  readonly intake: Pick<Flow, "withdraw" | "writersOf" | "repair">;
+  readonly intake: Pick<Flow, "withdraw">;
   readonly owns: (share: Share) => boolean;
   /** Awaited between the claim of a share and its first read, when the previous holder has settled its records. */
   readonly beforeRead?:
@@ -65,6 +65,7 @@ export class Tenure {
   #earlier: Tenure | undefined;
   #isWriting = false;
   #isRereading = false;
+  #hasRead = false;
   /** A tenure that has neither claimed nor read must not speak for its lease. */
   #isReleased = true;
   #cancelLook: (() => void) | undefined;
@@ -121,7 +122,7 @@ export class Tenure {
     }
     const work = this.#isWriting ? undefined : workOf(this.#state, facts);
     if (work === "claim") void this.#write(this.#claim());
-    if (work === "store doubts") void this.#write(this.#storeDoubts());
+    if (work === "store doubts") void this.#write(this.storeDoubts());
     if (work === "release") void this.#write(this.#release());
     if (work === "repair") this.#repairs.look(this.#stored.record);
     if (!["reading", "keeping", "ended"].includes(this.phase)) {
@@ -129,14 +130,22 @@ export class Tenure {
     }
   }
 
+  /** False if the write has failed. */
+  storeDoubts(): Promise<boolean> {
+    return this.doubts.store((change) => this.#update(change));
+  }
+
   #facts(): TenureFacts {
     const { replicated, clock, owns, stopping, stopped } = this.#parts;
     const { fence, doubts } = this, { record } = this.#stored;
     if (this.#earlier?.phase === "ended") this.#earlier = undefined;
+    const holder = record ? this.#holderOf(record) : "never";
     return {
       nowMs: clock.monotonicMs(),
-      holder: record ? this.#holderOf(record) : "never",
+      holder,
       isAlone: isAlone(replicated),
+      needsClaim: holder !== "me" &&
+        (!isAlone(replicated) || doubts.writers.length > 0),
       isOwner: isAlone(replicated) || owns(this.share),
       hasEarlier: this.#earlier !== undefined,
       hasPulls: this.#pulls.size > 0 || this.#isRereading,
@@ -162,6 +171,7 @@ export class Tenure {
     const { beforeRead, changed, stopping } = this.#parts, { fence } = this;
     if (phase === "reading" && left === "waiting") {
       this.#isReleased = false;
+      this.#hasRead = true;
       this.#warnOfUnfenced();
       this.doubts.watchFresh(this.#stored.record);
       this.#ready.resolve(beforeRead?.(this.share.sourceId));
@@ -184,6 +194,9 @@ export class Tenure {
     } else if (phase === "releasing") fence.giveUpCalls();
     else if (phase === "ended") {
       this.#cancelLook?.();
+      if (this.#hasRead && !stopping.aborted) {
+        this.#repairs.reportLeft(this.#stored.record);
+      }
       this.doubts.forget();
       this.#ended.resolve(this.#isReleased);
     }
@@ -209,17 +222,13 @@ export class Tenure {
         ? claimed(record, this.fence.lease.id, this.doubts.ofLostHolder())
         : record;
     });
-    if (!isDone || lost === undefined) return isDone;
+    if (!isDone || !lost || isAlone(this.#parts.replicated)) return isDone;
     this.#parts.tookOver();
     log.info(
       "Partition taken over from a router that lost its lease",
       this.#fields,
     );
     return true;
-  }
-
-  #storeDoubts(): Promise<boolean> {
-    return this.doubts.store((change) => this.#update(change));
   }
 
   async #release(): Promise<boolean> {

@@ -25,8 +25,10 @@ export interface TenureFacts {
   readonly nowMs: number;
   /** By the stored record. With `never`, no router has ever claimed the share. With `nobody`, it is free or its lease is lost. */
   readonly holder: "never" | "nobody" | "other" | "me";
-  /** True if the cluster has no other member. It then stores no holder. */
+  /** True if the cluster has no other member. */
   readonly isAlone: boolean;
+  /** False if this router is the holder, or if nobody needs to know: it is alone, and no late write can do harm. */
+  readonly needsClaim: boolean;
   readonly isOwner: boolean;
   /** True until the earlier tenure of the share on this router has ended. */
   readonly hasEarlier: boolean;
@@ -57,7 +59,7 @@ export function nextPhase(state: TenureState, facts: TenureFacts): Phase {
   switch (phase) {
     case "waiting":
       if (isOver || !isOwner) return "withdrawing";
-      return holds(facts) && !facts.hasEarlier ? "reading" : phase;
+      return !facts.needsClaim && !facts.hasEarlier ? "reading" : phase;
     case "reading":
     case "keeping":
       if (isOver) return "withdrawing";
@@ -84,11 +86,11 @@ export function workOf(
   { phase, sinceMs }: TenureState,
   facts: TenureFacts,
 ): Work | undefined {
-  const mayClaim = !holds(facts) && facts.holder !== "other";
+  const mayClaim = facts.needsClaim && facts.holder !== "other";
   switch (phase) {
     case "waiting": {
       // A router that was alone until now must be the first to claim the shares that it pulls.
-      const yields = facts.holder === "never" &&
+      const yields = facts.holder === "never" && !facts.isAlone &&
         facts.nowMs - sinceMs < pullBeginMs;
       return mayClaim && !yields && !facts.hasEarlier ? "claim" : undefined;
     }
@@ -103,8 +105,4 @@ export function workOf(
     default:
       return undefined;
   }
-}
-
-function holds({ holder, isAlone }: TenureFacts): boolean {
-  return holder === "me" || isAlone;
 }

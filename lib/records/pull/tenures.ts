@@ -74,6 +74,14 @@ export class Tenures {
     for (const tenure of this.#unreleased) tenure.look();
   }
 
+  /** Stores the doubts under which records have settled. False if that has failed. */
+  async storeDoubts(): Promise<boolean> {
+    const unstored = this.#latest.values()
+      .filter(({ fence, doubts }) => !fence.isClosed && doubts.isUnstored);
+    const stored = await Promise.all(unstored.map((it) => it.storeDoubts()));
+    return stored.every(Boolean);
+  }
+
   /** The shares whose tenures are in one of these phases. */
   sharesIn(...phases: readonly Phase[]): Share[] {
     return [...this.#unreleased].filter(({ phase }) => phases.includes(phase))

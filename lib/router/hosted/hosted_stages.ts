@@ -17,6 +17,7 @@ import type {
 import { withLetterSink } from "../../records/pipeline/letter_stage.ts";
 import type {
   CompiledPipeline,
+  Effect,
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
 import { replacedStageIdleMs } from "../limits.ts";
@@ -124,6 +125,15 @@ export class HostedStages {
     const { work } =
       this.#called.values().find((each) => each.stageId === stageId) ?? {};
     return work instanceof HostedSink ? work : undefined;
+  }
+
+  /** Of the latest version of a function. Undefined if it has not run here. */
+  effectOf(pipelineId: string, stageId: string): Effect | undefined {
+    const { work } =
+      [...this.#called.values()].findLast((each) =>
+        each.pipelineId === pipelineId && each.stageId === stageId
+      ) ?? {};
+    return work instanceof HostedFunction ? work.effect : undefined;
   }
 
   remove(pipelineId: string): void {

@@ -1,5 +1,4 @@
 /** What the repair of late writes needs from the replicated state: cursors, the keys of targets, and gaps. */
-import { log } from "../../base/log.ts";
 import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
 import type { Facts } from "../../connector/facts.ts";
 import { notedParts, targetKeyName } from "../../connector/sink/target_key.ts";
@@ -11,6 +10,7 @@ import type { Flow } from "../../records/flow/flow.ts";
 import { rereadCursorBytesMax } from "../../records/limits.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import type { LateWrites } from "../../records/pull/pull_supervisor.ts";
+import { warnOfLateWrite } from "../../records/pull/repairs.ts";
 import type { Place } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
 import type { OnLateWrite } from "../router_options.ts";
@@ -87,16 +87,11 @@ async function report(
   { flow, gaps, onLateWrite }: LateWriteParts,
   { sourceId, partition }: Share,
   id: string,
-  { pipelineId, stageId, isKnown }: Writer,
+  { name, pipelineId, stageId, isKnown }: Writer,
 ): Promise<void> {
   const [entry] = flow.entriesOf(pipelineId, sourceId);
   if (onLateWrite === "log" || !isKnown || entry === undefined) {
-    return log.warn("A write may have arrived after newer ones", {
-      pipeline: pipelineId,
-      stage: stageId,
-      source: sourceId,
-      partition,
-    });
+    return warnOfLateWrite(name, { source: sourceId, partition });
   }
   await gaps.keep({ pipelineId, stageId: entry }, partition, {
     id: `late write ${id} ${stageId}`,

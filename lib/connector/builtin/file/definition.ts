@@ -289,6 +289,7 @@ function sourceFacts(options: FileSourceOptions): Facts {
   const ofRows: Facts = {
     gives: format === "text" ? "text" : "data",
     readsFiles: true,
+    lacksKeys: true,
     readsStandardInput: isStandardInput(options.path),
     loadRowReader: hasEvents(options)
       ? async () => (await import(eventRows.href)).eventRows.bind(null, options)

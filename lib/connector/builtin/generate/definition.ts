@@ -58,8 +58,9 @@ export const generateSource: Spec<GenerateOptions> = {
   options,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: ({ count, template }) => ({
+  facts: ({ count, template, key }) => ({
     gives: isJson(filledIn(template, () => "1")) ? "data" : "text",
+    lacksKeys: key === "",
     endless: count === Infinity ? 'it has no "count"' : undefined,
   }),
   words: wordsBy([/^generate:(\d+)$/, (count) => `after record ${count}`]),

@@ -102,6 +102,7 @@ export const httpSource: Spec<HttpSourceOptions> = {
     uses: withSchemaUses(options, { hosts: [options.listen] }),
     // The key of a webhook comes from its request alone.
     keysFrom: "content",
+    lacksKeys: true,
   }),
 };
 
@@ -176,6 +177,7 @@ export const httpSink: Spec<HttpSinkOptions> = {
     }),
     writes: urlPlace(url),
     needsJson: needsJson(format),
+    needsKey: options.method !== "POST",
     subjectStart: pipelineId,
     keyScope: hasReference(url)
       ? "an HTTP server"

@@ -157,6 +157,7 @@ export const natsSource: Spec<NatsSourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
     uses: withSchemaUses(options, { hosts: options.servers }),
+    lacksKeys: true,
     ...isSubject(options.subject) && { subjectStart: options.subject },
   }),
   words: wordsBy(

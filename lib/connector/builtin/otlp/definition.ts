@@ -58,6 +58,7 @@ export const otlpSource: Spec<OtlpSourceOptions> = {
   facts: ({ listen, split }) => ({
     ...portFacts(listen),
     uses: { hosts: [listen] },
+    lacksKeys: true,
     gives: split ? undefined : {
       protocol: "OTLP requests as protobuf",
       wayOut: 'set "split: true" at the source, or use the sink "otlp"',

@@ -295,6 +295,7 @@ export const s3Source: Spec<S3SourceOptions> = {
     },
     gives: options.format === "text" ? "text" : "data",
     readsFiles: true,
+    lacksKeys: true,
   }),
   words: wordsBy([/^s3:(\S+) \S+ (\S*)(?: \S+ \d+ (\d+))?$/, objectsWords]),
 };

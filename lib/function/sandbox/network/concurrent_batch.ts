@@ -127,7 +127,10 @@ export class ConcurrentBatches {
       const result = results[i] = this.#takeKept(batch, i) ??
         await roundables.run(
           new Map(),
-          () => this.#runRecord(batch, i, context),
+          () =>
+            this.#requests.writes.ofRecord(() =>
+              this.#runRecord(batch, i, context)
+            ),
         );
       running--;
       endMs = Math.min(endMs, systemClock.monotonicMs() + functionBatchMsMax);

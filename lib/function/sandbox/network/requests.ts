@@ -3,14 +3,17 @@
  * from a fault of the function. The permissions of the process decide which hosts it can reach.
  */
 import { subscribe } from "node:diagnostics_channel";
+import { errorMonitor } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
+import { isGivenUp } from "../../../base/gateway.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
 import type { NetworkSetup, Note } from "../../network_protocol.ts";
 import { describeError } from "../load_function.ts";
+import { Writes } from "./writes.ts";
 
 const realFetch = globalThis.fetch;
 const unansweredCodes: ReadonlySet<unknown> = new Set([
@@ -47,6 +50,7 @@ export class Requests {
   lastOutage: Outage | undefined;
   /** By origin, the number of answers that were no outage. */
   readonly answers: Map<string | undefined, number> = new Map();
+  readonly writes: Writes = new Writes();
   readonly #setup: NetworkSetup;
   readonly #timeoutMs: number;
   readonly #pauses: Map<string, Outage> = new Map();
@@ -58,11 +62,18 @@ export class Requests {
   constructor(setup: NetworkSetup, timeoutMs: number) {
     this.#setup = setup;
     this.#timeoutMs = timeoutMs;
+    const ends = new WeakMap<ClientRequest, (isLost: boolean) => void>();
     subscribe("http.client.request.created", (event) => {
-      this.#httpOrigin = originOf((event as HttpEvent).request);
+      const { request } = event as HttpEvent;
+      this.#httpOrigin = originOf(request);
+      const end = this.writes.began(request.method);
+      ends.set(request, end);
+      request.once(errorMonitor, (error) => end(!isUnsent(error)));
+      request.once("close", () => end(true));
     });
     subscribe("http.client.response.finish", (event) => {
       const { request, response: { statusCode, headers } } = event as HttpEvent;
+      ends.get(request)?.(isGivenUp(statusCode, () => ""));
       if (headers["retry-after"]) this.#httpOrigin = undefined;
       if (statusCode === 401 || isTemporary(statusCode)) return;
       this.#countAnswer(originOf(request));
@@ -103,6 +114,7 @@ export class Requests {
   /** The outage that explains an error of work that began when `before` was the last one. */
   outageOf(error: unknown, before: Outage | undefined): Outage | undefined {
     const { permanent, statusCode, status = statusCode, code } = Object(error);
+    if (this.writes.hasSockets && unansweredCodes.has(code)) this.writes.lose();
     if (permanent === true) return undefined;
     if (this.lastOutage !== before) return this.lastOutage;
     if (error instanceof Outage) return error;
@@ -142,19 +154,26 @@ export class Requests {
     if (standIns) return standInFor(request, standIns);
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), this.#timeoutMs);
+    const end = this.writes.began(request.method);
+    if (request.signal.aborted) end(false);
     try {
       const signal = AbortSignal.any([request.signal, late.signal]);
       const response = await realFetch(request, { signal });
+      if (response.status < 500) end(false);
       // A connection that breaks within the body is an outage too. A source may stream a large body.
-      if (!isSource) await response.clone().arrayBuffer();
+      const body = isSource ? undefined : await response.clone().arrayBuffer();
+      end(isGivenUp(response.status, () => new TextDecoder().decode(body)));
       return response;
     } catch (error) {
       const reason = messageOf(Object(error).cause ?? error);
       const [, host] = /Requires net access to "(.*?)"/.exec(reason) ?? [];
+      const isRedirect = /^Fetch failed: .*redirect/.test(reason);
+      const isSent = !reason.includes("client error (Connect)");
+      end(isSent && !host && !isRedirect);
       if (host) throw notListed(host);
       const isCanceled = request.signal.aborted &&
         request.signal.reason?.name !== "TimeoutError";
-      if (isCanceled || /^Fetch failed: .*redirect/.test(reason)) throw error;
+      if (isCanceled || isRedirect) throw error;
       throw new Outage(
         `Cannot reach ${origin}: ${
           late.signal.aborted
@@ -163,7 +182,7 @@ export class Requests {
         }`,
         undefined,
         0,
-        reason.includes("client error (Connect)") ? undefined : origin,
+        isSent ? origin : undefined,
       );
     } finally {
       clearTimeout(timer);
@@ -201,6 +220,10 @@ interface HttpEvent {
 
 function originOf(request: ClientRequest): string {
   return `${request.protocol}//${request.getHeader("host")}`;
+}
+
+function isUnsent({ code }: { readonly code?: unknown }): boolean {
+  return networkCodes.has(code) && !unansweredCodes.has(code);
 }
 
 function isTemporary(status: unknown): boolean {

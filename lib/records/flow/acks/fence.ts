@@ -73,7 +73,7 @@ export class Fence {
     const isLate = this.lease.leftMs() < -pullBeginMs;
     if (!this.#calls.delete(call) || how !== "unanswered" && !isLate) return;
     const writes = call.writesOf(this);
-    if (writes === undefined) return;
+    if (writes === undefined || writes.writer.effect() === "reads") return;
     const { writer, records } = writes;
     const watch = this.#owner.watchFor(how === "answered" ? 0 : writer.waitMs);
     watch.suspect(writer, records);
@@ -90,7 +90,7 @@ export class Fence {
     if (this.isClosed) return;
     this.settled += count;
     if (this.watches.size === 0) return;
-    for (const watch of this.watches) watch.hasSettled ||= watch.revision > 0;
+    for (const watch of this.watches) watch.settled();
     if (this.#holdsAcks) this.#owner.acksWait();
   }
 

@@ -4,6 +4,7 @@
  * newer record of a suspect, the watch keeps that record, so that the stage can write it once more.
  */
 import { watchedKeyBytes } from "../../limits.ts";
+import type { Effect } from "../../pipeline/types.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 
 /** A stage whose target may replace a record by a later one. */
@@ -16,6 +17,8 @@ export interface Writer {
   readonly keyParts: readonly string[];
   /** False if the router only assumes that the target replaces. */
   readonly isKnown: boolean;
+  /** For a function, it changes with its first request of each kind. */
+  readonly effect: () => Effect;
   /** The time in which the target can still apply a write without an answer. */
   readonly waitMs: number;
 }
@@ -45,6 +48,8 @@ export interface WatchedStage {
   /** In the order of their writes. Two tables can share a key, so each type of record has its own entry. */
   readonly kept: Map<string, KeptRecord>;
   seen: number;
+  /** False for a function that has only read so far. */
+  hasWritten: boolean;
 }
 
 /** What a new owner assumes about the writes of the one before it. */
@@ -70,6 +75,7 @@ export class Watch {
   readonly #suspicion: Suspicion | undefined;
   readonly #room: WatchRoom;
   #bytes = 0;
+  #hasSeen = false;
 
   constructor(id: string, room: WatchRoom, suspicion?: Suspicion) {
     this.id = id;
@@ -81,10 +87,21 @@ export class Watch {
     return this.revision > this.storedRevision;
   }
 
+  /** The stages whose late writes it looks for. */
+  get written(): WatchedStage[] {
+    return [...this.stages.values()].filter(({ hasWritten }) => hasWritten);
+  }
+
+  /** False if it knows that no late write can have replaced a newer record. */
+  get mayNeedRepair(): boolean {
+    return this.hasGivenUp || this.written.some(({ kept }) => kept.size > 0);
+  }
+
   /** Notes the records of a call that its target can still apply. */
   suspect(writer: Writer, records: readonly KeyedRecord[]): void {
     this.revision++;
     const stage = this.#stageOf(writer);
+    stage.hasWritten = true;
     for (const record of records) this.#note(stage, record, true);
   }
 
@@ -92,16 +109,36 @@ export class Watch {
   taken(writer: Writer, records: readonly KeyedRecord[]): void {
     const { firstRecords = 0 } = this.#suspicion ?? {};
     if (firstRecords === 0 && !this.stages.has(writer.name)) return;
-    this.revision ||= 1;
     const stage = this.#stageOf(writer);
     for (const record of records) {
       this.#note(stage, record, stage.seen++ < firstRecords);
+    }
+    this.#hasSeen = true;
+  }
+
+  /** Notes that records are settled. By then it is known whether a function has written for them. */
+  settled(): void {
+    for (const stage of this.stages.values()) {
+      stage.hasWritten ||= stage.writer.effect() !== "reads";
+      if (stage.hasWritten && this.#hasSeen) this.revision ||= 1;
+    }
+    this.hasSettled ||= this.revision > 0;
+  }
+
+  /** Goes on with the suspects of an earlier watch. Each record of these keys counts as a newer one. */
+  resume(writer: Writer, keys: readonly string[]): void {
+    const stage = this.#stageOf(writer);
+    stage.hasWritten = true;
+    for (const key of keys) {
+      stage.suspects.set(key, "");
+      this.#take(watchedKeyBytes + key.length);
     }
   }
 
   /** Leaves the repair to the source. */
   giveUp(): void {
     this.hasGivenUp = true;
+    this.revision ||= 1;
     this.forget();
   }
 
@@ -117,7 +154,13 @@ export class Watch {
   #stageOf(writer: Writer): WatchedStage {
     const stage = this.stages.getOrInsertComputed(
       writer.name,
-      () => ({ writer, suspects: new Map(), kept: new Map(), seen: 0 }),
+      () => ({
+        writer,
+        suspects: new Map(),
+        kept: new Map(),
+        seen: 0,
+        hasWritten: false,
+      }),
     );
     // Newer records would not replace the kept ones, and the repair would write old values.
     if (stage.writer.keyParts.join() !== writer.keyParts.join()) this.giveUp();

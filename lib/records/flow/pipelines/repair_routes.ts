@@ -14,6 +14,18 @@ export interface WriterBehind extends Writer {
   readonly isBehindDedupe: boolean;
 }
 
+/** Each is `PIPELINE/STAGE`. */
+export function stagesBehind(
+  { pipeline: { id, stages } }: PipelineScope,
+  start: number,
+): string[] {
+  const next = stages.map(({ routes }) => targetsOf(routes));
+  return Array.from(
+    reachable(next, [start]),
+    (at) => `${id}/${stages[at]!.id}`,
+  );
+}
+
 /** The writers at and behind a stage. */
 export function writersBehind(
   run: PipelineScope,

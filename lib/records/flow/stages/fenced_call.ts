@@ -1,5 +1,13 @@
-/** Tells the fences of records when a call with them begins, and how it ends. */
-import { UnansweredError } from "../../../base/errors.ts";
+/**
+ * Decides whether the outcome of a call is unknown, for each kind of stage. The fences of its records then watch their
+ * keys. For all other records, the user is told.
+ */
+import {
+  asConveyorError,
+  Code,
+  UnansweredError,
+} from "../../../base/errors.ts";
+import { blamesUpstream, isUnsent } from "../../../base/gateway.ts";
 import { timedOutShare, writeTimeoutShare } from "../../limits.ts";
 import type { CallEnd, Fence, FencedCall } from "../acks/fence.ts";
 import { firstPositions, type LaneBatch } from "../calls/lane_batch.ts";
@@ -14,7 +22,10 @@ export interface CallRecords {
   readonly held: () => Iterable<Held>;
 }
 
-/** Sends a request. The end of a fence cancels it only if it has no timeout. */
+/**
+ * Sends a request. The end of a fence cancels it only if it has no timeout. If the target can still apply it,
+ * `limits.lostAnswer` is called before the result is known.
+ */
 export function fencedCall(
   stage: StageScope,
   instance: ServiceInstance,
@@ -22,7 +33,9 @@ export function fencedCall(
   limits: CallLimits,
   { fences, held }: CallRecords,
 ): PromiseLike<Uint8Array> {
-  if (fences.length === 0) return instance.port.call(request, limits);
+  if (fences.length === 0 && !stage.hasTimeout) {
+    return instance.port.call(request, limits);
+  }
   const { clock } = stage.run.context.ports;
   const { timeoutMs = Infinity, signal } = limits;
   const untimed = timeoutMs === Infinity ? new AbortController() : undefined;
@@ -36,26 +49,27 @@ export function fencedCall(
     if (cancel) signal.removeEventListener("abort", cancel);
     const share = (clock.monotonicMs() - startMs) / timeoutMs;
     isLost ||= hasTimedOut(stage, how === "answered", share, hasProgressed);
+    if (isLost && stage.hasTimeout) limits.lostAnswer?.();
     end(isLost ? "unanswered" : how);
   };
   // All open fences of a router have the same lease.
-  const { lease } = fences[0]!;
+  const lease = fences[0]?.lease;
   const answer = instance.port.call(request, {
     ...limits,
     signal: untimed?.signal ?? signal,
-    lostAnswer: () => {
-      isLost = true;
-      limits.lostAnswer?.();
-    },
+    lostAnswer: () => isLost = true,
     progressed: () => {
       hasProgressed = true;
       limits.progressed?.();
     },
-    ...lease.leftMs() < Infinity && { lease },
+    ...lease && lease.leftMs() < Infinity && { lease },
   });
   answer.then(
     () => ended("answered"),
-    (error) => ended(mayStillRun(error) ? "unanswered" : "failed"),
+    (error) => {
+      isLost ||= mayStillRun(stage, error);
+      ended("failed");
+    },
   );
   return answer;
 }
@@ -64,7 +78,7 @@ export function fencedCall(
  * `share` is the part of its timeout that a call has taken. If only some requests of a connector time out, the
  * connector still answers, so that the stage does not repeat the others.
  */
-export function hasTimedOut(
+function hasTimedOut(
   { settings }: StageScope,
   isAnswered: boolean,
   share: number,
@@ -76,9 +90,20 @@ export function hasTimedOut(
 }
 
 /** A service goes on with a call although its connection is lost, or a proxy has given up. */
-export function mayStillRun(error: unknown): boolean {
-  return error instanceof UnansweredError &&
-    (error.reason === "lost" || error.reason === "proxy");
+function mayStillRun({ settings }: StageScope, thrown: unknown): boolean {
+  if (thrown instanceof UnansweredError) {
+    return thrown.reason === "lost" || thrown.reason === "proxy";
+  }
+  // Connectors and functions know more than a status says, and call `lostAnswer`.
+  if (settings.selector.hosted) return false;
+  const { code, message, metadata } = asConveyorError(thrown);
+  if (code === Code.DeadlineExceeded || code === Code.Canceled) return true;
+  if (message.includes("RST_STREAM")) return true;
+  // A proxy names itself in a header. Its UNAVAILABLE can come after it has passed the call on.
+  const isOfProxy = "server" in metadata || "via" in metadata;
+  const reason = message.replace(/^Cannot call ".*?": /, "");
+  return code === Code.Unavailable &&
+    (isOfProxy ? !isUnsent(reason) : blamesUpstream(reason));
 }
 
 /** Returns the function that ends the call. */
@@ -92,7 +117,14 @@ export function beginCall(
     ...more,
   };
   for (const fence of fences) fence.callBegan(call);
-  return (how) => fences.forEach((fence) => fence.callEnded(call, how));
+  const { unwatched } = stage.run.context;
+  const writes = stage.hasTimeout && stage.settings.targetKey !== undefined;
+  const endUnwatched = writes ? unwatched.began(stage, held()) : undefined;
+  return (how) => {
+    for (const fence of fences) fence.callEnded(call, how);
+    if (writes && how === "unanswered") unwatched.lost(stage, held());
+    endUnwatched?.();
+  };
 }
 
 /** Shows the records of a batch from this position on to the watches of their fences. The stage has just taken them. */

@@ -59,18 +59,6 @@ export function warnOfLate(
   );
 }
 
-/** Warns of the first write without an answer, and again whenever their number has grown tenfold. */
-export function warnOfUnanswered(
-  { run: { context, pipeline }, settings }: StageScope,
-  writes: number,
-): void {
-  if (!Number.isInteger(Math.log10(writes))) return;
-  (context.ports.warn ?? log.warn)(
-    "Write got no answer: its target can still apply it, after newer records",
-    { pipeline: pipeline.id, stage: settings.id, writes },
-  );
-}
-
 function nameOf(batch: LaneBatch, position: number): string {
   const ids = batch.idsOf(position), i = batch.indexes[position]!;
   return `record ${ids.sequence(i)} in partition ${ids.partitions[i]} of ${

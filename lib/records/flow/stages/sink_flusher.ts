@@ -95,14 +95,9 @@ export class SinkFlusher {
     );
     const added: Pending[] = [];
     const held = () =>
-      added.flatMap(({ buffer, indexes }) =>
-        Array.from(indexes, (index) => [buffer, index] as const)
+      added.values().flatMap(({ buffer, indexes }) =>
+        indexes.values().map((index) => [buffer, index] as const)
       );
-    if (fences.length > 0) {
-      group.ends.push(
-        beginCall(this.#stage, { fences, held }, { isOvertaken: true }),
-      );
-    }
     const { length } = positions;
     const release = sink.instance.port.hold?.(length);
     if (release) group.ends.push(release);
@@ -118,6 +113,9 @@ export class SinkFlusher {
       from = to;
     }
     group.pending.push(...added);
+    group.ends.push(
+      beginCall(this.#stage, { fences, held }, { isOvertaken: true }),
+    );
     this.#count += length;
     if (this.#count >= pendingRecordsMax) this.#flush();
     else this.#wait();

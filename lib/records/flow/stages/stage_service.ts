@@ -5,12 +5,7 @@
  */
 import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
-import {
-  type CallRecords,
-  fencedCall,
-  hasTimedOut,
-  mayStillRun,
-} from "./fenced_call.ts";
+import { type CallRecords, fencedCall } from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
@@ -25,9 +20,7 @@ import {
   busyPauseMs,
   unavailableAfterFailures,
 } from "../../limits.ts";
-import { warnOfUnanswered } from "./record_reports.ts";
 import type { StageScope } from "./stage_scope.ts";
-import { writesOf } from "./target_keys.ts";
 
 /** The instance to call, the time to wait for one that failed or is busy, or none if no instance is registered. */
 export type Choice<Kind extends ServedKind> =
@@ -42,7 +35,6 @@ export interface EndedCall<Kind extends ServedKind> {
   readonly lastPass: Pass | undefined;
   /** True if the target can have records of the call without having said so. */
   isUnanswered?: boolean;
-  hasProgressed?: boolean;
 }
 
 export class StageService<Kind extends ServedKind> {
@@ -64,7 +56,6 @@ export class StageService<Kind extends ServedKind> {
   #recordsMax = Infinity;
   /** The limit before calls failed. It is restored if a record was the cause and not the size. */
   #recordsMaxBefore: number | undefined;
-  #unansweredWrites = 0;
   /** Dead letters without proof since the last success. */
   unproven = 0;
 
@@ -209,23 +200,20 @@ export class StageService<Kind extends ServedKind> {
     const startMs = clock.monotonicMs();
     const call: EndedCall<Kind> = { instance, startMs, lastPass };
     const number = calls.begin(id);
-    let isLost = false;
     fencedCall(this.#stage, instance, request, {
       records,
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: run.signalFor(hasTimeout),
-      lostAnswer: () => isLost = true,
+      lostAnswer: () => call.isUnanswered = true,
       progressed: () => this.#noteProgress(call),
     }, sent).then((answer) => {
       calls.end(id);
-      this.#noteEnd(call, sent, true, isLost);
       answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
-      this.#noteEnd(call, sent, false, isLost || mayStillRun(error));
       failed(error, call, mayBeOthers);
     });
   }
@@ -234,31 +222,8 @@ export class StageService<Kind extends ServedKind> {
   #noteProgress(call: EndedCall<Kind>): void {
     const { run, settings: { retry, onUnavailable } } = this.#stage;
     const ms = run.context.ports.clock.monotonicMs() - call.startMs;
-    call.hasProgressed = true;
     if (ms > retry.attemptTimeoutMs && onUnavailable === "block") {
       this.#trouble = undefined;
-    }
-  }
-
-  /** Records without a fence have no watch, so a warning must do. */
-  #noteEnd(
-    call: EndedCall<Kind>,
-    { held }: CallRecords,
-    isAnswered: boolean,
-    isLost: boolean,
-  ): void {
-    const stage = this.#stage, { run, settings, hasTimeout } = stage;
-    if (!hasTimeout) return;
-    const ms = run.context.ports.clock.monotonicMs() - call.startMs;
-    call.isUnanswered = isLost ||
-      hasTimedOut(
-        stage,
-        isAnswered,
-        ms / settings.retry.attemptTimeoutMs,
-        call.hasProgressed === true,
-      );
-    if (call.isUnanswered && writesOf(stage, held(), undefined)) {
-      warnOfUnanswered(stage, ++this.#unansweredWrites);
     }
   }
 

@@ -29,12 +29,17 @@ export function writerOf(
     ? undefined
     : context.ports.targetKeyOf?.(pipeline.id, settings);
   const keyParts = found ?? targetKey.parts;
+  const isKnown = found !== undefined || targetKey.from !== "guess";
+  const assumed = !isKnown && targetKey.needsKey ? "replaces" : "writes";
+  const isObserved = !isKnown && settings.kind === "transform";
   return keyParts.length === 0 ? undefined : {
     name: `${pipeline.id}/${stageId}`,
     pipelineId: pipeline.id,
     stageId,
     keyParts,
-    isKnown: found !== undefined || targetKey.from !== "guess",
+    isKnown,
+    effect: () =>
+      isObserved && context.ports.effectOf?.(pipeline.id, stageId) || assumed,
     waitMs: Math.max(retry.attemptTimeoutMs, lateWriteMsMin),
   };
 }

@@ -51,8 +51,12 @@ async function pulling(
     },
     intake: {
       withdraw: () => {},
-      writersOf: () => [],
-      repair: () => Promise.resolve(true),
+      repairer: {
+        writersOf: () => [],
+        missing: () => [],
+        isReplaced: () => false,
+        repair: () => Promise.resolve(true),
+      },
       numbers: () => ({}),
       openSource: () => {
         throw new ConveyorError(Code.Unavailable, "nothing is taken");

@@ -12,6 +12,7 @@ const steady: TenureFacts = {
   nowMs: 0,
   holder: "me",
   isAlone: false,
+  needsClaim: false,
   isOwner: true,
   hasEarlier: false,
   hasPulls: true,
@@ -28,7 +29,18 @@ const alone = { isAlone: true, holder: "never" } as const;
 const disowned = { isOwner: false, hasMemory: true };
 
 const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
-  ["a lone router reads without a claim", "waiting", alone, "reading repair"],
+  [
+    "a lone router without a writer needs no claim",
+    "waiting",
+    alone,
+    "reading repair",
+  ],
+  [
+    "with one, it claims at once",
+    "waiting",
+    { ...alone, needsClaim: true },
+    "waiting claim",
+  ],
   ["a new member lets the lone router claim first", "waiting", {
     holder: "never",
   }, "waiting"],
@@ -97,7 +109,8 @@ const steps: readonly [string, Phase, Partial<TenureFacts>, string][] = [
 
 Deno.test("a tenure takes the step that its phase and the facts ask for", () => {
   for (const [name, phase, changes, expected] of steps) {
-    const facts = { ...steady, ...changes };
+    const needsClaim = "holder" in changes && !changes.isAlone;
+    const facts = { ...steady, needsClaim, ...changes };
     const next = nextPhase({ phase, sinceMs: 0 }, facts);
     const work = workOf({ phase: next, sinceMs: 0 }, facts);
     assertEquals(work ? `${next} ${work}` : next, expected, name);

@@ -198,7 +198,13 @@ Deno.test("a write without a repair is one gap at a target that is known to repl
       onLateWrite,
     );
     const names = { name: "p/out", pipelineId: "p", stageId: "out" };
-    const writer = { ...names, keyParts: ["key"], isKnown, waitMs: 0 };
+    const writer = {
+      ...names,
+      keyParts: ["key"],
+      isKnown,
+      waitMs: 0,
+      effect: () => "writes" as const,
+    };
     let warnings = 0;
     const stop = onWarning((text) =>
       warnings += Number(/^A write may have arrived/.test(text))

@@ -25,7 +25,7 @@ Deno.test("a source's writers are those behind it, and a reread cannot pass a de
   await using flow = new FlowWorld().flow;
   flow.setPipeline(result.pipeline);
   assertEquals(
-    flow.writersOf("orders").map((it) => [it.name, it.isBehindDedupe]),
+    flow.repairer.writersOf("orders").map((it) => [it.name, it.isBehindDedupe]),
     [["p/a", false], ["p/b", true]],
   );
 });

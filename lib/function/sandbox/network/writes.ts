@@ -1,0 +1,73 @@
+/** Follows the requests of a function that can change something, also if the function catches their errors. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { subscribe } from "node:diagnostics_channel";
+import type { Socket } from "node:net";
+import type { Effect } from "../../../records/pipeline/types.ts";
+import { effectStart } from "../protocol.ts";
+
+const print = Deno.stderr.writeSync.bind(Deno.stderr);
+
+export class Writes {
+  /** True once the function has used a connection whose requests cannot be seen. */
+  hasSockets = false;
+  #effect: Effect = "reads";
+  #isLost = false;
+  /** The open writes of the record that runs. */
+  readonly #open = new AsyncLocalStorage<Set<object>>();
+
+  constructor() {
+    const opened = (): void => {
+      this.hasSockets = true;
+      this.#raise("writes");
+    };
+    subscribe("net.client.socket", (event) => {
+      const { socket } = event as { socket: Socket };
+      socket.once("connect", () => Object(socket)._httpMessage || opened());
+    });
+    for (const name of ["connect", "connectTls"] as const) {
+      const connect = Deno[name] as (options: unknown) => unknown;
+      Object(Deno)[name] = (options: unknown) => (opened(), connect(options));
+    }
+    globalThis.WebSocket = new Proxy(WebSocket, {
+      construct: (...call) => (opened(), Reflect.construct(...call)),
+    });
+  }
+
+  /** Returns the function that ends the request. Its first call counts. */
+  began(method: string): (isLost: boolean) => void {
+    if (/^(GET|HEAD|OPTIONS)$/.test(method)) return () => {};
+    this.#raise(method === "POST" ? "writes" : "replaces");
+    const open = this.#open.getStore() ?? new Set();
+    const end = (isLost: boolean): void => {
+      if (open.delete(end) && isLost) this.lose();
+    };
+    open.add(end);
+    return end;
+  }
+
+  /** A write that outlives its record can arrive after those of the next one. */
+  async ofRecord<T>(work: () => Promise<T>): Promise<T> {
+    const open = new Set<object>(), result = await this.#open.run(open, work);
+    if (open.size > 0) this.lose();
+    open.clear();
+    return result;
+  }
+
+  lose(): void {
+    this.#isLost = true;
+  }
+
+  /** Defined if a write has had an unknown outcome since the last call. */
+  takeLost(): Effect | undefined {
+    const isLost = this.#isLost;
+    this.#isLost = false;
+    return isLost ? this.#effect : undefined;
+  }
+
+  /** The router learns of it before the request leaves, because the process can be killed before it replies. */
+  #raise(effect: Effect): void {
+    if (this.#effect === effect || this.#effect === "replaces") return;
+    this.#effect = effect;
+    print(new TextEncoder().encode(`\n${effectStart}${effect}\n`));
+  }
+}
