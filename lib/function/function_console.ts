@@ -55,9 +55,10 @@ export class FunctionConsole {
     return isHeapFull;
   }
 
-  raiseEffect(to: string): void {
-    if (this.effect === "replaces") return;
-    this.effect = to === "replaces" ? to : "writes";
+  raiseEffect(to: unknown): void {
+    if (to === "replaces" || to === "writes" && this.effect === "reads") {
+      this.effect = to;
+    }
   }
 
   #print(line: string, hide: (line: string) => string): void {

@@ -69,10 +69,8 @@ export class NetworkProcess extends FunctionProcess {
       return answer;
     }
     const reply = replyIn(answer);
-    if (reply.note.lost) {
-      this.#output.raiseEffect(reply.note.lost);
-      this.#lostAnswer();
-    }
+    this.#output.raiseEffect(reply.note.effect);
+    if (reply.note.isLost) this.#lostAnswer();
     if (!reply.note.failure) return reply;
     const { message, isOutage, retryDelayMs, isStuck, servesOthers } =
       reply.note.failure;

@@ -36,8 +36,10 @@ export interface Note {
     /** Set if the record may be at fault. See ServerFailure. */
     readonly servesOthers?: boolean | undefined;
   };
-  /** Set if a server can still apply a request. It is the effect of all requests so far. */
-  readonly lost?: Effect | undefined;
+  /** Of all requests so far. */
+  readonly effect?: Effect;
+  /** True if a server can still apply a write of this call. */
+  readonly isLost?: boolean;
   /** The cursor of a page, as JSON. Absent if the cursor stays. */
   readonly cursor?: string | undefined;
   /** True if the poll has no further page. */

@@ -1,5 +1,5 @@
 /**
- * Three routers with the product's flow, leases, tenures and cursors. One partition goes to two sinks: `store` replaces
+ * Routers with the product's flow, leases, tenures and cursors. One partition goes to two sinks: `store` replaces
  * by key, and `log` appends.
  */
 import { type Random, seededRandom } from "../../lib/base/random.ts";
@@ -33,11 +33,21 @@ export interface Setup {
   /** With "slot", the source cannot go back. */
   readonly source: "topic" | "slot";
   readonly logLingerMs?: number;
+  /** @default 3 */
+  readonly size?: 1 | 3;
 }
+
+/** The ids of the source and the store. */
+interface Names {
+  readonly source: string;
+  readonly store: string;
+}
+
+export const usualNames: Names = { source: "in", store: "store" };
 
 export class Cluster {
   readonly world: World = new World();
-  readonly consensus: Consensus = new Consensus(this.world);
+  readonly consensus: Consensus;
   readonly topic: Topic;
   readonly store: Target = new Target();
   readonly log: Target = new Target();
@@ -47,20 +57,17 @@ export class Cluster {
   hasDoubted = false;
   readonly gaps: string[] = [];
   readonly random: Random;
-  readonly plan: ReturnType<typeof planFrom>;
+  /** Undefined while the pipeline is disabled. */
+  names: Names | undefined = usualNames;
+  readonly #setup: Setup;
 
-  constructor({ seed, load, source, logLingerMs = 0 }: Setup) {
-    const retry =
-      `retry: { attempt_timeout: ${timeoutMs}ms, initial_backoff: 100ms, max_backoff: 500ms }`;
+  constructor(setup: Setup) {
+    const { seed, load, size = 3 } = setup, ids = [1, 2, 3].slice(0, size);
+    this.#setup = setup;
+    this.consensus = new Consensus(this.world, ids);
     this.topic = new Topic(this.world, load);
     this.random = seededRandom(seed);
-    this.plan = planFrom({
-      in: source === "slot" ? postgres("tables: [a]") : "connector: generate",
-      store: `sink: store, replaces_by: key, batch: { linger: 0s }, ${retry}`,
-      log:
-        `sink: log, replaces_by: nothing, batch: { linger: ${logLingerMs}ms }, ${retry}`,
-    }, "in -> store, in -> log");
-    const config = configCodec.encode(this.plan.config);
+    const config = configCodec.encode(this.planOf(usualNames).config);
     this.consensus.commit(
       encodeCommand({ createPipeline: { pipelineId: "p", config } }),
     );
@@ -69,7 +76,7 @@ export class Cluster {
       this.hasDoubted ||= doubts.length > 0;
       if (holder && holder !== this.holders.at(-1)) this.holders.push(holder);
     };
-    this.routers = [1, 2, 3].map((id) => new Router(this, id));
+    this.routers = ids.map((id) => new Router(this, id));
   }
 
   /** The router that has the partition now. */
@@ -97,6 +104,27 @@ export class Cluster {
     const last = new Map(applied.map((n) => [keyOf(n), n]));
     const stale = applied.filter((n) => n > last.get(keyOf(n))!);
     return [...new Set(stale.map(keyOf))].filter((key) => key !== "");
+  }
+
+  planOf(names: Names): ReturnType<typeof planFrom> {
+    const { source, logLingerMs = 0 } = this.#setup;
+    const retry =
+      `retry: { attempt_timeout: ${timeoutMs}ms, initial_backoff: 100ms, max_backoff: 500ms }`;
+    return planFrom({
+      [names.source]: source === "slot"
+        ? postgres("tables: [a]")
+        : "connector: generate",
+      [names.store]:
+        `sink: store, replaces_by: key, batch: { linger: 0s }, ${retry}`,
+      log:
+        `sink: log, replaces_by: nothing, batch: { linger: ${logLingerMs}ms }, ${retry}`,
+    }, `${names.source} -> ${names.store}, ${names.source} -> log`);
+  }
+
+  /** Updates the pipeline on all routers, or disables it. A renamed source is not read. */
+  apply(names: Names | undefined): void {
+    this.names = names;
+    for (const router of this.routers) router.applied();
   }
 
   restart({ id }: Router): void {
@@ -140,9 +168,6 @@ export class Router {
       release: () => {},
       warn: () => {},
     });
-    const compiled = runnable(cluster.plan);
-    if (compiled.kind === "invalid") throw new Error("The plan has faults");
-    flow.setPipeline(compiled.pipeline);
     const source = this.source = topicSource(
       cluster.topic,
       process,
@@ -161,7 +186,7 @@ export class Router {
       flow: {},
       intake: flow,
       channels: undefined!,
-      localSources: () => [source],
+      localSources: () => cluster.names?.source === "in" ? [source] : [],
       lateWrites: lateWritesOf({
         replicated,
         flow,
@@ -170,6 +195,21 @@ export class Router {
       }),
     });
     this.#pulls.start(() => `http://router-${id}`);
+    this.applied();
+  }
+
+  applied(): void {
+    const { names } = this.#cluster;
+    const compiled = names && runnable(this.#cluster.planOf(names));
+    if (compiled?.kind === "invalid") throw new Error("The plan has faults");
+    if (compiled) this.flow.setPipeline(compiled.pipeline);
+    else void this.flow.removePipeline("p");
+    this.#pulls.changed();
+  }
+
+  /** Commits no offset, but does all that comes before. */
+  commit(): Promise<void> {
+    return this.#pulls.commit([]);
   }
 
   kill(): void {

@@ -11,6 +11,9 @@ import { LeaseKind } from "../../proto/messages/state.ts";
 import { type Process, tickMs, type World } from "./world.ts";
 
 export class Consensus {
+  readonly ids: readonly number[];
+  /** The command level that all routers know. */
+  level: number = commandLevel;
   readonly state: State = new State();
   readonly log: { readonly command: Uint8Array; readonly atMs: number }[] = [];
   readonly members: Set<Member> = new Set();
@@ -20,7 +23,8 @@ export class Consensus {
   /** By the id of each lease. */
   readonly #heardMs: Map<string, number> = new Map();
 
-  constructor(world: World) {
+  constructor(world: World, ids: readonly number[]) {
+    this.ids = ids;
     this.#world = world;
     this.#sweep();
   }
@@ -75,8 +79,10 @@ export class Member {
     this.#changed = changed;
     type Options = { readonly signal?: AbortSignal };
     const metadata = {
-      members: [1, 2, 3],
-      levels: { levelLowest: commandLevel, levelOpen: commandLevel },
+      members: consensus.ids,
+      get levels() {
+        return { levelLowest: consensus.level, levelOpen: consensus.level };
+      },
       read: ({ signal }: Options) => this.#ask(() => {}, signal),
       propose: (command: Uint8Array, { signal }: Options) => {
         const has = (text?: string) =>

@@ -12,7 +12,7 @@ type Fault = (
 ) => Promise<void>;
 
 /** Longer than the time in which a key changes. */
-const newerMs = 2_500;
+export const newerMs = 2_500;
 
 /** Faults after which a router still has the memory to repair. */
 export const faults = {
@@ -310,7 +310,10 @@ export const rareFaults = {
 } satisfies Record<string, Fault>;
 
 /** Holds a write whose key will change again. */
-async function holdWrite(cluster: Cluster, router: Router): Promise<void> {
+export async function holdWrite(
+  cluster: Cluster,
+  router: Router,
+): Promise<void> {
   await cluster.world.until("a new key", () => cluster.topic.length % 3 === 0);
   await cluster.world.pass(recordMs - tickMs);
   router.toStore.holdNext();
@@ -318,7 +321,10 @@ async function holdWrite(cluster: Cluster, router: Router): Promise<void> {
 }
 
 /** The same, and the router gets a 502. */
-async function failWrite(cluster: Cluster, router: Router): Promise<void> {
+export async function failWrite(
+  cluster: Cluster,
+  router: Router,
+): Promise<void> {
   await holdWrite(cluster, router);
   router.toStore.failHeld();
 }

@@ -77,8 +77,8 @@ export class Link implements SinkPort {
       fail("unsent");
       return promise;
     }
-    const { id } = limits.lease!;
-    if (target.leases.at(-1) !== id) target.leases.push(id);
+    const { id } = limits.lease ?? {};
+    if (id && target.leases.at(-1) !== id) target.leases.push(id);
     const batch = BatchView.ofRequest(request);
     const numbers = Array.from(
       { length: batch.count },

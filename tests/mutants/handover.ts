@@ -238,6 +238,132 @@ const unitBugs: typeof bugs = [
   ],
 ];
 
+/** Bugs in the rule that a write with an unknown outcome is repaired or reported, by the test that finds them. */
+const ruleBugs: Readonly<Record<string, typeof bugs>> = {
+  "handover/one_rule": [
+    [
+      "stores no holder on a single router",
+      "lib/records/pull/tenure.ts",
+      " || doubts.writers.length > 0",
+      "",
+    ],
+    [
+      "repairs from a memory that has missed a renamed stage",
+      "lib/records/pull/repairs.ts",
+      "if (isGone) watch.giveUp();",
+      "",
+    ],
+    [
+      "says nothing of a stage that is gone",
+      "lib/records/pull/repairs.ts",
+      "this.#reportMissing(repair.stages ?? this.#writers);",
+      "",
+    ],
+    [
+      "says nothing of a pipeline that ends within the wait",
+      "lib/records/pull/tenure.ts",
+      "this.#repairs.reportLeft(this.#stored.record);",
+      "",
+    ],
+    [
+      "says nothing of a source that is renamed",
+      "lib/records/pull/repairs.ts",
+      " && !isReplaced",
+      "",
+    ],
+    [
+      "reports a pipeline whose keys have not changed",
+      "lib/records/pull/repairs.ts",
+      " || isHarmless",
+      "",
+    ],
+    [
+      "does not watch the keys that a stop has left",
+      "lib/records/pull/doubts.ts",
+      "else watch.resume(writer, keys);",
+      "",
+    ],
+    [
+      "leaves keys that have changed to the next owner",
+      "lib/records/pull/doubts.ts",
+      " || watch.mayNeedRepair",
+      "",
+    ],
+    [
+      "trusts the keys of a stop after records have settled",
+      "lib/records/pull/doubts.ts",
+      ", suspects: undefined",
+      "",
+    ],
+    [
+      "leaves keys that an earlier release would pass on",
+      "lib/records/pull/doubts.ts",
+      "levelOpen < suspectsLevel",
+      "false",
+    ],
+    [
+      "commits an offset before a doubt is stored",
+      "lib/records/pull/pull_supervisor.ts",
+      "!await this.#tenures.storeDoubts()",
+      "false",
+    ],
+  ],
+  "lib/records/flow/acks/fence": [
+    [
+      "takes the UNAVAILABLE of a proxy for a refusal",
+      "lib/records/flow/stages/fenced_call.ts",
+      "isOfProxy ? !isUnsent(reason) : blamesUpstream(reason)",
+      "false",
+    ],
+    [
+      "says nothing of a pushed write without an answer",
+      "lib/records/flow/stages/fenced_call.ts",
+      "unwatched.lost(stage, held());",
+      ";",
+    ],
+  ],
+  "connectors/function/writes": [
+    [
+      "takes a function's 502 for a refusal",
+      "lib/function/network_process.ts",
+      "if (reply.note.isLost) this.#lostAnswer();",
+      "",
+    ],
+    [
+      "trusts a write that outlives its record",
+      "lib/function/network_bundle.ts",
+      "if (open.size > 0) this.lose();",
+      "",
+    ],
+    [
+      "trusts the writes of a function that has crashed",
+      "lib/function/network_process.ts",
+      'this.#output.effect !== "reads"',
+      "false",
+    ],
+  ],
+  "integration/unknown_outcomes": [
+    [
+      "repeats the GET of a function after a crash",
+      "lib/records/flow/acks/watch.ts",
+      'stage.writer.effect() !== "reads"',
+      "true",
+    ],
+    [
+      "forgets the pushed writes that were open at a crash",
+      "lib/records/flow/unwatched_writes.ts",
+      "    this.#note();\n    this.#cancelLook",
+      "    this.#cancelLook",
+    ],
+    [
+      "says nothing of a PUT without a key",
+      "lib/records/flow/unwatched_writes.ts",
+      "lacksKey = needsKey",
+      "continue",
+    ],
+  ],
+};
+
 function mutantOf(
   [name, file, from, to]: typeof bugs[number],
   job = file.replace(/\.ts$/, ""),
@@ -248,4 +374,7 @@ function mutantOf(
 export const handoverMutants: readonly Mutant[] = [
   ...bugs.map((bug) => mutantOf(bug, "handover/handover")),
   ...unitBugs.map((bug) => mutantOf(bug)),
+  ...Object.entries(ruleBugs).flatMap(([job, bugs]) =>
+    bugs.map((bug) => mutantOf(bug, job))
+  ),
 ];

@@ -7,7 +7,6 @@
  */
 import { AckTracker } from "./acks/ack_tracker.ts";
 import { Budget } from "./acks/budget.ts";
-import type { Fence } from "./acks/fence.ts";
 import { CallHold } from "./call_hold.ts";
 import { CallLedger } from "./call_ledger.ts";
 import type { InboundBatch } from "./acks/inbound_batch.ts";

@@ -81,11 +81,14 @@ export class Repairs {
 
   /** Starts the repair that is due, unless one is running. */
   look(record: ShareRecord | undefined): void {
-    const { clock } = this.#parts, nowMs = clock.monotonicMs();
+    const { clock, repairer } = this.#parts, nowMs = clock.monotonicMs();
     const { fence } = this.#doubts;
     for (const watch of fence.watches) {
       // Under another name, the stage writes records that the watch does not see.
-      if (this.#missing(stagesOf(watch)).length > 0) watch.giveUp();
+      const isGone = watch.written.some(({ writer }) =>
+        repairer.isGone(writer)
+      );
+      if (isGone) watch.giveUp();
     }
     const doubt = this.#times.due(record?.doubts ?? [], fence, nowMs);
     if (!record?.doubts.some((it) => !it.stages && it.waitMs !== undefined)) {
@@ -162,6 +165,7 @@ export class Repairs {
         kept.size > 0 && isRepaired(repair, writer)
       );
     if (stages.length === 0) return true;
+    this.#reportMissing(stages.map(({ writer }) => writer.name));
     if (!mayRepair) {
       await report(this.#share, leaseId, stages.map(({ writer }) => writer));
       return true;

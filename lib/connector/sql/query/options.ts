@@ -152,11 +152,19 @@ export function selects(options: object): boolean {
   return (query ?? snapshot) !== undefined;
 }
 
-export function queryFacts({ cursor, every, snapshot }: GivenOptions): Facts {
+export function queryFacts(
+  { cursor, every, snapshot, key }: GivenOptions,
+): Facts {
   if (snapshot) return { gives: "data", describes: "tables" };
   const sendsRowsAgain = (cursor ?? every) !== undefined;
   const describes = cursor ? undefined : "result";
-  return { gives: "data", sendsRowsAgain, readsLatest: true, describes };
+  return {
+    gives: "data",
+    sendsRowsAgain,
+    readsLatest: true,
+    describes,
+    lacksKeys: !key?.length,
+  };
 }
 
 const rowsOf = (count: string): string => plural(Number(count), "row");

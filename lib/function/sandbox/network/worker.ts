@@ -60,8 +60,8 @@ async function serve(timeoutMs: number): Promise<void> {
     // The reason of an outage can have the URL of a request.
     const failure = note.failure &&
       { ...note.failure, message: hide(note.failure.message) };
-    const lost = requests.writes.takeLost();
-    out.text(JSON.stringify({ ...note, failure, lost })).reserve(4);
+    const writes = requests.writes.take();
+    out.text(JSON.stringify({ ...note, ...writes, failure })).reserve(4);
     out.view.setUint32(out.length, out.length - start, true);
     out.length += 4;
     sendFrame(out);

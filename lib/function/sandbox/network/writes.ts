@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import type { Effect } from "../../../records/pipeline/types.ts";
+import type { Note } from "../../network_protocol.ts";
 import { effectStart } from "../protocol.ts";
 
 const print = Deno.stderr.writeSync.bind(Deno.stderr);
@@ -57,11 +58,11 @@ export class Writes {
     this.#isLost = true;
   }
 
-  /** Defined if a write has had an unknown outcome since the last call. */
-  takeLost(): Effect | undefined {
+  /** What the next reply says about the requests. */
+  take(): Pick<Note, "effect" | "isLost"> {
     const isLost = this.#isLost;
     this.#isLost = false;
-    return isLost ? this.#effect : undefined;
+    return { effect: this.#effect, isLost };
   }
 
   /** The router learns of it before the request leaves, because the process can be killed before it replies. */

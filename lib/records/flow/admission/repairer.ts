@@ -3,7 +3,7 @@ import { WireWriter } from "../../../../proto/wire_writer.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
 import { Outcome } from "../acks/inbound_batch.ts";
-import type { WatchedStage } from "../acks/watch.ts";
+import type { WatchedStage, Writer } from "../acks/watch.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import {
@@ -33,6 +33,12 @@ export class Repairer {
     const present = this.#pipelines.entriesOf(sourceId)
       .flatMap(({ run, stage }) => stagesBehind(run, stage));
     return names.filter((name) => !present.includes(name));
+  }
+
+  /** True if its pipeline runs without it. */
+  isGone({ pipelineId, stageId }: Writer): boolean {
+    const { stages } = this.#pipelines.get(pipelineId)?.pipeline ?? {};
+    return stages?.every(({ id }) => id !== stageId) ?? false;
   }
 
   /** True if the pipeline of a connector runs, but no longer has it. */

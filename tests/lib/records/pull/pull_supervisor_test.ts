@@ -54,6 +54,7 @@ async function pulling(
       repairer: {
         writersOf: () => [],
         missing: () => [],
+        isGone: () => false,
         isReplaced: () => false,
         repair: () => Promise.resolve(true),
       },

@@ -161,6 +161,26 @@ Deno.test("Fence doubts a call with keys that its target can apply late", async 
   assertEquals(await doubtsOf({ error, ...slow }, 500), [30_000]);
   assertEquals(await doubtsOf({ error, afterMs: 30_000 }), [30_000]);
   assertEquals(await doubtsOf({ error, noAnswer: "unsent" }), []);
+  const ofProxy = { server: ["nginx"] },
+    envoy =
+      "upstream connect error or disconnect/reset before headers. reset reason:";
+  for (
+    const [status, isUnknown] of [
+      [{ error, message: "the database is down" }, false],
+      [{ error, message: `${envoy} connection termination` }, true],
+      [{ error, message: `${envoy} connection failure` }, false],
+      [{ error, message: "unavailable", metadata: ofProxy }, true],
+      [{ error, message: "no healthy upstream", metadata: ofProxy }, false],
+      [{ error: Code.DeadlineExceeded }, true],
+      [
+        { error: Code.Internal, message: "Received RST_STREAM with code 2" },
+        true,
+      ],
+    ] as const
+  ) {
+    const doubts = await doubtsOf(status);
+    assertEquals(doubts, isUnknown ? [30_000] : [], JSON.stringify(status));
+  }
   for (const noAnswer of ["lost", "proxy"] as const) {
     assertEquals(await doubtsOf({ error, noAnswer }), [30_000]);
     assertEquals(

@@ -1,0 +1,81 @@
+/** Goal: a function tells its stage of each write with an unknown outcome, and of no other request. Method: a real sandbox. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { assertEquals } from "@std/assert";
+import {
+  hosted,
+  noLimits,
+  processBatch,
+} from "../../fixtures/drivers/function_calls.ts";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+
+/** Each payload is code. The function catches all of its errors. */
+const code = (api: string) => `
+  import http from "node:http";
+  import net from "node:net";
+  const send = (method, path, more) => fetch("http://${api}" + path, { method, ...more });
+  const byNode = (method, path) => new Promise((done, fail) =>
+    http.request("http://${api}" + path, { method }, (answer) => done(answer.resume())).on("error", fail).end());
+  const after = (ms) => new Promise((go) => setTimeout(go, ms));
+  export default async (r) => { try { await eval(r.text); } catch {} return r; };`;
+
+Deno.test("a function reports the writes that a server can still apply", async () => {
+  const server = createServer((request, response) => {
+    const [, status, text] = request.url!.split("/");
+    if (status === "cut") request.socket.destroy();
+    else if (status !== "silent") {
+      response.writeHead(Number(status), { connection: "close" }).end(text);
+    }
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const api = `127.0.0.1:${port}`, closed = `127.0.0.1:${freePorts(1)[0]}`;
+  const network = { hosts: [api, closed], concurrency: 1, rate: 0 };
+  const check = async (situations: readonly [string, string][]) => {
+    await using it = hosted(code(api), { network });
+    for (const [text, expected] of situations) {
+      const payload = new TextEncoder().encode(text);
+      const request = processBatch.request.encode({
+        inputBatch: { records: [{ id: { sourceId: "a" }, payload }] },
+      });
+      let lost = "";
+      await it.call(request, { ...noLimits, lostAnswer: () => lost = " lost" });
+      assertEquals(it.effect + lost, expected, text);
+    }
+  };
+  const soon = "{ signal: AbortSignal.timeout(50) }";
+  try {
+    await check([
+      ['send("GET", "/502")', "reads"],
+      ['send("HEAD", "/cut")', "reads"],
+      [`send("GET", "/silent", ${soon})`, "reads"],
+      ['byNode("GET", "/502")', "reads"],
+      ['send("POST", "/502")', "writes lost"],
+      ['send("POST", "/200")', "writes"],
+      ['send("PUT", "/502").catch(() => send("PUT", "/200"))', "replaces lost"],
+      ['send("GET", "/502")', "replaces"],
+      ['send("PATCH", "/504")', "replaces lost"],
+      ['send("DELETE", "/cut")', "replaces lost"],
+      ['send("PUT", "/503/upstream_reset")', "replaces lost"],
+      ['send("PUT", "/503/maintenance")', "replaces"],
+      ['send("PUT", "/500")', "replaces"],
+      [`fetch("http://${closed}", { method: "PUT" })`, "replaces"],
+      [`send("PUT", "/silent", ${soon})`, "replaces lost"],
+      ['Promise.race([send("PUT", "/silent"), after(50)])', "replaces lost"],
+      ['byNode("PUT", "/200")', "replaces"],
+      ['byNode("PUT", "/502")', "replaces lost"],
+      ['byNode("PUT", "/cut")', "replaces lost"],
+      [
+        `new Promise((go) => http.request("http://${closed}", { method: "PUT" }).on("error", go).end())`,
+        "replaces",
+      ],
+      ["Deno.stdout.close()", "replaces lost"],
+    ]);
+    const socket = `new Promise((go) => net.connect(${port}, "127.0.0.1", go))`;
+    await check([[`${socket}.then(() => send("GET", "/200"))`, "writes"]]);
+  } finally {
+    server.close().closeAllConnections();
+    await once(server, "close");
+  }
+});
