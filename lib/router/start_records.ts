@@ -48,7 +48,7 @@ import { letterEnvelopes } from "./letters/letter_envelopes.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
-import { openWritesIn } from "./open_writes.ts";
+import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
 import { Peers } from "./placement/peers.ts";
 import { RouterPlacement } from "./placement/router_placement.ts";

@@ -318,7 +318,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
     [
       "says nothing of a pushed write without an answer",
       "lib/records/flow/stages/fenced_call.ts",
-      "unwatched.lost(stage, held());",
+      "warnOfUnwatched(stage, held());",
       ";",
     ],
   ],
@@ -351,13 +351,13 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
     ],
     [
       "forgets the pushed writes that were open at a crash",
-      "lib/records/flow/unwatched_writes.ts",
-      "    this.#note();\n    this.#cancelLook",
-      "    this.#cancelLook",
+      "lib/records/flow/stages/unwatched_writes.ts",
+      "first === undefined || openWrites === undefined",
+      "first === undefined || openWrites === undefined || stage.hasTimeout",
     ],
     [
       "says nothing of a PUT without a key",
-      "lib/records/flow/unwatched_writes.ts",
+      "lib/records/flow/stages/unwatched_writes.ts",
       "lacksKey = needsKey",
       "continue",
     ],

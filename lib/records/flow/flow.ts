@@ -26,7 +26,7 @@ import { type FlowOptions, resolveFlowOptions } from "./flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { OffsetCommitter } from "./acks/offset_committer.ts";
 import { Pipelines } from "./pipelines/pipelines.ts";
-import { UnwatchedWrites } from "./unwatched_writes.ts";
+import { OpenWrites } from "./open_writes.ts";
 import { Repairer } from "./admission/repairer.ts";
 import type { CreditAnswer } from "./admission/credits.ts";
 import { grantCredits } from "./admission/credit_requests.ts";
@@ -105,7 +105,8 @@ export class Flow implements AsyncDisposable {
       },
       calls: new CallLedger(),
       deadLetterLog: new DeadLetterLog(ports.clock, ports.warn ?? log.warn),
-      unwatched: new UnwatchedWrites(ports),
+      openWrites: ports.noteOpenWrites &&
+        new OpenWrites(ports.noteOpenWrites, ports.scheduler),
       replays: new Map(),
       failedConditions: [],
       hold: new CallHold(() => this.#flushAcks()),
@@ -324,7 +325,7 @@ export class Flow implements AsyncDisposable {
     for (const session of this.#sessions) session.close();
     this.#pipelines.close();
     this.#entry.close();
-    this.#context.unwatched.close();
+    this.#context.openWrites?.close();
     this.#committer.close();
     this.#context.tracer?.close();
     return Promise.resolve();

@@ -22,7 +22,7 @@ import type { DeadLetterLog } from "./dead_letter_log.ts";
 import type { FlowCounters } from "./counters.ts";
 import type { ResolvedFlowOptions } from "./flow_options.ts";
 import type { StageTap } from "./stage_tap.ts";
-import type { UnwatchedWrites } from "./unwatched_writes.ts";
+import type { OpenWrites } from "./open_writes.ts";
 import type { Views } from "./views.ts";
 import type { SpanPort, Tracer } from "./tracing/tracer.ts";
 
@@ -131,7 +131,7 @@ export interface FlowContext {
   /** Open calls of all stages. */
   readonly calls: CallLedger;
   readonly hold: CallHold;
-  readonly unwatched: UnwatchedWrites;
+  readonly openWrites: OpenWrites | undefined;
   /** Histories of the dead letters that are being replayed, by slot. */
   readonly replays: Map<number, ReplayHistory>;
   /** Failed conditions that are not logged yet. */

@@ -17,6 +17,7 @@ const code = (api: string) => `
   const send = (method, path, more) => fetch("http://${api}" + path, { method, ...more });
   const byNode = (method, path) => new Promise((done, fail) =>
     http.request("http://${api}" + path, { method }, (answer) => done(answer.resume())).on("error", fail).end());
+  const dial = (port) => new Promise((go) => net.connect(port, "127.0.0.1", go));
   const after = (ms) => new Promise((go) => setTimeout(go, ms));
   export default async (r) => { try { await eval(r.text); } catch {} return r; };`;
 
@@ -72,8 +73,8 @@ Deno.test("a function reports the writes that a server can still apply", async (
       ],
       ["Deno.stdout.close()", "replaces lost"],
     ]);
-    const socket = `new Promise((go) => net.connect(${port}, "127.0.0.1", go))`;
-    await check([[`${socket}.then(() => send("GET", "/200"))`, "writes"]]);
+    await check([[`dial(${port})`, "writes"]]);
+    await check([[`Deno.connect({ port: ${port} })`, "writes"]]);
   } finally {
     server.close().closeAllConnections();
     await once(server, "close");

@@ -14,6 +14,7 @@ import { firstPositions, type LaneBatch } from "../calls/lane_batch.ts";
 import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { type Held, writesOf } from "./target_keys.ts";
+import { beginUnwatched, warnOfUnwatched } from "./unwatched_writes.ts";
 
 /** The records of a call. */
 export interface CallRecords {
@@ -117,12 +118,11 @@ export function beginCall(
     ...more,
   };
   for (const fence of fences) fence.callBegan(call);
-  const { unwatched } = stage.run.context;
   const writes = stage.hasTimeout && stage.settings.targetKey !== undefined;
-  const endUnwatched = writes ? unwatched.began(stage, held()) : undefined;
+  const endUnwatched = writes ? beginUnwatched(stage, held()) : undefined;
   return (how) => {
     for (const fence of fences) fence.callEnded(call, how);
-    if (writes && how === "unanswered") unwatched.lost(stage, held());
+    if (writes && how === "unanswered") warnOfUnwatched(stage, held());
     endUnwatched?.();
   };
 }

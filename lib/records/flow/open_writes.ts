@@ -1,0 +1,53 @@
+/** Keeps a note of the stages that have unwatched writes open. A stage stays in it between calls, so a call costs no I/O. */
+import type { Scheduler } from "../../base/scheduler.ts";
+import { openWritesMs } from "../limits.ts";
+
+export class OpenWrites {
+  readonly #note: (stages: readonly string[]) => void;
+  readonly #scheduler: Scheduler;
+  readonly #stages: Map<string, { calls: number; wasUsed: boolean }> =
+    new Map();
+  #cancelLook: (() => void) | undefined;
+
+  constructor(note: (stages: readonly string[]) => void, scheduler: Scheduler) {
+    this.#note = note;
+    this.#scheduler = scheduler;
+  }
+
+  /** Returns the function that ends the call. `mayReplace` is asked only for a stage that is not in the note. */
+  began(name: string, mayReplace: () => boolean): (() => void) | undefined {
+    if (!this.#stages.has(name)) {
+      if (!mayReplace()) return undefined;
+      this.#stages.set(name, { calls: 0, wasUsed: true });
+      this.#note([...this.#stages.keys()]);
+      this.#cancelLook ??= this.#lookLater();
+    }
+    const stage = this.#stages.get(name)!;
+    stage.calls++;
+    stage.wasUsed = true;
+    return () => void stage.calls--;
+  }
+
+  /** The note stays for the calls that are still open. */
+  close(): void {
+    this.#cancelLook?.();
+    this.#dropIdle(true);
+  }
+
+  #lookLater(): () => void {
+    return this.#scheduler.after(openWritesMs, () => {
+      this.#dropIdle(false);
+      this.#cancelLook = this.#stages.size > 0 ? this.#lookLater() : undefined;
+    });
+  }
+
+  #dropIdle(isEnd: boolean): void {
+    const { size } = this.#stages;
+    for (const [name, stage] of this.#stages) {
+      const isIdle = stage.calls === 0 && (isEnd || !stage.wasUsed);
+      if (isIdle) this.#stages.delete(name);
+      stage.wasUsed = false;
+    }
+    if (this.#stages.size < size) this.#note([...this.#stages.keys()]);
+  }
+}
