@@ -18,6 +18,7 @@ import type {
 import { AckStatus } from "../proto/messages/source.ts";
 import { recordCodec } from "../proto/shared_codecs.ts";
 import { pushBatchBytes } from "./limits.ts";
+import { repeatTest } from "./repeated_ids.ts";
 import type { PushAck } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import { rangesOf, RefusedRecords } from "./refused_records.ts";
@@ -182,8 +183,10 @@ export class PushLedger {
     const places: number[] = [];
     let bytes = 0;
     let at = push.from;
+    const isRepeat = repeatTest();
     for (; at < push.records.length && places.length < max; at++) {
       if (push.states[at] !== State.Unsent) continue;
+      if (isRepeat(push.records[at]!.id!)) break;
       bytes += pushedBytes(push.records[at]!);
       if (bytes > bytesMax && places.length > 0) break;
       places.push(at);

@@ -226,3 +226,12 @@ Deno.test("PushLedger reports that all refused records are settled, and repeats 
     ledger.sendAgain();
   }
 });
+
+Deno.test("PushLedger sends two records with one number in separate batches, so that each gets its own ack", async () => {
+  const ledger = new PushLedger("s");
+  const pushed = ledger.add(records(1, 2, 2));
+  const first = ledger.next(9)!, second = ledger.next(9)!;
+  ledger.ack(second.batchId, [ack(2, AckStatus.Rejected)]);
+  ledger.ack(first.batchId, [ack(1), ack(2)]);
+  assertEquals((await pushed).map(({ error }) => error), ["", "", "no"]);
+});
