@@ -80,7 +80,7 @@ export class LookupClient extends Client {
     return message;
   }
 
-  /** Looks up many records in one call. Resolves with one result for each. */
+  /** Looks up many records in one call. Resolves with one result for each, in any order. `id.tag` tells equal ids apart. */
   async batchLookup(
     records: readonly MessageInit<Record>[],
     keyFields: readonly string[] = [],

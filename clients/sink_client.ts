@@ -76,8 +76,9 @@ export class SinkClient extends Client {
   }
 
   /**
-   * Writes a batch. Resolves with one result for each record. With `requireAck: false` the sink may
-   * leave all results out: the status of the batch then applies to every record.
+   * Writes a batch. Resolves with one result for each record, in any order. `id.tag` tells equal ids
+   * apart. With `requireAck: false` the sink may leave all results out: the status of the batch then
+   * applies to every record.
    */
   async writeBatch(
     batch: MessageInit<RecordBatch>,

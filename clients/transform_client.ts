@@ -75,7 +75,7 @@ export class TransformClient extends Client {
     );
   }
 
-  /** Transforms a batch. Resolves with one result for each record. */
+  /** Transforms a batch. Resolves with one result for each record, in any order. `id.tag` tells equal ids apart. */
   async processBatch(
     batch: MessageInit<RecordBatch>,
     config: TransformConfig = {},

@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "d9f5c98e69c78b7a845f62a6b412a1da074f36e6d9ab707b2e33fe7908d7e111";
+  "87e714534a2450a493c72dc980ec63212662e2ce1684ff83d31256c73d4cad7a";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

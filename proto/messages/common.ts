@@ -21,7 +21,8 @@ export interface RecordId {
   /**
    * A key that is the same on every delivery of the record, so that a sink can
    * drop repeats. Empty: the router derives it from the identity if the sink
-   * needs exactly once.
+   * needs exactly once. If the parts of a split have one key, such a sink gets
+   * it with a different ending for each part.
    */
   idempotencyKey: Uint8Array;
   /**
@@ -74,14 +75,21 @@ export interface Record {
 
 /** Records in one message. Records of a partition are in order. */
 export interface RecordBatch {
-  /** Id of the batch, chosen by the sender and repeated in the answer. */
+  /**
+   * Id of the batch, chosen by the sender. Acks of a push repeat it. A service
+   * may repeat it too, but the router does not compare it.
+   */
   batchId: string;
   /**
-   * The records. By default, the router sends at most 500 records and 1 MiB in
-   * a batch. No message may exceed 64 MiB.
+   * The records. By default, the router sends at most 2,000 records and 1 MiB
+   * in a batch, and a larger record alone. No message may exceed 64 MiB.
    */
   records: Record[];
-  /** Progress of the source after this batch, if known. */
+  /**
+   * Progress of the source after this batch, if known. The router neither sends
+   * nor stores this field. It takes watermarks from
+   * CheckpointService.ReportWatermark and SourceService.GetWatermark.
+   */
   watermark?: Watermark | undefined;
 }
 

@@ -36,11 +36,14 @@ export interface LookupRequest {
 
 /** Result of one record. */
 export interface LookupResponse {
-  /** The record. */
+  /** The whole id of the record, as it came. */
   originalId?: RecordId | undefined;
   /** Status of the lookup. */
   status: LookupStatus;
-  /** The data found, by name; empty unless the status is found. */
+  /**
+   * The data found, by name; ignored unless the status is found. It becomes
+   * metadata, so a value that is not UTF-8 is an error.
+   */
   lookupData: { [key: string]: Uint8Array };
   /** Reason of an error or a timeout, else empty. */
   errorMessage: string;
@@ -49,7 +52,7 @@ export interface LookupResponse {
   /**
    * Whether the lookup held the record back without trying it, for example
    * behind a failed record of the same key. The router sends it again in order,
-   * and counts no attempt. The other fields are then ignored.
+   * and counts no attempt. All other fields but the id are then ignored.
    */
   notTried: boolean;
 }
@@ -62,9 +65,12 @@ export enum LookupStatus {
   Found = 1,
   /** No data was found. The settings of the stage decide what happens next. */
   NotFound = 2,
-  /** The lookup failed on this record. */
+  /**
+   * The lookup failed on this record: retried, and then stored as a dead
+   * letter.
+   */
   Error = 3,
-  /** The lookup took too long for this record. It may be retried. */
+  /** The lookup took too long for this record. It is retried like an error. */
   Timeout = 4,
 }
 
@@ -85,11 +91,15 @@ export interface BatchLookupRequest {
 
 /** Results of a batch. */
 export interface BatchLookupResponse {
-  /** Id of the batch, chosen by the service. */
+  /** Id of the batch, chosen by the service. The router does not use it. */
   batchId: string;
-  /** One response for each record, in any order. original_id says which. */
+  /**
+   * One response for each record, in any order. original_id says which. A
+   * record without a result has failed, and so has one with results that
+   * differ. Results for other ids are ignored.
+   */
   results: LookupResponse[];
-  /** Statistics of the batch. */
+  /** Statistics of the batch. The router does not use them. */
   stats?: BatchStats | undefined;
 }
 

@@ -77,7 +77,10 @@ export interface RegisterRequest {
   metadata?: ServiceMetadata | undefined;
   /** Time between its heartbeats; absent: the router's default. */
   heartbeatInterval?: Duration | undefined;
-  /** Sidecar through which the service is reached; empty: none. */
+  /**
+   * Sidecar of the service; empty: none. The router only stores it, and calls
+   * the endpoint itself.
+   */
   sidecarId: string;
 }
 
@@ -111,7 +114,10 @@ export interface RegisterResponse {
   leaseId: string;
   /** How long the lease lasts without a heartbeat. */
   leaseTtl?: Duration | undefined;
-  /** Initial credit of a source. One credit is one record. */
+  /**
+   * A hint for the size of first batches. It is no credit: a source waits for a
+   * CreditGrant.
+   */
   initialCredits: bigint;
 }
 
@@ -197,7 +203,7 @@ export interface RouterCommand {
   drain?: DrainCommand | undefined;
   /** Resume after a drain. */
   resume?: ResumeCommand | undefined;
-  /** Use new settings. */
+  /** Use new settings. The router never sends it. */
   config?: ConfigUpdate | undefined;
   /**
    * Release partitions. The next heartbeat confirms this, and another member
@@ -331,7 +337,7 @@ export interface GetServiceEndpointsRequest {
 
 /** Addresses of instances. */
 export interface GetServiceEndpointsResponse {
-  /** The instances, sorted by service_id. */
+  /** The instances that take records now, sorted by service_id. */
   endpoints: EndpointInfo[];
 }
 
@@ -389,6 +395,8 @@ export interface LeaveGroupRequest {
 
 /** Answers a leave. */
 export interface LeaveGroupResponse {
-  /** Whether the service was a member and has been removed. */
+  /**
+   * Always true. If the service is no member, the call fails with NOT_FOUND.
+   */
   success: boolean;
 }

@@ -476,7 +476,10 @@ export interface ReceiveRecordsResponse {
   success: boolean;
   /** Reason if the whole batch was refused, else empty. */
   error: string;
-  /** One entry for each record. */
+  /**
+   * One entry for each record, in the order of the batch, as records can have
+   * equal ids.
+   */
   recordAcks: RecordAck[];
   /**
    * Dead letters produced by a replay. The sender must store them, as the

@@ -48,7 +48,7 @@ export interface WriteBatchRequest {
 export interface WriteOptions {
   /**
    * Whether to answer only after the records are durable. If false, the answer
-   * may be "pending".
+   * may be "pending". The router always sets it, and still accepts "pending".
    */
   requireAck: boolean;
   /** Timeout in milliseconds; 0: the deadline of the call. */
@@ -76,11 +76,19 @@ export enum DeliveryGuarantee {
 
 /** Results of a batch. */
 export interface WriteBatchResponse {
-  /** The batch_id of the request's batch. */
+  /** The batch_id of the request's batch. May be empty. */
   batchId: string;
-  /** Result of the batch as a whole. */
+  /**
+   * Result of the batch as a whole. If there are no results at all, the router
+   * applies SUCCESS or PENDING to every record, and takes any other status for
+   * a failed call.
+   */
   status: WriteStatus;
-  /** One result for each record, in any order. record_id says which. */
+  /**
+   * One result for each record, in any order. record_id says which. A record
+   * without a result has failed, and so has one with results that differ.
+   * Results for other ids are ignored.
+   */
   results: RecordWriteResult[];
 }
 
@@ -88,19 +96,27 @@ export interface WriteBatchResponse {
 export enum WriteStatus {
   /** Not specified: the results of the records apply. */
   Unspecified = 0,
-  /** All records are written. */
+  /**
+   * All records are written. If there are results, only those with success
+   * count.
+   */
   Success = 1,
   /** Some records are written; the results say which. */
   Partial = 2,
-  /** No record is written. */
+  /**
+   * No record is written, also if its result has success, as after a rollback.
+   */
   Failed = 3,
-  /** Accepted, but durable only after a successful Flush. */
+  /**
+   * Accepted, but durable only after a successful Flush. If that fails, or if
+   * the connection was lost before it, the router sends the records again.
+   */
   Pending = 4,
 }
 
 /** Result of one record. */
 export interface RecordWriteResult {
-  /** The record. */
+  /** The whole id of the record, as it came. */
   recordId?: RecordId | undefined;
   /** Whether the sink has stored it. */
   success: boolean;
@@ -114,7 +130,7 @@ export interface RecordWriteResult {
   /**
    * Whether the sink held the record back without trying it, for example behind
    * a failed record of the same key. The router sends it again in order, and
-   * counts no attempt. The other fields are then ignored.
+   * counts no attempt. All other fields but the id are then ignored.
    */
   notTried: boolean;
 }
@@ -164,8 +180,8 @@ export interface StreamWriteReady {
   /** Id of the stream. */
   streamId: string;
   /**
-   * Records that may be sent before more credit arrives. One credit is one
-   * record.
+   * Records that may be sent before more credit arrives; 0: the caller decides.
+   * One credit is one record, and each result gives its credit back.
    */
   initialCredits: bigint;
 }
@@ -180,7 +196,11 @@ export interface CommitAck {
 
 /** Controls the pace of a stream. */
 export interface BackpressureNotice {
-  /** Records that may be sent from now on. Replaces the remaining credit. */
+  /**
+   * Records that may be sent from now on. Replaces the remaining credit. If it
+   * is 0 and all records have their results, the caller may still send one
+   * after the wait.
+   */
   availableCredits: bigint;
   /** Milliseconds to wait before the next record; 0: none. */
   waitMs: number;

@@ -114,7 +114,10 @@ export interface Heartbeat {
 export interface BatchAck {
   /** Id of the batch. */
   batchId: string;
-  /** One entry for each record. */
+  /**
+   * One entry for each record, in any order. An entry has no idempotency_key,
+   * so the records of a batch must differ in source, partition or number.
+   */
   recordAcks: RecordAck[];
 }
 
@@ -130,7 +133,7 @@ export interface RecordAck {
 
 /** Result of one record. */
 export enum AckStatus {
-  /** Not specified; never sent. */
+  /** Not specified. The router never sends it, and takes it for a rejection. */
   Unspecified = 0,
   /** Settled: the producer can delete it. */
   Accepted = 1,
@@ -187,7 +190,7 @@ export interface CreditRequest {
   pipelineId: string;
   /** Number of records to send. The grant may be smaller, or zero. */
   requestedCredits: bigint;
-  /** Priority of the records. */
+  /** Priority of the records. The router treats all priorities alike. */
   priority: CreditPriority;
   /**
    * Id of the producer, as in PushRequest. Routers also use this request among
@@ -203,13 +206,13 @@ export interface CreditRequest {
   numberedPartition?: number | undefined;
 }
 
-/** Priority of a request while credit is scarce. */
+/** Priority of a request for credit. */
 export enum CreditPriority {
   /** The default. */
   Normal = 0,
-  /** Before normal ones. */
+  /** Higher than normal. */
   High = 1,
-  /** Before all others. */
+  /** The highest. */
   Critical = 2,
 }
 
@@ -263,7 +266,8 @@ export interface PullRequest {
   /**
    * Largest message that the consumer accepts, in bytes; 0: not specified. A
    * record that fits into no message is skipped, and its source gets a
-   * rejection. If it were sent, every pull would fail there.
+   * rejection. If it were sent, every pull would fail there. A router skips no
+   * record of a stage: it sends such a record alone.
    */
   maxMessageBytes: bigint;
 }
@@ -282,7 +286,11 @@ export interface AckRequest {
   sourceId: string;
   /** Id of the consumer, as in PullRequest. */
   consumerId: string;
-  /** One entry for each record. A rejected one is sent again. */
+  /**
+   * One entry for each record, in any order, with its source, partition and
+   * number. A rejected one is sent again. The records of a stage get new ids
+   * for this, so the parts of a split differ.
+   */
   recordAcks: RecordAck[];
 }
 

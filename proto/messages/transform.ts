@@ -47,21 +47,27 @@ export interface ProcessBatchRequest {
 
 /** Results of a batch. */
 export interface ProcessBatchResponse {
-  /** The batch_id of the request's batch. */
+  /** The batch_id of the request's batch. May be empty. */
   batchId: string;
-  /** One result for each record, in any order. original_id says which. */
+  /**
+   * One result for each record, in any order. original_id says which. A record
+   * without a result has failed, and so has one with results that differ.
+   * Results for other ids are ignored.
+   */
   results: TransformResult[];
 }
 
 /** Result of one record. */
 export interface TransformResult {
-  /** The original record. */
+  /** The whole id of the original record, as it came. */
   originalId?: RecordId | undefined;
   /** Status of the transformation. */
   status: TransformStatus;
   /**
-   * Records that replace the original: one on success, any number on a split,
-   * else none.
+   * Records that replace the original, in order: one on success, any number on
+   * a split. With another status they are ignored. Each needs an id, usually
+   * that of the original. A new id must be unique and the same in each attempt,
+   * or sinks lose track of repeats. The original's ack is not affected.
    */
   outputRecords: Record[];
   /** Reason of an error, else empty. */
@@ -69,7 +75,7 @@ export interface TransformResult {
   /**
    * Whether the transform held the record back without trying it, for example
    * behind a failed record of the same key. The router sends it again in order,
-   * and counts no attempt. The other fields are then ignored.
+   * and counts no attempt. All other fields but the id are then ignored.
    */
   notTried: boolean;
   /**
@@ -84,14 +90,18 @@ export interface TransformResult {
 export enum TransformStatus {
   /** Not specified; counts as an error. */
   Unspecified = 0,
-  /** Replaced by its output record. */
+  /**
+   * Replaced by its output record. Without one it is an error, and with several
+   * a split.
+   */
   Success = 1,
   /** Filtered: settled without output. */
   Filtered = 2,
   /** Failed: retried, and then stored as a dead letter. */
   Error = 3,
   /**
-   * Split into several records. The original is settled when all of them are.
+   * Split into several records. The original is settled when all of them are,
+   * or at once if there is none.
    */
   Split = 4,
 }

@@ -18,6 +18,38 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "flow gives differing results to records with equal ids in order",
+  job: "lib/records/flow/calls/equal_ids",
+  edits: [{
+    file: "lib/records/flow/calls/result_pairs.ts",
+    from: "new Set(results.map(outcomeOf)).size > 1",
+    to: "false",
+  }],
+}, {
+  name: "flow repeats an unclear record behind newer ones of its key",
+  job: "lib/records/flow/calls/equal_ids",
+  edits: [{
+    file: "lib/records/flow/calls/sink_call.ts",
+    from: "if (batch.wasUnclear) this.#repeatSuccessors();",
+    to: "",
+  }],
+}, {
+  name: "flow settles the records of a batch that a sink has rolled back",
+  job: "lib/records/flow/calls/equal_ids",
+  edits: [{
+    file: "lib/records/flow/calls/sink_call.ts",
+    from: "view.status !== WriteStatus.Failed",
+    to: "true",
+  }],
+}, {
+  name: "push gives an ack to another record with the same number",
+  job: "clients/push_ledger",
+  edits: [{
+    file: "clients/push_ledger.ts",
+    from: "if (isRepeat(push.records[at]!.id!)) break;",
+    to: "",
+  }],
+}, {
   name: "flow does not repeat a failed commit of offsets",
   job: "lib/records/flow/offsets",
   edits: [{

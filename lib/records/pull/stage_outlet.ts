@@ -100,6 +100,11 @@ export class StageOutlet implements SinkPort {
       partitions.includes(this.#identity.partition);
     const inFlightMax = request.maxInFlight || recordsInFlightMax;
     const batchRecords = request.maxBatchRecords || pullBatchRecords;
+    // The other half leaves room for the batch's id and the framing of its records.
+    const bytesMax = Math.min(
+      pullBatchBytes,
+      Number(request.maxMessageBytes) / 2 || Infinity,
+    );
     const consumer = this.#readers.enter(consumerId);
     const join = new RecordJoin();
     try {
@@ -108,10 +113,7 @@ export class StageOutlet implements SinkPort {
         const count = isWanted && room > 0
           ? this.#queue.take(
             consumer,
-            {
-              recordsMax: Math.min(room, batchRecords),
-              bytesMax: pullBatchBytes,
-            },
+            { recordsMax: Math.min(room, batchRecords), bytesMax },
             join,
             this.#renumbering,
           )

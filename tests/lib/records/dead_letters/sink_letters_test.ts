@@ -144,3 +144,33 @@ Deno.test("SinkLetters.put() counts pending dead letters as accepted only after 
     "did not flush",
   );
 });
+
+Deno.test("SinkLetters.put() finds the refused one among dead letters with equal ids, with and without tags", async () => {
+  for (const repeatsTags of [true, false]) {
+    const parts = [0, 1, 2].map((part) =>
+      letter(1, {
+        record: record.encode({
+          id: { sourceId: "orders", sequenceNumber: 1n },
+          payload: Uint8Array.of(part),
+        }),
+      })
+    );
+    const { letters, calls } = sinkOf((records) => ({
+      results: records.map(({ id, payload }) => ({
+        recordId: repeatsTags ? id : { ...id, tag: undefined },
+        success: payload[0] !== 0,
+      })).reverse(),
+    }));
+    assertEquals(await letters.put("morgue", parts, signal), [parts[0]!]);
+    assertEquals(calls.length, repeatsTags ? 1 : 4);
+  }
+});
+
+Deno.test("SinkLetters.put() sends dead letters again after the sink has rolled their batch back", async () => {
+  const { letters, calls } = sinkOf((records) => ({
+    status: records.map(numberOf).includes(2) ? WriteStatus.Failed : 0,
+    results: results(records, (number) => number !== 2),
+  }));
+  assertEquals(await refused(letters, lettersOf(1, 2, 3)), [2]);
+  assertEquals(calls, [[1, 2, 3], [1], [3]]);
+});

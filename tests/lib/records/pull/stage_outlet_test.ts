@@ -95,3 +95,19 @@ Deno.test("StageOutlet recognises records that return through another version of
   leaving.abort();
   await batches.return();
 });
+
+Deno.test("StageOutlet sends no batch that is larger than its consumer accepts", async () => {
+  const identity = new PulledIdentity("line/out", 0, 1);
+  const outlet = new StageOutlet(identity, systemScheduler);
+  const leaving = new AbortController(), { signal } = leaving;
+  const limits = { records: 100, timeoutMs: undefined, signal };
+  const call = outlet.call(requestUpTo(100), limits);
+  const request = pullRequest.encode({ maxMessageBytes: 1_000n });
+  let records = 0;
+  for await (const batch of outlet.pull(pullRequest.decode(request), signal)) {
+    assert(batch.length <= 1_000, `${batch.length} bytes`);
+    records += recordBatch.decode(batch).records.length;
+    if (records === 100) leaving.abort();
+  }
+  await assertRejects(() => call);
+});
