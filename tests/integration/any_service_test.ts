@@ -1,0 +1,216 @@
+/**
+ * Goal: each record arrives with its own payload, lookup data and idempotency key, and in the order of its key,
+ * whatever services do within the contract. The router keeps the limits that they state. Method: a router and sidecars
+ * in this process, and seeded services in plain grpc-js behind proxies. SEEDS sets the number of runs. No leak checks:
+ * grpc-js may still be dialling an address that is gone.
+ */
+import { assert, assertEquals } from "@std/assert";
+import {
+  AckStatus,
+  RegistryClient,
+  ServiceType,
+  Sidecar,
+  SourceClient,
+} from "@conveyor/grpc";
+import { type Random, seededRandom } from "../../lib/base/random.ts";
+import { cuts, cuttingProxy } from "../fixtures/net/cutting_proxy.ts";
+import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
+import { RouterSetup } from "../fixtures/routers/router_setup.ts";
+import { Consumer } from "../fixtures/services/consumer.ts";
+import {
+  OddReplica,
+  oneOf,
+  shuffled,
+  textOf,
+} from "../fixtures/services/odd_replica.ts";
+import {
+  OddShop,
+  roles,
+  type ServiceName,
+} from "../fixtures/services/odd_shop.ts";
+import { testSeed } from "../fixtures/test_seed.ts";
+import { until } from "../fixtures/time/until.ts";
+
+const serviceTypes = {
+  transform: ServiceType.Transform,
+  lookup: ServiceType.Lookup,
+  sink: ServiceType.Sink,
+};
+
+class Trial {
+  readonly shop: OddShop;
+  readonly random: Random;
+  readonly replicas: Map<string, OddReplica> = new Map();
+  readonly #setup: RouterSetup;
+
+  constructor(setup: RouterSetup, seed: number) {
+    this.#setup = setup;
+    this.shop = new OddShop(seed, 30);
+    this.random = seededRandom(seed);
+  }
+
+  async start(name: ServiceName, id: string = name): Promise<OddReplica> {
+    const random = seededRandom(Math.floor(this.random() * 2 ** 31));
+    const replica = new OddReplica(roles[name], this.shop.work[name], random);
+    this.replicas.set(id, this.#setup.own(await replica.start()));
+    return replica;
+  }
+
+  /** Starts and registers a replica. Returns its registration. */
+  async register(registry: RegistryClient, name: ServiceName, id: string) {
+    const { port } = await this.start(name, id);
+    return await registry.register({
+      identity: {
+        serviceId: id,
+        name,
+        serviceType: serviceTypes[roles[name]],
+        capabilities: this.random() < 0.5 ? ["exactly_once"] : [],
+      },
+      endpoint: { host: "127.0.0.1", port },
+      heartbeatInterval: { seconds: 60n },
+    });
+  }
+
+  /** Starts a sidecar with these services. Returns its URL. */
+  async pod(id: string, ...names: readonly ServiceName[]): Promise<string> {
+    const services = [];
+    for (const name of names) {
+      const { port } = await this.start(name);
+      const role = roles[name];
+      services.push({
+        name,
+        type: role === "lookup" ? "any" as const : role,
+        url: `http://127.0.0.1:${port}`,
+        exactlyOnce: role === "sink" && this.random() < 0.5,
+      });
+    }
+    const sidecar = this.#setup.own(
+      new Sidecar({
+        sidecarId: id,
+        routers: this.#setup.url,
+        grpcAddr: "127.0.0.1:0",
+        services,
+      }),
+    );
+    return `http://${(await sidecar.start()).grpc}`;
+  }
+
+  /** Pushes the orders through proxies that cut the connection and reset the stream, and checks all targets. */
+  async run(url: string, connect: typeof SourceClient.connect): Promise<void> {
+    const { shop, replicas } = this;
+    const cut = oneOf(this.random, ...Object.values(cuts));
+    const far = this.#setup.own(await cuttingProxy(url, 700, cut));
+    const near = this.#setup.own(new TcpProxy(Number(new URL(far.url).port)));
+    await using source = await connect(near.url, "orders");
+    await using _consumer = this.#consume();
+    const first = source.push(shop.orders.slice(0, 10));
+    await until(() => shop.stored.length > 0);
+    near.cut();
+    const outcomes = [...await first];
+    for (const from of [10, 20]) {
+      outcomes.push(...await source.push(shop.orders.slice(from, from + 10)));
+    }
+    assert(outcomes.every(({ status }) => status !== AckStatus.Rejected));
+    assert(far.cuts > 0);
+    shop.assertArrived();
+    for (const [id, { complaints }] of replicas) {
+      assertEquals([id, ...complaints], [id]);
+    }
+  }
+
+  /** Pulls from the sink "out". It acks in any order and without keys, and rejects a few records. */
+  #consume(): AsyncDisposable {
+    const { shop } = this, random = seededRandom(this.random() * 2 ** 31 | 0);
+    const connected = Consumer.connect(this.#setup.url, {
+      maxBatchRecords: 40,
+    });
+    let rejections = 0;
+    const ended = connected.then(async (consumer) => {
+      for (let batch; (batch = await consumer.next());) {
+        const records = shuffled(batch.records, random).map((record) => ({
+          ...record,
+          id: { ...record.id!, idempotencyKey: new Uint8Array(0) },
+        }));
+        const rejected = records.splice(0, rejections++ === 0 ? 2 : 0);
+        await consumer.acknowledge(
+          { ...batch, records: rejected },
+          AckStatus.Rejected,
+        );
+        for (const record of records) shop.pulled.add(textOf(record));
+        await consumer.acknowledge({ ...batch, records });
+      }
+    }).catch(() => {});
+    return {
+      [Symbol.asyncDispose]: async () => {
+        await (await connected)[Symbol.asyncDispose]();
+        await ended;
+      },
+    };
+  }
+}
+
+function test(
+  where: string,
+  seed: number,
+  play: (
+    trial: Trial,
+    setup: RouterSetup,
+    registry: RegistryClient,
+  ) => Promise<void>,
+): void {
+  Deno.test({
+    name:
+      `records keep their payloads with any services ${where}, SEED=${seed}`,
+    sanitizeOps: false,
+    sanitizeResources: false,
+    async fn() {
+      await using setup = await RouterSetup.start();
+      const trial = new Trial(setup, seed);
+      const registry = setup.own(await RegistryClient.connect(setup.url));
+      await trial.register(registry, "letters", "letters");
+      await (await setup.admin()).createPipeline(
+        trial.shop.pipeline(trial.random),
+      );
+      await play(trial, setup, registry);
+    },
+  });
+}
+
+const seeds = Number(Deno.env.get("SEEDS") ?? 2);
+
+for (let seed = testSeed; seed < testSeed + seeds; seed++) {
+  test("at a router", seed, async (trial, setup, registry) => {
+    for (const name of ["split", "mark", "find", "store"] as const) {
+      await trial.register(registry, name, `${name}-1`);
+      if (name !== "store") await trial.register(registry, name, `${name}-2`);
+    }
+    // This replica leaves during its first call. It answers only when the router knows that, and stops when it may.
+    const { registrationId } = await trial.register(
+      registry,
+      "store",
+      "store-2",
+    );
+    const leaving = trial.replicas.get("store-2")!;
+    let left: Promise<bigint> | undefined;
+    leaving.beforeAnswer = async () => {
+      left ??= registry.deregister("store-2", registrationId, {
+        graceful: true,
+      })
+        .finally(() => leaving.stop());
+      await until(async () =>
+        (await registry.endpoints({ serviceName: "store" })).length === 1
+      );
+    };
+    await trial.run(
+      setup.url,
+      (url, id) => SourceClient.connect(url, id),
+    );
+    assertEquals(await left, 0n);
+  });
+
+  test("in two pods", seed, async (trial) => {
+    await trial.pod("back", "mark", "store");
+    const front = await trial.pod("front", "split", "find");
+    await trial.run(front, (url, id) => SourceClient.connectToSidecar(url, id));
+  });
+}
