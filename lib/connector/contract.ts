@@ -20,6 +20,7 @@ import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { DataType } from "../table/data_type.ts";
+import type { TypeRule } from "../table/usual_type.ts";
 import type { Pulse } from "./connection/pulse.ts";
 import type { SinksBehind } from "./facts.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
@@ -96,6 +97,7 @@ export interface MirrorFeed {
   recopy(wanted: Recopy): Promise<readonly string[]>;
   /** False if a stage on the way can change the rows. */
   isDirect(): Promise<boolean>;
+  typeRules(): Promise<ReadonlyMap<string, TypeRule>>;
 }
 
 /** Both names are as the server has them, without quotes. */

@@ -120,3 +120,6 @@ export const sheetMergesMax = 2_000;
 
 /** Characters of a header that each unreadable row of its file carries. Without it, a correction must be JSON. */
 export const keptHeaderCharsMax = 16 * 1024;
+
+/** A Parquet file remembers the types of so many columns that only the files before it had. */
+export const goneColumnsMax = 100;

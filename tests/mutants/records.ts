@@ -137,7 +137,16 @@ export const recordMutants: readonly Mutant[] = [{
     to: "written > 0)",
   }],
 }, {
-  name: "replace keeps the types of the first run",
+  name: "replace gives a column the type of one night's values",
+  job: "connectors/replace/tables",
+  filter: "replace in ",
+  edits: [{
+    file: "lib/connector/sql/column_types.ts",
+    from: "usual ? this.#kept(usual, fresh) : fresh",
+    to: "fresh",
+  }],
+}, {
+  name: "replace takes no widening back",
   job: "connectors/replace/tables",
   filter: "replace in ",
   edits: [{

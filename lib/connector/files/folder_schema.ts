@@ -18,6 +18,7 @@ import {
   type FileEncoder,
   GrowingEncoder,
 } from "../../formats/parquet/file_encoder.ts";
+import type { FormerColumns } from "../../formats/parquet/former_columns.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { digest } from "../digest.ts";
@@ -48,6 +49,8 @@ export interface FolderSettings {
   readonly infer_types: boolean;
   readonly rewrite: boolean | undefined;
   readonly keep_partition_fields: boolean;
+  /** Set for the drafts of a run. */
+  readonly former?: FormerColumns | undefined;
 }
 
 /** What the cluster keeps, as JSON. */
@@ -116,8 +119,13 @@ export class FolderSchema {
   }
 
   styleOf(type: DataType): FileStyle {
-    const { partitions, compression } = this.#settings;
-    return { compression, ...styleIn(this.form, partitions, type) };
+    const { partitions, compression, former } = this.#settings;
+    const { omitted = [], notes } = styleIn(this.form, partitions, type);
+    return {
+      compression,
+      omitted,
+      notes: notes && { ...notes, ...former?.notes(type) },
+    };
   }
 
   /** Looks at the files once, and at the cluster each time. Returns the type at the source. */
@@ -160,9 +168,12 @@ export class FolderSchema {
   }
 
   encoder(atSource: DataType): FileEncoder {
+    const { former } = this.#settings;
+    const textTakesAll = !this.rewrites || !!former?.hasText;
     return new GrowingEncoder(this.type, {
       atSource,
-      reading: { infers: this.infers, textTakesAll: !this.rewrites },
+      former,
+      reading: { infers: this.infers, textTakesAll },
       join: (present, needed) => this.#joined(present, needed),
     });
   }
@@ -183,6 +194,8 @@ export class FolderSchema {
       for (const change of changedColumns(before, this.type)) {
         if (!change.from) continue;
         const mayRespell = change.to === "text" && this.rewrites;
+        // The end of the run says what has changed since the former file.
+        if (!mayRespell && this.#settings.former?.has(change.column)) continue;
         this.#stage.log.warn(mayRespell ? respelled : widened, { ...change });
       }
     }

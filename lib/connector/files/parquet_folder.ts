@@ -4,7 +4,7 @@ import type { Schema } from "../../formats/message_codec.ts";
 import { columnFor } from "../../formats/parquet/column_choice.ts";
 import { givenEncoder } from "../../formats/parquet/file_encoder.ts";
 import { basicType } from "../../table/basic_type.ts";
-import type { DataType } from "../../table/data_type.ts";
+import { type DataType, typeAt } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { withCellsRead } from "../schemas/cell_rows.ts";
 import { folderFieldsIn, without } from "../sink/folder_fields.ts";
@@ -75,7 +75,20 @@ export class ParquetFolder implements SinkFiles {
     schema.begin(batch);
     const { form, infers } = schema;
     if (batch.count === 0 && atSource.kind === "object") {
-      schema.grow(columnFor(infers ? atSource : basicType(atSource)));
+      const announced = columnFor(infers ? atSource : basicType(atSource));
+      // Without a value, each column that exists keeps its type.
+      const shown = (columns: DataType): DataType => ({
+        kind: "object",
+        fields: ("fields" in announced ? announced.fields : []).map(
+          ([name, type]) => {
+            const own = typeAt(columns, [name]);
+            return [name, own.kind === "null" ? type : own];
+          },
+        ),
+      });
+      schema.grow(
+        settings.former?.needed(schema.type, atSource, shown) ?? announced,
+      );
     }
     const encoder = given ? givenEncoder(given) : schema.encoder(atSource);
     const partitions = partitionsIn(form, settings.partitions);

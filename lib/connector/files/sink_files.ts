@@ -29,7 +29,7 @@ export interface BatchFiles extends FileWriter {
 export interface BinaryOptions extends
   Pick<
     ParquetSettings,
-    "infer_types" | "rewrite" | "keep_partition_fields" | "merge"
+    "infer_types" | "rewrite" | "keep_partition_fields" | "merge" | "former"
   > {
   readonly value_schema: FileSchemaChoice | undefined;
   readonly compression: PageCompression | undefined;

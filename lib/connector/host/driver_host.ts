@@ -119,6 +119,7 @@ export class DriverHost implements DriverCalls {
         feed: {
           recopy: (wanted) => this.#router.call("recopyFeed", wanted),
           isDirect: () => this.#router.call("isFeedDirect", undefined),
+          typeRules: () => this.#router.call("typeRules", undefined),
         },
         types: new StageTypes(stageId, log, memory),
         sinksBehind: () => this.#router.call("sinksBehind", undefined),

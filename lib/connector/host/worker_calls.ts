@@ -13,6 +13,7 @@ import type {
 } from "../../records/pull/local_source.ts";
 import type {
   Draft,
+  MirrorFeed,
   ReadGap,
   Recopy,
   Role,
@@ -211,6 +212,7 @@ export interface RouterCalls {
   /** As in `MirrorFeed`. */
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
   isFeedDirect(): Promise<boolean>;
+  typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
 }
 

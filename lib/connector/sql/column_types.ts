@@ -3,6 +3,7 @@
  * value. This file adds what a table needs: the types of its database, keys, and versions.
  */
 import { textIn } from "../../../proto/text_cache.ts";
+import { otherColumns } from "../../formats/cells/given_types.ts";
 import {
   type DataType,
   isFloat,
@@ -10,10 +11,18 @@ import {
   typeAt,
   unknownType,
 } from "../../table/data_type.ts";
-import { fits } from "../../table/fitting.ts";
+import { fits, isAbsent } from "../../table/fitting.ts";
 import { TypeSample, widened } from "../../table/inference.ts";
 import { numberIn } from "../../table/number_text.ts";
 import { joined } from "../../table/widening.ts";
+import {
+  isDoubtfulText,
+  noRule,
+  type NotedType,
+  notedType,
+  type TypeRule,
+  usualType,
+} from "../../table/usual_type.ts";
 import { UsualValues } from "../../table/usual_values.ts";
 import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
@@ -35,12 +44,19 @@ type Visitor = (
   i: number,
 ) => boolean | void;
 
+/** What decides the type of a draft's column, besides its values. */
+export interface ColumnPast {
+  readonly former: ChosenType | undefined;
+  readonly rule: TypeRule;
+}
+
 /** The values of one column in one batch. */
 export class ColumnValues {
   readonly #rows: Rows;
   readonly #column: Column;
   readonly #announced: DataType;
   readonly #columnType: (type: DataType) => DataType;
+  readonly #past: ColumnPast | undefined;
 
   /** `atSource` is the announced type of the payloads, and `columnType` is that of `TableStore`. */
   constructor(
@@ -48,34 +64,70 @@ export class ColumnValues {
     column: Column,
     atSource: DataType,
     columnType: (type: DataType) => DataType,
+    past?: ColumnPast,
   ) {
+    this.#past = past;
     this.#rows = rows;
     this.#column = column;
     this.#announced = announcedFor(atSource, column, rows.table);
     this.#columnType = columnType;
   }
 
-  /** The type for a column that has no values yet. */
+  /** The type for a column that has no values yet. In a draft, it stays "null" until a value or `types` decides. */
   firstType(): FirstType {
     const sample = new TypeSample(this.#announced);
-    this.#each((bytes, start, end, isCell) =>
-      sample.add(bytes, start, end, isCell)
-    );
+    let hasValues = false;
+    this.#each((bytes, start, end, isCell) => {
+      hasValues ||= !isAbsent(bytes, start, end, isCell);
+      sample.add(bytes, start, end, isCell);
+    });
     const shown = sample.type, first = this.#columnType(shown);
-    const type = this.#holding(first);
-    const isTextToBeExact = type.kind === "string" &&
+    const usual = this.#usual(shown === this.#announced);
+    if (usual && !hasValues) return { type: unknownType };
+    const fresh = this.#holding(first);
+    const type = usual ? this.#kept(usual, fresh) : fresh;
+    const isTextToBeExact = !usual && type.kind === "string" &&
       (first.kind !== "string" || shown.kind === "number");
     const spelling = isFloat(type) ? this.#zeros() : this.#spelling(type);
-    return { type, spelling, isTextToBeExact };
+    const isDoubtful = usual?.kind === "string" && fresh.kind !== "string" &&
+      isDoubtfulText(
+        this.#past!.former!,
+        this.#past!.rule,
+        this.jsonType().kind === "string",
+      );
+    return {
+      ...this.#noted(type, usual),
+      ...{ spelling, isTextToBeExact },
+      ...isDoubtful && { wanted: fresh },
+    };
   }
 
   /** The type for a column of `stored` values. It is `stored` itself if these values fit. */
   widerType(stored: DataType): ChosenType {
     const type = this.#holding(stored);
     return {
-      type,
+      ...this.#noted(type, this.#usual(false)),
       spelling: type === stored ? undefined : this.#spelling(type),
     };
+  }
+
+  #usual(isAsAnnounced: boolean): DataType | undefined {
+    const past = this.#past;
+    return past && usualType(past.former, past.rule, isAsAnnounced);
+  }
+
+  #noted(type: DataType, usual: DataType | undefined): NotedType {
+    return this.#past ? notedType(type, usual, this.#past.rule) : { type };
+  }
+
+  /** A draft has no earlier rows, so values of another kind need no text. `fresh` is their type in a new table. */
+  #kept(usual: DataType, fresh: DataType): DataType {
+    if (usual.kind === "string") return usual;
+    for (const start of [usual, this.#past!.former!.type]) {
+      const type = this.#holding(start);
+      if (type.kind !== "string") return type;
+    }
+    return fresh;
   }
 
   /** The narrowest type that holds the values of `type` and these. */
@@ -201,16 +253,37 @@ const one = new TextEncoder().encode("1");
 /** The type that the source has announced for the field of a column. */
 export function announcedFor(
   atSource: DataType,
-  { field, jsonPath, name }: Column,
-  { aliasesOf }: Table,
+  column: Column,
+  table: Table,
 ): DataType {
+  const { field, jsonPath } = column;
   if (field) return jsonPath ? typeAt(atSource, jsonPath) : unknownType;
   if (atSource.kind !== "object") return unknownType;
-  const { fields } = atSource, folded = name.toLowerCase();
+  return byName(atSource.fields, column, table) ?? unknownType;
+}
+
+/** The rule that `types` has for the field of a column. */
+export function ruleFor(
+  rules: ReadonlyMap<string, TypeRule>,
+  column: Column,
+  table: Table,
+): TypeRule {
+  const own = column.field
+    ? rules.get(column.jsonPath?.[0] ?? "")
+    : byName([...rules], column, table);
+  return own ?? rules.get(otherColumns) ?? noRule;
+}
+
+function byName<T>(
+  fields: readonly (readonly [string, T])[],
+  { name }: Column,
+  { aliasesOf }: Table,
+): T | undefined {
+  const folded = name.toLowerCase();
   const found = fields.find(([each]) => each === name) ??
     fields.find(([each]) => aliasesOf?.(each).includes(name)) ??
     fields.find(([each]) => each.toLowerCase() === folded);
-  return found?.[1] ?? unknownType;
+  return found?.[1];
 }
 
 /** False for a cell that must stay text in a key: an empty one, and `1.10`, which as a number is the key `1.1`. */

@@ -7,6 +7,7 @@ import { hasIdempotencyKey, readsJson, recordFields } from "../field_option.ts";
 import { inferenceFields } from "../inference_option.ts";
 import { hasPlaceholder } from "../names/template.ts";
 import { choice, type Field, flag, list, optional, text } from "../option.ts";
+import type { FormerTypes } from "./replace/former_types.ts";
 
 export interface RowOptions {
   readonly create: boolean;
@@ -21,8 +22,8 @@ export interface RowOptions {
 
 export interface TableOptions extends RowOptions {
   readonly table: string;
-  /** For a draft: why each of these columns keeps the type of an earlier run. The first batch empties it. */
-  readonly keptTypes?: Map<string, string>;
+  /** Set for a draft. */
+  readonly formerTypes?: FormerTypes;
   /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
   readonly sourceKey?: readonly string[] | undefined;
 }

@@ -1,7 +1,7 @@
 /** Compares the table that a database describes with the options of its sink. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { payloadJson, type RecordField } from "../../data/field.ts";
-import type { DataType } from "../../table/data_type.ts";
+import type { NotedType } from "../../table/usual_type.ts";
 import { unknownName } from "../option.ts";
 import { hidesDeletes } from "../sink/removals.ts";
 import type { TableOptions } from "./options.ts";
@@ -28,8 +28,7 @@ export interface Catalog<C extends StoredColumn = StoredColumn> {
 }
 
 /** The type that the sink has chosen for a column, and widens if a value needs that. It is "null" before the first value. */
-export interface ChosenType {
-  readonly type: DataType;
+export interface ChosenType extends NotedType {
   /** See `spelling.ts`. */
   readonly spelling?: string | undefined;
 }

@@ -1,6 +1,7 @@
 /** The changes that a sink makes to its table, and what a database must do for them. */
 import type { Log } from "../../base/log.ts";
 import { type DataType, isFloat, isSameType } from "../../table/data_type.ts";
+import { staysText } from "../../table/usual_type.ts";
 import type { NameRules } from "./column_names.ts";
 import type { TableOptions } from "./options.ts";
 import type { Catalog, ChosenType, StoredColumn } from "./table.ts";
@@ -32,6 +33,8 @@ export interface TableChange {
 export interface FirstType extends ChosenType {
   /** True if the values are numbers or times, but only text holds them. */
   readonly isTextToBeExact?: boolean;
+  /** The type in a new table, if the user should know that a draft's column stays text. */
+  readonly wanted?: DataType;
 }
 
 export interface NewColumn extends FirstType {
@@ -70,7 +73,7 @@ export function isStillDue(
 /** Logs a change that was made. `typeName` gives the database's name of a type. */
 export function reportChange(
   { key, added, widened }: TableChange,
-  { table, version, keptTypes }: TableOptions,
+  { table, version, formerTypes }: TableOptions,
   log: Log,
   typeName: (type: DataType) => string,
 ): void {
@@ -94,12 +97,18 @@ export function reportChange(
       });
     }
   }
-  for (const { name: column, from, type } of widened) {
+  for (const { name: column, from, type, wanted } of widened) {
     const details = { table, column, type: typeName(type) };
+    if (wanted) {
+      log.warn(
+        staysText,
+        { table, column, wanted: typeName(wanted) },
+      );
+    }
     if (from.type.kind === "null") {
       // In a draft, each column gets its type in each run.
-      log[keptTypes ? "debug" : "info"]("Column got its type", details);
-    } else {
+      log[formerTypes ? "debug" : "info"]("Column got its type", details);
+    } else if (!formerTypes?.get(column) || respells(from.type, type)) {
       log.warn(wideningWarning(from.type, type), {
         ...details,
         was: typeName(from.type),
@@ -115,11 +124,16 @@ export function reportChange(
   }
 }
 
+function respells(from: DataType, to: DataType): boolean {
+  return to.kind === "string" &&
+    (isFloat(from) || from.kind === "time" && from.form === "instant");
+}
+
 function wideningWarning(from: DataType, to: DataType): string {
   if (to.kind !== "string") {
     return "Column was widened, because a value did not fit";
   }
-  return isFloat(from) || from.kind === "time" && from.form === "instant"
+  return respells(from, to)
     ? 'Column became text, because a value did not fit. Its earlier values now all have one spelling. To keep their own zeros and offsets, load a new table with the type text in "types"'
     : "Column became text, to keep its values exact";
 }

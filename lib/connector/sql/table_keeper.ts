@@ -5,14 +5,15 @@
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { isTombstone } from "../../data/tombstone.ts";
-import { unknownType } from "../../table/data_type.ts";
+import { isSameType, unknownType } from "../../table/data_type.ts";
+import type { TypeRule } from "../../table/usual_type.ts";
 import type { SessionCall } from "../connection/session_writer.ts";
 import type { StageContext } from "../contract.ts";
 import { folderFieldsIn } from "../sink/folder_fields.ts";
 import { hasRouterBelow } from "../sink/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
-import { ColumnValues } from "./column_types.ts";
+import { ColumnValues, ruleFor } from "./column_types.ts";
 import { castJsonTexts } from "./json_texts.ts";
 import { tableChangesMax } from "./limits.ts";
 import {
@@ -60,6 +61,7 @@ export class TableKeeper<C extends StoredColumn> {
   /** The table as the check or the last batch found it, and the announced type of the payloads at that time. */
   #table: Table<C> | undefined;
   #atSource = unknownType;
+  #rules: ReadonlyMap<string, TypeRule> = new Map();
   /** The columns without values whose type cannot be changed. They stay text. */
   readonly #stayText = new Set<string>();
 
@@ -97,7 +99,7 @@ export class TableKeeper<C extends StoredColumn> {
 
   /** The rows for the table as it was last seen. Undefined if there is none, or if it must change. */
   async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
-    if (this.#options.keptTypes?.size) return undefined;
+    if (this.#options.formerTypes?.fixed.size) return undefined;
     const rows = this.#table && new Rows(batch, this.#table);
     if (!rows || this.#newNames(rows, batch).size > 0 || this.#widening(rows)) {
       return undefined;
@@ -152,15 +154,18 @@ export class TableKeeper<C extends StoredColumn> {
         refuseMisfits(rows, fixed, this.#values);
         names = this.#newNames(rows, batch);
         if (names.size === 0 && !this.#widening(rows)) {
-          await this.#reportKeptTypes(rows);
+          await this.#reportFixedTypes(rows);
+          this.#options.formerTypes?.follow(
+            catalog.columns,
+            this.#store.typeName,
+          );
           await this.#convert(rows);
           return rows;
         }
       }
       // Only a change needs the cluster's answer.
       if (!hasHints && (catalog?.isTyped ?? this.#options.infer_types)) {
-        const announced = await this.#stage.types?.load();
-        this.#atSource = announced?.atSource ?? unknownType;
+        await this.#loadHints();
         hasHints = true;
       }
       if (names.size > 0) await this.#add(batch, catalog, names);
@@ -176,25 +181,30 @@ export class TableKeeper<C extends StoredColumn> {
     if (known) castJsonTexts(rows, known.atSource);
   }
 
-  /** Only the choice between text and another type changes the answers to queries. */
-  async #reportKeptTypes(rows: Rows): Promise<void> {
-    const { keptTypes, table } = this.#options;
-    if (!keptTypes?.size) return;
-    this.#atSource = (await this.#stage.types?.load())?.atSource ?? unknownType;
+  /** Names the columns of a draft that should get another type, and cannot. */
+  async #reportFixedTypes(rows: Rows): Promise<void> {
+    const { formerTypes, table } = this.#options;
+    if (!formerTypes?.fixed.size) return;
+    await this.#loadHints();
     for (const each of rows.table.columns) {
-      const { name: column, chosen } = each, reason = keptTypes.get(column);
+      const { name: column, chosen } = each;
+      const reason = formerTypes.fixed.get(column);
       if (!reason || !chosen) continue;
-      const { type } = this.#values(rows, each).firstType();
-      if (
-        type.kind === "null" ||
-        (type.kind === "string") === (chosen.type.kind === "string")
-      ) continue;
+      const first = this.#values(rows, each).firstType();
+      const type = first.wanted ?? first.type;
+      if (type.kind === "null" || isSameType(type, chosen.type)) continue;
       this.#stage.log.warn(
-        "Column keeps its old type, although a new table would get another. Remove the cause, or drop the table",
+        "Column keeps its old type, although it should get another. Remove the cause, or drop the table",
         { table, column, wanted: this.#store.typeName(type), reason },
       );
     }
-    keptTypes.clear();
+    formerTypes.fixed.clear();
+  }
+
+  async #loadHints(): Promise<void> {
+    const { types, feed } = this.#stage;
+    this.#atSource = (await types?.load())?.atSource ?? unknownType;
+    if (this.#options.formerTypes && feed) this.#rules = await feed.typeRules();
   }
 
   async #read(): Promise<Catalog<C> | undefined> {
@@ -321,8 +331,14 @@ export class TableKeeper<C extends StoredColumn> {
     }
   }
 
-  readonly #values: ValuesOf = (rows, column) =>
-    new ColumnValues(rows, column, this.#atSource, this.#store.columnType);
+  readonly #values: ValuesOf = (rows, column) => {
+    const { formerTypes } = this.#options, { columnType } = this.#store;
+    const past = formerTypes && {
+      former: formerTypes.get(column.name),
+      rule: ruleFor(this.#rules, column, rows.table),
+    };
+    return new ColumnValues(rows, column, this.#atSource, columnType, past);
+  };
 
   #refuseAll(batch: BatchView, call: Pick<SessionCall, "refuse">): void {
     const { tombstones } = this.#options;

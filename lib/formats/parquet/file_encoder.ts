@@ -10,6 +10,7 @@ import { Misfit } from "../misfit.ts";
 import { withTextAt } from "./column_choice.ts";
 import { dataTypeOf, rowType, valueTypeOf } from "./column_types.ts";
 import { type FileStyle, parquetFile } from "./file_builder.ts";
+import type { FormerColumns } from "./former_columns.ts";
 import { type Reading, Unstorable } from "./plain_values.ts";
 import { RowEncoder } from "./row_encoder.ts";
 import { shownColumns } from "./row_sample.ts";
@@ -46,6 +47,7 @@ export function givenEncoder(schema: Schema): FileEncoder {
 export interface Growth {
   readonly atSource: DataType;
   readonly reading: Reading;
+  readonly former?: FormerColumns | undefined;
   /** Joins the present columns with the columns that records need. */
   join(present: DataType, needed: DataType): DataType;
 }
@@ -72,9 +74,14 @@ export class GrowingEncoder implements FileEncoder {
       this.#encoder.encode(batch, i, out);
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
-      const { atSource, reading } = this.#growth;
+      const { atSource, reading, former } = this.#growth;
       if (this.#sampled !== batch) {
-        this.#grow(shownColumns(batch, this.type, atSource, reading));
+        const shown = (columns: DataType) =>
+          shownColumns(batch, columns, atSource, reading);
+        this.#grow(
+          former?.needed(this.type, atSource, shown, batch.hasCells(i)) ??
+            shown(this.type),
+        );
         this.#sampled = batch;
       }
       if (error instanceof Unstorable) {

@@ -1,5 +1,6 @@
 /** What the footer of a Parquet file tells a writer that adds files beside it. */
 import { type DataType, isSameType } from "../../table/data_type.ts";
+import type { NotedType } from "../../table/usual_type.ts";
 import type { BinaryInput } from "../binary_format.ts";
 import { ByteReader } from "../byte_reader.ts";
 import { writerName } from "./codes.ts";
@@ -14,6 +15,9 @@ import { Struct } from "./thrift.ts";
 export const typeNote = "conveyor.type";
 /** The note of a file that is a target by itself: the names of the parts that it has got last, as JSON. */
 export const partsNote = "conveyor.parts";
+
+/** The note of a run that replaces files: pairs of a column and its `NotedType`, as JSON. */
+export const usualNote = "conveyor.usual";
 
 export interface FileFacts {
   readonly type: DataType;
@@ -46,6 +50,21 @@ function factsIn(bytes: Uint8Array): FileFacts {
     hasTypeNote: noted !== undefined,
     notes,
   };
+}
+
+/** The columns of a file, and those that its `usualNote` remembers. */
+export function notedColumns(file?: FileFacts): Map<string, NotedType> {
+  let noted = new Map<string, NotedType>();
+  try {
+    noted = new Map(JSON.parse(file?.notes.get(usualNote) ?? "[]"));
+  } catch {
+    // Each column then has its usual type.
+  }
+  const fields = file && "fields" in file.type ? file.type.fields : [];
+  for (const [name, type] of fields) {
+    noted.set(name, { ...noted.get(name), type });
+  }
+  return noted;
 }
 
 /** Undefined if the note is missing or damaged. */

@@ -20,6 +20,7 @@ import {
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
 import { placedStep } from "../placement/placed_step.ts";
+import { typeRules } from "./type_rules.ts";
 import type { GapState } from "./gap_checkpoints.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
@@ -67,6 +68,7 @@ export function feedOf(
           !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
         ).length <= 2,
       ),
+    typeRules: () => Promise.resolve(typeRules(plan, stageId)),
   };
 }
 

@@ -205,6 +205,7 @@ export class RemoteDriver implements Tenant {
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
+      typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),
       admit: (batches) => {
         this.#acks.release();

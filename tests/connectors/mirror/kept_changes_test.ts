@@ -118,6 +118,7 @@ Deno.test("whole transactions in SQLite", async (t) => {
 
 /** Only a mirror that can ask its source for copies lets a table wait. */
 const feed: NonNullable<StageContext["feed"]> = {
+  typeRules: () => Promise.resolve(new Map()),
   isDirect: () => Promise.resolve(true),
   recopy: () => Promise.resolve([]),
 };

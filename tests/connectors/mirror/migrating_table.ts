@@ -85,6 +85,7 @@ export class MigratingTable {
       ...this.stage,
       gaps: memory,
       feed: {
+        typeRules: () => Promise.resolve(new Map()),
         isDirect: () => Promise.resolve(true),
         recopy: ({ keys }) => {
           if (!keys) this.requests++;

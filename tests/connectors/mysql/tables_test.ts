@@ -102,14 +102,18 @@ for (const flavor of flavors) {
           create: true,
           key: ["id"],
         });
-      await asClerk({ id: 1, v: "x" });
+      await asClerk({ id: 1, v: 2 });
       await server.query(
         "create database hidden",
         "create table hidden.child (id bigint, foreign key (id) references shop.kinds (id))",
       );
-      await assertRejects(() => asClerk({ id: 1, v: 2 }), Error, "foreign key");
+      await assertRejects(
+        () => asClerk({ id: 1, v: "x" }),
+        Error,
+        "foreign key",
+      );
       await server.query("insert into hidden.child values (1)");
-      assertEquals(await server.client("select v from kinds"), "x\n");
+      assertEquals(await server.client("select v from kinds"), "2\n");
       assertEquals(await server.client("show tables like '%_old'"), "");
 
       await server.query(

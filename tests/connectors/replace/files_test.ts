@@ -106,6 +106,7 @@ testOrSkip(
       },
       feed: {
         recopy: () => Promise.resolve([]),
+        typeRules: () => Promise.resolve(new Map()),
         isDirect: () => Promise.resolve(true),
       },
     };
@@ -191,6 +192,15 @@ testOrSkip(
         s3({ prefix: `more/${eachTable}/`, format: "csv" }),
       );
       assertEquals(await texts("more/a/"), ["n\n1\n"]);
+    });
+
+    await t.step("Parquet objects keep their types", async () => {
+      for (const place of [{ key: "p/a.parquet" }, { prefix: "q/" }]) {
+        const sink = s3({ ...place, format: "parquet", replace: true });
+        await folder.send(sink, [1]);
+        assertMatch(await folder.send(sink, [1.5]), /widened.*was=int64/);
+        assertMatch(await folder.send(sink, [2]), /no longer widened/);
+      }
     });
 
     await t.step("an object of several parts", async () => {

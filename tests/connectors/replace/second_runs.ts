@@ -5,10 +5,48 @@ import { type Database, replace, warnings, write } from "./databases.ts";
 const create = { create: true };
 const fresh = { create: true, replace: false, require_empty: true };
 
+/** Gives the table a column `v` of integers, which has become text. */
+async function widenedToText(db: Database, table: string): Promise<void> {
+  for (const v of [1, "x"]) await replace(db, { [table]: [{ v }] }, create);
+  warnings.length = 0;
+}
+
 export const secondRuns: Record<string, (db: Database) => Promise<void>> = {
-  async "types follow the new input, and keys and indexes stay"(db) {
+  async "a column keeps its type while that holds the values"(db) {
+    const load = (price: number, zip: unknown) =>
+      replace(db, { s0: [{ price, zip }] }, create);
+    await load(2.5, "01067");
+    await load(9, "10115");
+    assertEquals(await db.rows("select zip from s0 where price / 2 = 4.5"), [
+      "10115",
+    ]);
+    assertEquals(warnings.splice(0), []);
+    await load(9, 20095);
+    assertMatch(warnings.splice(0).join(), /^Column stays text.*zip/s);
+  },
+
+  async "a widening by a later batch is said once, and is taken back"(db) {
+    const load = async (...values: unknown[]) => {
+      const writer = await db.open({ table: "s9", ...create });
+      for (const n of values) assertEquals(await write(writer, [{ n }]), []);
+      await writer.swap!([await writer.draft!(values.length)]);
+      await writer.close!();
+      return warnings.splice(0).map((text) => text.split(",")[0]);
+    };
+    await load(1);
+    assertEquals(await load(1, 1.5), ["Column was widened"]);
+    assertEquals(await load(null, 1, 1.5), []);
+    assertEquals(await load(true), ["Column was widened"]);
+    assertEquals(await load(9, 10), [
+      "Column is no longer widened as in the last run",
+    ]);
+    assertEquals(await db.rows("select max(n) from s9"), ["10"]);
+  },
+
+  async "types go back after a widening, and keys and indexes stay"(db) {
     const load = (...rows: object[]) =>
       replace(db, { s1: rows }, { ...create, key: ["id"] });
+    await load({ id: 1, rain: 0.5, clause: 4.8, n: 1 });
     await load({ id: "a", rain: "broken", clause: 4.8, n: 1 });
     await db.run("create unique index s1_n on s1 (n)");
     await load(
@@ -27,13 +65,16 @@ export const secondRuns: Record<string, (db: Database) => Promise<void>> = {
         await db.run(`insert into s1 (id, n) values (${row})`)
       );
     }
-    assertEquals(warnings.splice(0), []);
+    assertEquals(
+      warnings.splice(0).map((text) => /column: "(\w+)"/.exec(text)![1]),
+      ["id", "rain", "id", "rain", "clause"],
+    );
   },
 
   async "a failed run leaves the old types, and a user's column keeps its own"(
     db,
   ) {
-    await replace(db, { s2: [{ v: "x" }] }, create);
+    await widenedToText(db, "s2");
     await db.run("alter table s2 add mine text");
     const writer = await db.open({ table: "s2", ...create });
     await write(writer, [{ v: 1 }]);
@@ -57,7 +98,7 @@ export const secondRuns: Record<string, (db: Database) => Promise<void>> = {
   },
 
   async "a view stays, or is named as the cause of an old type"(db) {
-    await replace(db, { s3: [{ v: "x" }] }, create);
+    await widenedToText(db, "s3");
     await db.run("create view s3_view as select v from s3");
     const load = () => replace(db, { s3: [{ v: 9 }, { v: 10 }] }, create);
     await load();
@@ -71,7 +112,7 @@ export const secondRuns: Record<string, (db: Database) => Promise<void>> = {
   },
 
   async "a trigger stays, or is named as the cause of an old type"(db) {
-    await replace(db, { s4: [{ v: "x" }] }, create);
+    await widenedToText(db, "s4");
     const insert = "insert into s4_log values (1);";
     await db.run("create table s4_log (n int)");
     const head = "create trigger s4_note after insert on s4 for each row";

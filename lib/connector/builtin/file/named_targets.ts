@@ -1,5 +1,6 @@
 /** The writer of one file or folder, for each path that the records name. */
 import { messageOf } from "../../../base/errors.ts";
+import type { FormerColumns } from "../../../formats/parquet/former_columns.ts";
 import type { SinkDriver } from "../../contract.ts";
 import { pathNaming } from "../../files/path_names.ts";
 import { withSnapshot } from "../../names/snapshot_writer.ts";
@@ -31,15 +32,15 @@ const targets: Targets<FileSinkOptions> = {
     ),
 };
 
-/** `opened` gets the name of each target before its writer opens. */
+/** `opened` gets the name of each target before its writer opens, and can give it the columns of replaced files. */
 export function namedTargets(
-  opened?: (name: string) => void,
+  opened?: (name: string) => Promise<FormerColumns | undefined>,
 ): SinkDriver<FileSinkOptions> {
   const one: SinkDriver<FileSinkOptions> = {
     ...oneTarget,
-    open(options, stage) {
-      opened?.(template(options));
-      return oneTarget.open(options, stage);
+    async open(options, stage) {
+      const own = { ...options, former: await opened?.(template(options)) };
+      return await oneTarget.open(own, stage);
     },
   };
   const driver = withSnapshot(

@@ -4,6 +4,7 @@
  */
 import { createReadStream } from "node:fs";
 import { tmpdir } from "node:os";
+import type { BinaryInput } from "../../../formats/binary_format.ts";
 import { compressionOfName, mediaTypes } from "../../../formats/format.ts";
 import type { StageContext } from "../../contract.ts";
 import { isTemporary } from "../../http/http_answer.ts";
@@ -24,7 +25,7 @@ import {
   uploadPartsMax,
   uploadsAtOnce,
 } from "./limits.ts";
-import { countHeader, removeAll } from "./object_store.ts";
+import { countHeader, objectStore, removeAll } from "./object_store.ts";
 import {
   abortUploads,
   type HeldUpload,
@@ -46,6 +47,18 @@ export class BucketDestination implements Destination {
     this.#bucket = new Bucket(options, new AwsCredentials(options, stage));
     this.kind = options.key === undefined ? "prefix" : "object";
     this.target = `${bucketUrl(options)}/${options.key ?? options.prefix}`;
+  }
+
+  async open(key: string): Promise<(BinaryInput & Disposable) | undefined> {
+    const answer = await this.#bucket.send(key, { method: "HEAD" });
+    if (isTemporary(answer.status)) throw s3Error(answer);
+    if (!answer.ok) return undefined;
+    const size = Number(answer.headers.get("content-length"));
+    const version = answer.headers.get("etag") ?? "*";
+    return objectStore(this.#bucket, { ...this.#options, prefix: "" }).open(
+      { path: key, folders: [], size, modifiedMs: 0, version },
+      new AbortController().signal,
+    );
   }
 
   async hasBytes(key: string): Promise<boolean> {

@@ -3,6 +3,7 @@
  * chosen. Files store these definitions, so their form never changes.
  */
 import { type DataType, isFloat, isInteger } from "../../../table/data_type.ts";
+import { noteIn, noteOf } from "../../../table/usual_type.ts";
 import { identifier } from "../../sql/clauses.ts";
 import type { ChosenType, StoredColumn } from "../../sql/table.ts";
 import { type NewColumn, textType } from "../../sql/table_change.ts";
@@ -42,16 +43,17 @@ export function columnType(type: DataType): DataType {
   return declared.get(typeName(type))!;
 }
 
-/** The name, the mark and the type of a column. */
+/** The name, the mark and the type of a column. A note comes last, where earlier versions pass over it. */
 export function typedDefinition(
   name: string,
-  { type, spelling }: ChosenType,
+  chosen: ChosenType,
   isKey: boolean,
 ): string {
+  const { type, spelling } = chosen, note = noteOf(chosen, typeName);
   const word = isKey && type.kind === "long" ? "INT" : typeName(type);
   return `${identifier(name)} /* typed by Conveyor${
     spelling ? `, like ${spelling}` : ""
-  } */${word && ` ${word}`}`;
+  } */${word && ` ${word}`}${note ? ` /* ${note} */` : ""}`;
 }
 
 /** Finds a `typedDefinition` in the SQL of a table. `sqlType` is the type that SQLite reports for the column. */
@@ -66,10 +68,12 @@ export function markedColumn(
     .find((at) => at >= 0);
   if (!type || before === undefined) return undefined;
   const start = tableSql.indexOf(head, before), from = start + head.length;
-  const [rest, spelling] = /^(?:, like ([\w.]+))? \*\/(?: [A-Z]+\b)?/
-    .exec(tableSql.slice(from)) ?? [];
+  const [rest, spelling, note] =
+    /^(?:, like ([\w.]+))? \*\/(?: [A-Z]+\b)?(?: \/\* ((?:usually|with types) \w+) \*\/)?/
+      .exec(tableSql.slice(from)) ?? [];
   if (rest === undefined) return undefined;
-  return { chosen: { type, spelling }, start, end: from + rest.length };
+  const chosen = { type, spelling, ...noteIn(note, (it) => declared.get(it)) };
+  return { chosen, start, end: from + rest.length };
 }
 
 /** The SQL of a table, with another type for a marked column. */

@@ -126,7 +126,9 @@ function forStoredValues(
     ? `${value} <> ''`
     : `typeof(${value}) = 'integer' and ${value} not between ${Number.MIN_SAFE_INTEGER} and ${Number.MAX_SAFE_INTEGER}`;
   const found = database.all(`select 1 from ${table} where ${misfit} limit 1`);
-  return found.length === 0 ? widening : { name, from, type: textType };
+  return found.length === 0
+    ? widening
+    : { ...widening, type: textType, spelling: undefined };
 }
 
 /** The stored value for the wider column. */

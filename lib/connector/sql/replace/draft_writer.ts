@@ -1,7 +1,7 @@
 /**
  * Makes a table sink with `replace` or `require_empty` write to a draft: a table with the same columns and keys.
  * The sink's table does not change until `once` asks for the swap, so a failed or killed run leaves it whole.
- * In the draft, the columns that the sink has made have no type yet, as before a first run.
+ * In the draft, the columns that the sink has made have no type yet. `lib/table/usual_type.ts` gives it.
  */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
@@ -18,6 +18,7 @@ import {
   type TargetSetup,
 } from "../../names/target_set.ts";
 import { hasPlaceholder } from "../../names/template.ts";
+import type { FormerTypes } from "./former_types.ts";
 import { draftOption, type ReplaceOptions } from "./options.ts";
 import { notEmpty } from "./swap_steps.ts";
 
@@ -54,8 +55,7 @@ export interface OpenDraft {
   readonly name: string;
   /** True if the draft stores each row that it does not refuse, unless `on_conflict` is set. */
   readonly keepsEachRow: boolean;
-  /** The columns of the sink that must keep their type, each with the reason. */
-  readonly keptTypes: Map<string, string>;
+  readonly formerTypes: FormerTypes;
   readonly madeFrom?: Draft["madeFrom"];
 }
 
@@ -136,9 +136,9 @@ export async function openDrafts<Options extends ReplaceOptions>(
     new TableWords(name, tables[n]!.table)
   );
   const set = await openSet(setups.map(({ options, stage }, n) => {
-    const { name: table, keptTypes } = open.drafts[n]!;
+    const { name: table, formerTypes } = open.drafts[n]!;
     return {
-      options: { ...options, table, keptTypes },
+      options: { ...options, table, formerTypes },
       stage: { ...stage, log: words[n]!.log(stage.log) },
     };
   })).catch((error) => {
@@ -156,7 +156,13 @@ export async function openDrafts<Options extends ReplaceOptions>(
         error ? { ...range, error: words[n]!.error(error) } : range
       );
     }),
-    draft: (written) => finished(open, tables, written),
+    async draft(written) {
+      const draft = await finished(open, tables, written);
+      open.drafts.forEach(({ formerTypes }, n) =>
+        formerTypes.report(tables[n]!.table, stage.log)
+      );
+      return draft;
+    },
     swap: open.swap,
     close: () => parts.disposeAsync(),
   };

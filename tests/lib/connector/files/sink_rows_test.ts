@@ -101,6 +101,7 @@ Deno.test("SinkRows takes the announced fields only if they describe the records
       });
     }
     const feed = {
+      typeRules: () => Promise.resolve(new Map()),
       isDirect: () => Promise.resolve(isDirect),
       recopy: () => Promise.resolve([]),
     };

@@ -56,6 +56,7 @@ class Trial implements AsyncDisposable {
           Promise.resolve(void this.texts.set(name, text)),
       },
       feed: {
+        typeRules: () => Promise.resolve(new Map()),
         isDirect: () => Promise.resolve(this.isDirect),
         recopy: ({ table }: Recopy) =>
           this.#note(`ask ${table!.name}`).then(() => []),

@@ -1,5 +1,6 @@
 /** The disk or the bucket that gets the drafts of a run, and the rule for what a run may remove there. */
 import { Code, ConveyorError, quote } from "../../../../base/errors.ts";
+import type { BinaryInput } from "../../../../formats/binary_format.ts";
 import { extensionOf } from "../../../../formats/format.ts";
 import { tableKindOf } from "../../../../formats/lake_names.ts";
 import { hasPlaceholder } from "../../../names/template.ts";
@@ -16,6 +17,8 @@ export interface Destination extends AsyncDisposable {
   check?(name: string): void;
   /** Throws if these files could not be removed. */
   checkRemoval?(names: readonly string[]): void;
+  /** Undefined if the file is missing. */
+  open(name: string): Promise<(BinaryInput & Disposable) | undefined>;
   hasBytes(name: string): boolean | Promise<boolean>;
   /** The targets that exist of a template with placeholders. A name can come twice. */
   targets(template: string): Iterable<string> | AsyncIterable<string>;

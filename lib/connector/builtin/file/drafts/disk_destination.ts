@@ -1,10 +1,11 @@
 /** Publishes drafts by renaming them. The folder of a sink stays as it is, and so does a link to a file. */
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import type { BinaryInput } from "../../../../formats/binary_format.ts";
 import { realPath } from "../../../files/granted_path.ts";
 import { hasPlaceholder } from "../../../names/template.ts";
 import { type FileSinkOptions, fixedFolder } from "../definition.ts";
-import { diskError, ifFound, keepRights, syncFolder } from "../disk.ts";
+import { diskError, ifFound, keepRights, readAt, syncFolder } from "../disk.ts";
 import { namedPaths } from "../named_paths.ts";
 import type { Destination, NewFile } from "./destination.ts";
 import { draftEnding } from "./options.ts";
@@ -54,6 +55,10 @@ export class DiskDestination implements Destination {
         throw diskError(`replace files in "${dir}"`, error);
       }
     }
+  }
+
+  open(name: string): Promise<(BinaryInput & Disposable) | undefined> {
+    return Promise.resolve(diskInput(name));
   }
 
   hasBytes(name: string): boolean {
@@ -107,4 +112,16 @@ export class DiskDestination implements Destination {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {}
+}
+
+/** Undefined if the file is missing. */
+export function diskInput(
+  path: string,
+): (BinaryInput & Disposable) | undefined {
+  const file = ifFound(() => Deno.openSync(path));
+  return file && {
+    size: file.statSync().size,
+    readAt: (byte, length) => readAt(file, byte, length),
+    [Symbol.dispose]: () => file.close(),
+  };
 }

@@ -70,10 +70,18 @@ export async function draftWriter(
   /** The targets, without the root. */
   const targets = new Set<string>(), unchecked = new Set<string>();
   const own = inFolder(options, drafts), format = sinkFormat(options);
-  const writer = await namedTargets((name) => {
+  const former = format === "parquet" && !options.value_schema
+    ? new (await import("./former_files.ts")).FormerFiles(
+      destination,
+      options,
+      stage,
+    )
+    : undefined;
+  const writer = await namedTargets(async (name) => {
     const target = publishedName(name.slice(drafts.length));
     if (!targets.has(target)) unchecked.add(target);
     targets.add(target);
+    return await former?.columnsOf(root + target);
   }).open({
     ...own,
     format,
@@ -132,6 +140,10 @@ export async function draftWriter(
         throw error instanceof ConveyorError
           ? error
           : diskError(`write to "${table}"`, error);
+      }
+      for (const target of targets) {
+        const last = filesOf(target).map(({ draft }) => draft).sort().at(-1);
+        await former?.report(root + target, last);
       }
       return { table, name: drafts, rows, create: true, skipsConflicts: false };
     },

@@ -7,6 +7,7 @@ import {
   fitsDigits,
   unknownType,
 } from "../../../../table/data_type.ts";
+import { noteIn, noteOf } from "../../../../table/usual_type.ts";
 import type { ChosenType } from "../../../sql/table.ts";
 import { textType } from "../../../sql/table_change.ts";
 
@@ -57,19 +58,20 @@ function typeNamed(name: string): DataType | undefined {
   return digits ? decimalType(+digits, +scale!) : named.get(name);
 }
 
-export function commentOf({ type, spelling }: ChosenType): string {
+export function commentOf(chosen: ChosenType): string {
+  const { type, spelling } = chosen, note = noteOf(chosen, typeName);
   return `Conveyor chose the type ${typeName(type)}${
     spelling ? ` for values like ${spelling}` : ""
-  }, and changes it if a value needs that`;
+  }, and changes it if a value needs that${note ? ` (${note})` : ""}`;
 }
 
 /** Undefined if the comment is no mark. */
 export function chosenIn(comment: string): ChosenType | undefined {
-  const [, name = "", spelling] =
-    /^Conveyor chose the type (.+?)(?: for values like ([\w:.+ -]+))?, and changes it/
+  const [, name = "", spelling, note] =
+    /^Conveyor chose the type (.+?)(?: for values like ([\w:.+ -]+))?, and changes it(?:.* needs that \((.+)\))?/
       .exec(comment) ?? [];
   const type = typeNamed(name);
-  return type && { type, spelling };
+  return type && { type, spelling, ...noteIn(note, typeNamed) };
 }
 
 /** The type as SQL. Undefined for text, whose type depends on the key. */

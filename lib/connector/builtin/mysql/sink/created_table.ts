@@ -1,5 +1,6 @@
 /** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
 import { Code, ConveyorError } from "../../../../base/errors.ts";
+import { isSameType } from "../../../../table/data_type.ts";
 import { digest } from "../../../digest.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
 import { primaryKeyOf } from "../../../sql/new_columns.ts";
@@ -60,15 +61,15 @@ export class CreatedTable implements TableStore<MySqlColumn> {
     if (!catalog?.columns.some(isOpen)) return catalog;
     return await this.#locked(async ({ columns, keys } = catalog) => {
       for (const column of columns.filter(isOpen)) {
-        const name = quoted(column.name),
-          text = spelled(name, chosenIn(column.comment)!);
+        const name = quoted(column.name), from = chosenIn(column.comment)!;
+        const text = spelled(name, from), { usual, rule } = from;
         await connection.query(`update ${this.#table} set ${name} = ${text};
           alter table ${this.#table} modify ${
           this.#definition(
             column.name,
             { type: textType },
             keys[0]?.columns,
-            commentOf({ type: textType }),
+            commentOf({ type: textType, usual, rule }),
           )
         }`);
       }
@@ -123,6 +124,7 @@ export class CreatedTable implements TableStore<MySqlColumn> {
     const { name, from, type } = widening,
       was = from.type,
       value = quoted(name);
+    if (isSameType(was, type)) return widening;
     if (was.kind === "bytes") throw new FixedColumn("it has bytes");
     const misfit = was.kind === "null"
       ? `${value} is not null`
@@ -133,7 +135,7 @@ export class CreatedTable implements TableStore<MySqlColumn> {
         `select 1 from ${this.#table} where ${misfit} limit 1`,
       );
     return found && found.length > 0
-      ? { name, from, type: textType }
+      ? { ...widening, type: textType, spelling: undefined }
       : widening;
   }
 
@@ -157,7 +159,8 @@ export class CreatedTable implements TableStore<MySqlColumn> {
       const isOpen = each.type.kind === "string" &&
         spelled("c", each.from) !== "c";
       const comment = isOpen
-        ? commentOf(each.from) + unfinishedMark
+        ? commentOf({ ...each.from, usual: each.usual, rule: each.rule }) +
+          unfinishedMark
         : commentOf(each);
       return `modify ${
         this.#definition(each.name, each, catalog!.keys[0]?.columns, comment)

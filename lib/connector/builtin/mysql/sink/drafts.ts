@@ -17,6 +17,7 @@ import {
   type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
+import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
 import { notEmpty } from "../../../sql/replace/swap_steps.ts";
 import { tableMisfit } from "../../../sql/table.ts";
@@ -35,6 +36,7 @@ import {
   hasPrivilege,
   referringTable,
   renameObstacle,
+  restoreBlank,
   type TablePlace,
   untype,
 } from "./renames.ts";
@@ -165,11 +167,12 @@ class MySqlDrafts implements OpenDrafts {
       await connection.query(`drop table if exists ${quoted(database, name!)}`);
     }
     const name = `${quoted(database)}.${newDraftName(table)}`;
-    const draft = { name, keepsEachRow: true, keptTypes: new Map() };
+    const draft = { name, keepsEachRow: true, formerTypes: new FormerTypes() };
     this.#names.push(name);
     const catalog = await readCatalog(connection, options);
     if (!catalog) return draft;
     await connection.query(`create table ${name} like ${table}`);
+    draft.formerTypes.add(catalog.columns);
     if (!options.infer_types) return draft;
     return {
       ...draft,
@@ -301,7 +304,7 @@ class MySqlDrafts implements OpenDrafts {
       ({ name, comment, chosen: from }) => {
         const now = after.columns.find((each) => each.name === name);
         return from && now?.chosen && now.comment !== comment &&
-            !blank.includes(name)
+            now.chosen.type.kind !== "null"
           ? [{ name, from, ...now.chosen }]
           : [];
       },
@@ -316,6 +319,12 @@ class MySqlDrafts implements OpenDrafts {
       ) {
         throw lostDraft(`the table ${target} has changed during the run`);
       }
+      await restoreBlank(
+        connection,
+        { ...options, table: name },
+        before,
+        after,
+      );
       return {
         target,
         oldColumns,

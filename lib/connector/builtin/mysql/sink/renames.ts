@@ -21,7 +21,7 @@ export async function untype(
   connection: Connection,
   options: SinkOptions,
   place: TablePlace,
-  { name: table, keptTypes }: OpenDraft,
+  { name: table, formerTypes: { fixed } }: OpenDraft,
   catalog: Catalog,
 ): Promise<string | undefined> {
   if (!catalog.isTyped) return;
@@ -31,7 +31,7 @@ export async function untype(
     const { name, chosen: from } = column;
     const reason = obstacle ??
       (isEdited(column, catalog) && "a user has changed the column");
-    if (from && reason) keptTypes.set(name, reason);
+    if (from && reason) fixed.set(name, reason);
     else if (from) free.push({ name, from, type: unknownType });
   }
   if (free.length === 0) return;
@@ -42,12 +42,33 @@ export async function untype(
     } catch (error) {
       if (!(error instanceof FixedColumn)) throw error;
       // The draft has the table's indexes, and one of them may refuse a text column.
-      if (widened.length === 1) keptTypes.set(widened[0]!.name, error.message);
+      if (widened.length === 1) fixed.set(widened[0]!.name, error.message);
       else for (const each of widened) await change([each]);
     }
   };
   await change(free);
   return catalog.version;
+}
+
+/** A column that has got no value in the draft takes the table's type before the rename. */
+export async function restoreBlank(
+  connection: Connection,
+  options: SinkOptions,
+  table: Catalog,
+  draft: Catalog,
+): Promise<void> {
+  const widened = draft.columns.flatMap(({ name, chosen: from }) => {
+    const old = table.columns.find((each) => each.name === name)?.chosen;
+    return from?.type.kind === "null" && old ? [{ name, from, ...old }] : [];
+  });
+  if (widened.length === 0) return;
+  const nulls = widened.filter(({ type }) => !/^(null|string)$/.test(type.kind))
+    .map(({ name }) => `${quoted(name)} = null`);
+  if (nulls.length > 0) {
+    await connection.query(`update ${draft.name} set ${nulls}`);
+  }
+  await new CreatedTable(connection, options)
+    .change({ isTyped: true, added: [], widened });
 }
 
 /** A change of type would undo a user's NOT NULL, length or collation. */

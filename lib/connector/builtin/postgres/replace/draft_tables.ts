@@ -7,6 +7,7 @@ import {
   newDraftName,
   type OpenDraft,
 } from "../../../sql/replace/draft_writer.ts";
+import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { draftOption } from "../../../sql/replace/options.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { type Sql, textParameter } from "../database.ts";
@@ -19,7 +20,7 @@ import {
   readRelation,
   renameStatements,
 } from "./catalog.ts";
-import { draftStatements, ownColumns } from "./statements.ts";
+import { chosenOf, draftStatements, ownColumns } from "./statements.ts";
 
 type Queries = Pick<Sql, "unsafe" | "typed">;
 
@@ -81,7 +82,7 @@ export async function planDrafts(
     return {
       name: `${identifier(schema!)}.${bareName}`,
       keepsEachRow: true,
-      keptTypes: new Map(),
+      formerTypes: new FormerTypes(),
       options: tables[n]!,
       ...{ schema: schema!, prefix: draftPrefix(name), bareName },
     };
@@ -101,7 +102,7 @@ export async function firstTaken(
   return drafts.find((_, n) => !locks[n]!.held);
 }
 
-/** Also drops the drafts of killed runs. It fills `keptTypes`. */
+/** Also drops the drafts of killed runs. It fills `formerTypes`. */
 export async function makeDrafts(
   sql: Sql,
   drafts: readonly PlannedDraft[],
@@ -112,8 +113,11 @@ export async function makeDrafts(
     const draft = drafts[n]!, { options, schema, prefix, bareName } = draft;
     const untyped: string[] = [];
     const own = table && options.infer_types ? ownColumns(table) : [];
+    draft.formerTypes.add(
+      table?.columns.map((it) => ({ ...it, chosen: chosenOf(it) })) ?? [],
+    );
     for (const [name, reason] of own) {
-      if (reason) draft.keptTypes.set(name, reason);
+      if (reason) draft.formerTypes.fixed.set(name, reason);
       else untyped.push(name);
     }
     const statements = [

@@ -3,6 +3,7 @@ import { unknownType } from "../../../../table/data_type.ts";
 import type { Draft } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
+import type { ChosenType } from "../../../sql/table.ts";
 import { chosenIn, commentOf } from "../sink/column_types.ts";
 import type { Relation, RelationColumn, UniqueIndex } from "./catalog.ts";
 
@@ -21,7 +22,7 @@ export function ownColumns(
     ? "the user does not own the table"
     : other && `a foreign key of ${other.table} refers to the table`;
   return new Map(
-    table.columns.filter(isChosen).map((
+    table.columns.filter(chosenOf).map((
       { name, user },
     ) => [
       name,
@@ -30,8 +31,10 @@ export function ownColumns(
   );
 }
 
-function isChosen({ comment, type }: RelationColumn): boolean {
-  return chosenIn(comment.slice(1, -1), type) !== undefined;
+export function chosenOf(
+  { comment, type }: RelationColumn,
+): ChosenType | undefined {
+  return chosenIn(comment.slice(1, -1), type);
 }
 
 /**
@@ -98,7 +101,9 @@ export function draftedTable(
     )
       .map(({ name, type }) => [name, type]),
   );
-  const changes = draft.columns.filter(({ name }) => !blank.has(name))
+  // A column without a value keeps its type and its mark.
+  const kept = namesOf(table, ({ name }) => untyped.includes(name));
+  const changes = draft.columns.filter(({ name }) => !kept.includes(name))
     .flatMap((it) => changesOf(table, it, create));
   return {
     name: table.name,

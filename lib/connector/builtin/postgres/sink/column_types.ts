@@ -1,6 +1,7 @@
 /** The types of the columns that `create: true` makes, their marks, and the SQL that widens their values. */
 import { type DataType, unknownType } from "../../../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../../../table/postgres_types.ts";
+import { noteIn, noteOf } from "../../../../table/usual_type.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import {
   booleanWords,
@@ -46,10 +47,17 @@ export function withinRow(
 export const madeComment =
   "Conveyor makes this column text if a value needs that";
 const chosenComment =
-  /^Conveyor chose the type (.+?)(?: for values like (.+))?, and changes it if a value needs that$/;
+  /^Conveyor chose the type (.+?)(?: for values like (.+?)(?: \((.+)\))?)?, and changes it if a value needs that$/;
+const noSpelling = "these";
 
-export function commentOf({ type, spelling }: ChosenType): string {
-  const like = type.kind === "null" ? "null" : spelling;
+/** Earlier versions read a note as a part of the spelling, and so still know the mark. */
+export function commentOf(chosen: ChosenType): string {
+  const { type, spelling } = chosen, note = noteOf(chosen, nameOfType);
+  const like = type.kind === "null"
+    ? "null"
+    : note
+    ? `${spelling ?? noSpelling} (${note})`
+    : spelling;
   return `Conveyor chose the type ${nameOfType(type)}${
     like ? ` for values like ${like}` : ""
   }, and changes it if a value needs that`;
@@ -71,11 +79,11 @@ export function chosenIn(
   comment: string | null,
   sqlType: string,
 ): ChosenType | undefined {
-  const [, marked, like] = chosenComment.exec(comment ?? "") ?? [];
+  const [, marked, like, note] = chosenComment.exec(comment ?? "") ?? [];
   if (marked !== sqlType) return undefined;
-  return like === "null"
-    ? { type: unknownType }
-    : { type: typeNamed(sqlType), spelling: like };
+  if (like === "null") return { type: unknownType };
+  const spelling = like === noSpelling ? undefined : like;
+  return { type: typeNamed(sqlType), spelling, ...noteIn(note, typeNamed) };
 }
 
 /** With these, the server prints values in full and as ISO 8601, whatever its own settings are. */

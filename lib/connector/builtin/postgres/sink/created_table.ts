@@ -104,7 +104,12 @@ async function makeChange(
     for (const each of wanted.widened) {
       widened.push(await forStoredValues(sql, table, each));
     }
-    const stored = catalog?.columns.map(({ type }) => type) ?? [];
+    const newTypes = new Map(
+      widened.map((it) => [it.name, nameOfType(it.type)]),
+    );
+    const stored = catalog?.columns.map(({ name, type }) =>
+      newTypes.get(name) ?? type
+    ) ?? [];
     const change = withinRow({ ...wanted, widened }, stored);
     // The server ends a long rewrite even if the sink no longer waits.
     await sql.unsafe([

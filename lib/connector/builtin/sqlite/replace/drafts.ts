@@ -15,6 +15,7 @@ import {
   type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
+import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { draftOption } from "../../../sql/replace/options.ts";
 import { reportEmptied, swapRows } from "../../../sql/replace/swap.ts";
 import { tableMisfit } from "../../../sql/table.ts";
@@ -109,11 +110,11 @@ class SqliteDrafts implements OpenDrafts {
       database.exec(`drop table ${identifier(name)}`);
     }
     const entry = schemaEntry(database, table), name = newDraftName(id);
+    const formerTypes = new FormerTypes();
+    if (entry) makeDraft(database, entry, name, infer_types, formerTypes);
     return {
       name,
-      keptTypes: new Map(
-        entry && makeDraft(database, entry, name, infer_types),
-      ),
+      formerTypes,
       keepsEachRow: !resolvesConflicts(entry?.sql ?? ""),
     };
   }

@@ -2,13 +2,15 @@
 import type { Draft } from "../../../contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { lostDraft } from "../../../sql/replace/draft_writer.ts";
+import type { FormerTypes } from "../../../sql/replace/former_types.ts";
 import type {
   DraftedTable,
   Reference,
 } from "../../../sql/replace/swap_steps.ts";
 import { quote } from "../../../../base/errors.ts";
 import { unknownType } from "../../../../table/data_type.ts";
-import { redefined } from "../column_types.ts";
+import { noteOf } from "../../../../table/usual_type.ts";
+import { redefined, typeName } from "../column_types.ts";
 import { tableStore } from "../created_table.ts";
 import type { Database } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -33,13 +35,14 @@ export function schemaEntry(
   )[0];
 }
 
-/** Returns the columns of the sink that keep their type, each with the reason. */
+/** Fills `formerTypes`. */
 export function makeDraft(
   database: Database,
   { name, sql }: SchemaEntry,
   draft: string,
   infersTypes: boolean,
-): [column: string, reason: string][] {
+  formerTypes: FormerTypes,
+): void {
   const { names, columns } = readCatalog(database, name)!;
   const id = columns.find(({ isIdentity }) => isIdentity);
   const own = columns.filter(({ chosen }) => chosen && infersTypes);
@@ -58,17 +61,20 @@ export function makeDraft(
     database.exec(draftIndexSql(sql, `${draft}_key${n || ""}`, draft))
   );
   const reason = `a foreign key of ${other?.table} refers to the table`;
-  return other ? own.map(({ name }) => [name, reason]) : [];
+  formerTypes.add(columns);
+  for (const { name } of other ? own : []) formerTypes.fixed.set(name, reason);
 }
 
-/** The columns of the sink to which the draft has given another type. It is "null" if they have got no value. */
+/** The columns of the sink to which the draft has given another type or note. It is "null" if they have got no value. */
 function retyped(database: Database, { table, name }: Draft) {
   const [before, after] = [table, name]
     .map((each) => readCatalog(database, each)?.columns ?? []);
   return before!.flatMap((column) => {
     const { name, chosen: from } = column;
     const to = after!.find((each) => each.name === name)?.chosen;
-    return from && to && from.type.kind !== to.type.kind
+    return from && to &&
+        (from.type.kind !== to.type.kind ||
+          noteOf(from, typeName) !== noteOf(to, typeName))
       ? [{ column, name, from, ...to }]
       : [];
   });
