@@ -42,48 +42,43 @@ const heldBack = "not tried";
 export function transformResult(result: TransformResult): Result {
   const { originalId: id, status, outputRecords: outputs } = result;
   if (result.notTried) return { id, refusal: heldBack };
-  const faulty = (fault: string): Result => ({ id, outputs, fault });
   switch (status) {
     case TransformStatus.Error:
       return { id, refusal: result.errorMessage };
-    case TransformStatus.Success:
-      if (outputs.length === 1) return { id, outputs };
-      return faulty(
-        outputs.length === 0
-          ? "A result has the status SUCCESS and no output record, so the record fails. To drop a record, use FILTERED."
-          : "A result has the status SUCCESS and several output records. Use SPLIT.",
-      );
     case TransformStatus.Filtered:
-      return outputs.length === 0 ? { id } : faulty(
-        "A result has the status FILTERED, so the router drops its output records. Use SUCCESS.",
-      );
+      return { id };
     case TransformStatus.Split:
       return { id, outputs };
+    case TransformStatus.Success:
+      return outputs.length > 0 ? { id, outputs } : {
+        id,
+        fault:
+          "A result has the status SUCCESS and no output record, so the record fails. To drop a record, use FILTERED.",
+      };
     default:
-      return faulty(noStatus("SUCCESS, FILTERED, SPLIT or ERROR"));
+      return {
+        id,
+        outputs,
+        fault: noStatus("SUCCESS, FILTERED, SPLIT or ERROR"),
+      };
   }
 }
 
 export function lookupResult(result: LookupResponse): Result {
   const { originalId: id, status } = result;
-  const data = Object.values(result.lookupData);
   if (result.notTried) return { id, refusal: heldBack };
   switch (status) {
     case LookupStatus.Error:
     case LookupStatus.Timeout:
       return { id, refusal: result.errorMessage };
     case LookupStatus.Found:
-      return data.every(isUtf8) ? { id } : {
+      return Object.values(result.lookupData).every(isUtf8) ? { id } : {
         id,
         fault:
           "A value of lookup_data is not UTF-8. It becomes metadata, so the record fails.",
       };
     case LookupStatus.NotFound:
-      return data.length === 0 ? { id } : {
-        id,
-        fault:
-          "A result has the status NOT_FOUND, so the router drops its lookup_data. Use FOUND.",
-      };
+      return { id };
     default:
       return { id, fault: noStatus("FOUND, NOT_FOUND or ERROR") };
   }
@@ -98,29 +93,23 @@ export function sinkResults(
   sent: readonly Record[],
   { status, results }: WriteBatchResponse,
 ): Result[] {
+  const refusal = status === WriteStatus.Failed ? "FAILED" : undefined;
   if (results.length === 0) {
-    if (status === WriteStatus.Unspecified || status === WriteStatus.Partial) {
-      return [];
-    }
-    const refusal = status === WriteStatus.Failed ? "FAILED" : undefined;
-    return sent.map(({ id }) => ({ id, refusal }));
+    const isSilent = [WriteStatus.Unspecified, WriteStatus.Partial].includes(
+      status,
+    );
+    return isSilent ? [] : sent.map(({ id }) => ({ id, refusal }));
   }
-  return results.map(
-    ({ recordId: id, success, error, retryable, notTried }) => {
-      if (notTried) return { id, refusal: heldBack };
-      if (!success && error === "" && !retryable) {
-        const fault =
-          "A result has neither success nor an error, so its record becomes a dead letter. Set success.";
-        return { id, fault };
-      }
-      if (status === (success ? WriteStatus.Failed : WriteStatus.Success)) {
-        const fault =
-          "The status of the batch contradicts the result of a record. If only some records are written, use PARTIAL.";
-        return { id, fault };
-      }
-      return { id, refusal: success ? undefined : error };
-    },
-  );
+  return results.map((result) => {
+    const { recordId: id, error } = result;
+    if (result.notTried) return { id, refusal: heldBack };
+    if (result.success) return { id, refusal };
+    return error || result.retryable || refusal ? { id, refusal: error } : {
+      id,
+      fault:
+        "A result has neither success nor an error, so its record becomes a dead letter. Set success.",
+    };
+  });
 }
 
 /** All findings about the answer to the first batch. */
@@ -130,7 +119,7 @@ export function judgeAnswer(
 ): Finding[] {
   const found = verdicts(
     "ids",
-    idFaults(sent, results),
+    [idFault(sent, results)],
     "Each record has one result with its id.",
   );
   if (results.length === 0) return found;
@@ -142,11 +131,13 @@ export function judgeAnswer(
   }
   const faults = results.map(({ fault }) => fault);
   found.push(...verdicts("results", faults, "Each result has a valid status."));
-  const outputs = results.flatMap(({ outputs = [] }) => outputs);
+  const outputs = results.flatMap(({ id, outputs = [] }) =>
+    outputs.flatMap((output) => outputFaults(output, id))
+  );
   if (outputs.length === 0) return found;
   return found.concat(verdicts(
     "outputs",
-    outputs.flatMap(outputFaults),
+    outputs,
     "The output records keep their idempotency key and their cells.",
   ));
 }
@@ -174,7 +165,7 @@ export function judgeVariant(
       ? unchecked(check, failureText(answer))
       : refused(check, `${failed} ${failureText(answer)}`);
   }
-  const [fault] = idFaults(sent, answer);
+  const fault = idFault(sent, answer);
   if (fault) return wrong(check, `${failed} ${fault}`);
   const isRefused = ({ refusal }: Result): boolean => refusal !== undefined;
   return answer.every(isRefused) && !first.some(isRefused)
@@ -182,15 +173,18 @@ export function judgeVariant(
     : ok(check, passed);
 }
 
-/** Each sample has an idempotency key and cells. */
-function outputFaults({ id, cells }: Record): (string | undefined)[] {
+/** Each sample has an idempotency key and cells. An output with a new id needs no key. */
+function outputFaults(
+  { id, cells }: Record,
+  original: RecordId | undefined,
+): (string | undefined)[] {
   if (!id?.sourceId) {
     return [
       "An output record has no id.source_id, so the record fails. Copy the id of the original.",
     ];
   }
   return [
-    id.idempotencyKey.length > 0
+    id.idempotencyKey.length > 0 || idText(id) !== idText(original)
       ? undefined
       : "An output record has lost its idempotency key, so a sink cannot drop repeats. Copy id.idempotency_key.",
     cells !== undefined
@@ -199,26 +193,24 @@ function outputFaults({ id, cells }: Record): (string | undefined)[] {
   ];
 }
 
-function idFaults(
+/** The router ignores a result that it cannot match, so that is a fault only if a record has none. */
+function idFault(
   sent: readonly Record[],
   results: readonly Result[],
-): string[] {
-  const ids = sent.map(({ id }) => id!);
-  const known = new Set(ids.map(idText)), open = new Set(known);
-  // One stray result explains the others, and the records that it leaves without a result.
-  for (const result of results) {
-    const text = result.id && idText(result.id);
-    if (!text || !known.has(text)) return [strayFault(result, ids)];
-    if (!open.delete(text)) {
-      return [`The record ${text} has several results. It must have one.`];
-    }
-  }
-  if (open.size === 0) return [];
-  const [first] = open;
-  return [
-    `Results are missing for ${open.size} of ${ids.length} records, such as ${first}. ` +
-    "The router sends such a record again. Even a dropped or failed record needs a result.",
-  ];
+): string | undefined {
+  const ids = sent.map(({ id }) => id!), known = new Set(ids.map(idText));
+  const answered = new Set(results.map(({ id }) => idText(id)));
+  const open = [...known].filter((id) => !answered.has(id));
+  if (open.length === 0) return undefined;
+  const stray = results.find(({ id }) => !known.has(idText(id)));
+  if (stray) return strayFault(stray, ids);
+  const missing =
+    `Results are missing for ${open.length} of ${ids.length} records, such as ${
+      open[0]
+    }.`;
+  return results.length + open.length > ids.length
+    ? `${missing} Another record has several results.`
+    : `${missing} Even a dropped or failed record needs one, or the router sends it again.`;
 }
 
 function strayFault(
@@ -226,7 +218,9 @@ function strayFault(
   sent: readonly RecordId[],
 ): string {
   const cure = "Copy the whole id of the record that it answers.";
-  if (!id || idText(id) === '"":0:0') return `A result has no id. ${cure}`;
+  if (!id || idText(id) === idText(undefined)) {
+    return `A result has no id. ${cure}`;
+  }
   const has = `A result has the id ${idText(id)}`;
   const uncut = sent.find(({ sequenceNumber: whole }) =>
     cutsOf(whole).includes(id.sequenceNumber)
@@ -234,7 +228,7 @@ function strayFault(
   if (uncut) {
     return `${has}: the 64-bit sequence number ${uncut.sequenceNumber} was cut or rounded. ${cure}`;
   }
-  if (outputs.some((each) => each.id && idText(each.id) === idText(id))) {
+  if (outputs.some((each) => idText(each.id) === idText(id))) {
     return `${has} of its output record in place of the original's. ${cure}`;
   }
   return `${has}, but the records had ids such as ${idText(sent[0]!)}. ${cure}`;
@@ -251,6 +245,7 @@ function cutsOf(whole: bigint): bigint[] {
   return [...rounded, ...cut].filter((each) => each !== whole);
 }
 
-function idText({ sourceId, partition, sequenceNumber }: RecordId): string {
+function idText(id: RecordId | undefined): string {
+  const { sourceId = "", partition = 0, sequenceNumber = 0n } = id ?? {};
   return `${quote(sourceId)}:${partition}:${sequenceNumber}`;
 }

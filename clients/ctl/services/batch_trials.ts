@@ -43,7 +43,7 @@ const largeNumbers = [2n ** 32n + 11n, 2n ** 53n + 13n, 2n ** 63n + 15n];
 
 interface Batches {
   readonly send: (records: Record[]) => Promise<Result[] | ConveyorError>;
-  /** The stated max_batch_size, or 0. Without it, no full batch is sent. */
+  /** The stated size of a batch, or 0. Absent for a service that takes single records. */
   readonly limit?: number;
   readonly isSink?: boolean;
   readonly recordType?: string | undefined;
@@ -76,19 +76,16 @@ export async function tryLookup(trial: Trial): Promise<Finding[]> {
     lookupId: nameOf(trial, can?.lookupId),
     keyFields: Object.keys(trial.samples[0]!.metadata),
   };
-  const inBatches = can?.supportsBatch === false
-    ? []
-    : await tryBatches(trial, {
-      limit: can?.maxBatchSize ?? 0,
-      async send(records) {
-        const all = { ...request, records, acceptsNotTried: true };
-        const answer = await ask(trial, batchLookup, all);
-        if (answer instanceof ConveyorError) return answer;
-        return answer.results.map(lookupResult);
-      },
-    });
-  if (inBatches.length > 0) return inBatches;
-  const singly = await tryBatches(trial, {
+  const inBatches: Batches = {
+    limit: can?.maxBatchSize ?? 0,
+    async send(records) {
+      const all = { ...request, records, acceptsNotTried: true };
+      const answer = await ask(trial, batchLookup, all);
+      if (answer instanceof ConveyorError) return answer;
+      return answer.results.map(lookupResult);
+    },
+  };
+  const singly: Batches = {
     async send(records) {
       const results: Result[] = [];
       for (const inputRecord of records) {
@@ -98,12 +95,14 @@ export async function tryLookup(trial: Trial): Promise<Finding[]> {
       }
       return results;
     },
-  });
-  if (!can || !can.supportsBatch && singly.length > 0) return singly;
-  const lack = can.supportsBatch
-    ? "It states supports_batch, but has no BatchLookup."
-    : "It has no Lookup, and does not state supports_batch.";
-  return [wrong("methods", lack), ...singly];
+  };
+  // As the router does, it tries the other method if the stated one is missing.
+  const isSingle = can?.supportsBatch === false;
+  const found = await tryBatches(trial, isSingle ? singly : inBatches);
+  if (found.length > 0) return found;
+  return can?.supportsBatch
+    ? [wrong("methods", "It states supports_batch, but has no BatchLookup.")]
+    : await tryBatches(trial, isSingle ? inBatches : singly);
 }
 
 export async function trySink(trial: Trial): Promise<Finding[]> {
@@ -117,10 +116,12 @@ export async function trySink(trial: Trial): Promise<Finding[]> {
       failedCall("results", answer, advice);
     return [found && isWrong(found) ? found : unchecked("results", advice)];
   }
-  const sinkId = nameOf(trial, (await stated(trial, getCapacity))?.sinkId);
+  const can = await stated(trial, getCapacity),
+    sinkId = nameOf(trial, can?.sinkId);
   let calls = 0, isPending = false;
   const found = await tryBatches(trial, {
     isSink: true,
+    limit: Number(can?.availableCapacity ?? 0),
     async send(records) {
       const answer = await ask(trial, writeBatch, {
         sinkId,
@@ -168,7 +169,7 @@ async function tryBatches(
     failed: "It fails with large sequence numbers.",
     mayRefuse: isSink,
   }];
-  if (limit !== undefined) {
+  if (limit !== undefined && !isSink) {
     const size = Math.min(limit || batchRecords, checkBatchRecordsMax);
     const sent = batchOf(numbersFrom(count + 1, size));
     const claim = `It states ${

@@ -139,11 +139,13 @@ const mistakes: readonly (readonly [said: string, Service])[] = [
     "SUCCESS and no output",
     transform((it) => ({ ...kept(it), outputRecords: [] })),
   ],
-  ["drops its output", transform((it) => ({ ...kept(it), status: Filtered }))],
   ["no id.source_id", withOutput(({ payload }) => ({ payload }))],
   [
     "lost its idempotency key",
-    withOutput((it) => ({ ...it, id: { sourceId: "made" } })),
+    withOutput((it) => ({
+      ...it,
+      id: { ...it.id, idempotencyKey: new Uint8Array() },
+    })),
   ],
   [
     "lost the field cells",
@@ -174,7 +176,6 @@ const mistakes: readonly (readonly [said: string, Service])[] = [
   ],
   ["Results are missing for 3 of 3", sink({ writeBatch: () => ({}) })],
   ["neither success nor an error", sinkOf(WriteStatus.Success, {})],
-  ["contradicts", sinkOf(WriteStatus.Success, { error: "full" })],
   ["never acked without Flush", sinkOf(WriteStatus.Pending, { success: true })],
   ["ignores the start positions", source((_, at) => at)],
   ["a restart loses a record", source((it, at) => startOf(it) + 1n + at)],
@@ -208,8 +209,26 @@ const oddities: { readonly [name: string]: Service } = {
   "splits with new ids": transform((it) => ({
     originalId: it.id!,
     status: Split,
-    outputRecords: [it, { ...it, id: { ...it.id, sourceId: "part" } }],
+    outputRecords: [it, { ...it, id: { sourceId: "part" } }],
   })),
+  "SUCCESS for a split": transform((it) => ({
+    ...kept(it),
+    outputRecords: [it, it],
+  })),
+  "a rollback": sinkOf(WriteStatus.Failed, { success: true }),
+  "room for one record": sink({
+    getCapacity: () => ({ availableCapacity: 1n }),
+    writeBatch: ({ batch }) => ({
+      results: [{ recordId: batch!.records[0]!.id!, success: true }],
+    }),
+  }),
+  "batches that it does not state": (it) =>
+    it.add(lookupService, {
+      getCapabilities: () => ({}),
+      batchLookup: ({ records }) => ({
+        results: records.map(({ id }) => ({ originalId: id!, status: 2 })),
+      }),
+    }),
   "a filter": transform(({ id }) => ({ originalId: id!, status: Filtered })),
   "one record a call": transform(kept, { states: 1, takes: 1 }),
   "refused samples": transform(({ id }) => ({ originalId: id!, status: 3 })),
