@@ -38,6 +38,10 @@ export const recordResetsMax = 4;
 export const recordResetMsMax = 10_000;
 /** A record up to this size, or up to a size that has passed, needs four times as many resets. */
 export const passingBytes = 16 * 1024;
+/** Bytes that a sink client keeps until their commit. A stream that is reset after more bytes fails. */
+export const uncommittedBytesMax = 16 * 1024 * 1024;
+/** Time without an event after which a reopened watch asks which of its services are gone. */
+export const watchQuietMs = 250;
 /** Time that a source client waits for a batch to fill. */
 export const pushLingerMs = 5;
 /** Time without credit after which a source client requests some. */

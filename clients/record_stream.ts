@@ -3,7 +3,7 @@
  * only if every record was sent, each has its result, and the service has said that it is done. If
  * it just ended, records could be lost silently.
  */
-import { Code, ConveyorError, invalidArgument } from "../lib/base/errors.ts";
+import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
 import { streamEndTimeoutMs } from "./limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
@@ -31,6 +31,8 @@ export type StreamAnswer<R> =
 /** The messages of one kind of service. */
 export interface StreamProtocol<I, O, R> {
   readonly method: Method<I, O>;
+  /** True if a record is safe only after the last message of its stream is answered. */
+  readonly commits?: boolean;
   first(streamId: string): MessageInit<I>;
   record(record: MessageInit<Record>): MessageInit<I>;
   last(streamId: string, upToSequence: bigint): MessageInit<I>;
@@ -54,8 +56,7 @@ export async function* exchangeRecords<I, O, R>(
   protocol: StreamProtocol<I, O, R>,
   records: Records,
   options: CallOptions,
-): AsyncGenerator<R, void, void> {
-  requireRecords(records);
+): AsyncGenerator<StreamAnswer<R> & { kind: "result" }, void, void> {
   const { path } = protocol.method;
   const window = new RecordWindow(path);
   const sent: Sent = { all: false, upToSequence: 0n };
@@ -85,7 +86,7 @@ export async function* exchangeRecords<I, O, R>(
           break;
         case "result":
           window.settle(answer.id);
-          yield answer.result;
+          yield answer;
           break;
         case "done":
           if (!sent.all) {
@@ -136,12 +137,6 @@ async function* requestsOf<I, O, R>(
   sent.all = true;
   yield protocol.last(streamId, sent.upToSequence);
   await window.ended();
-}
-
-function requireRecords(records: unknown): void {
-  const iterable = typeof records === "object" && records !== null &&
-    (Symbol.asyncIterator in records || Symbol.iterator in records);
-  if (!iterable) throw invalidArgument("records", "must be iterable", records);
 }
 
 function requireCommitted(

@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString, timeOption } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
+import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
@@ -23,7 +24,9 @@ import { registryService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import { serviceDrainMs } from "./limits.ts";
 import { onlyItem } from "./only_item.ts";
+import { Resent } from "./resent.ts";
 import { RouterChannel } from "./router_channel.ts";
+import { ServiceWatch } from "./service_watch.ts";
 
 const { methods } = registryService;
 
@@ -112,14 +115,31 @@ export class RegistryClient extends Client {
 
   /**
    * Sends heartbeats and yields one answer to each, in order. One stream can carry the heartbeats
-   * of many services, which costs the router less. If the router is lost, the stream ends with the
+   * of many services, which costs the router less. It outlasts a reset by a proxy. If the router is lost, the stream ends with the
    * error: open another one with the same registrations.
    */
-  heartbeats(
+  async *heartbeats(
     requests: AsyncIterable<MessageInit<HeartbeatRequest>>,
     options?: CallOptions,
   ): AsyncIterable<HeartbeatResponse> {
-    return this.transport.stream(methods.heartbeat, requests, options);
+    // A caller can yield one object many times, so each request gets its own.
+    const beats = new Resent((async function* () {
+      for await (const request of requests) yield { ...request };
+    })());
+    const answers = reopened(
+      (call) =>
+        this.transport.stream(methods.heartbeat, beats.requests(), call()),
+      options,
+    );
+    try {
+      for await (const answer of answers) {
+        const [oldest] = beats.kept;
+        beats.kept.delete(oldest!);
+        yield answer;
+      }
+    } finally {
+      beats.close();
+    }
   }
 
   /** The selected services, in order of their id; only healthy ones by default. */
@@ -137,17 +157,19 @@ export class RegistryClient extends Client {
 
   /**
    * Yields the present services as Added, then every change in order. Ends with `Aborted` if the
-   * caller reads too slowly, and with `Unavailable` if the router is lost: call it again then.
+   * caller reads too slowly, and with `Unavailable` if the router is lost: call it again then. After a
+   * reset by a proxy, it goes on with what has changed meanwhile.
    */
   watchServices(
     request: MessageInit<WatchServicesRequest> = {},
     options?: CallOptions,
   ): AsyncIterable<ServiceEvent> {
-    return this.transport.stream(
-      methods.watchServices,
-      onlyItem(request),
-      options,
-    );
+    const watch = new ServiceWatch();
+    return reopened((call) =>
+      watch.follow(
+        this.transport.stream(methods.watchServices, onlyItem(request), call()),
+        () => this.listServices({ ...request, includeUnhealthy: true }, call()),
+      ), options);
   }
 
   /** Addresses of the healthy instances of a service, or of the members of a group. */

@@ -16,11 +16,8 @@ import type {
 } from "../proto/messages/sink.ts";
 import { sinkService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import {
-  exchangeRecords,
-  type Records,
-  type StreamAnswer,
-} from "./record_stream.ts";
+import type { Records, StreamAnswer } from "./record_stream.ts";
+import { streamRecords } from "./record_streams.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Options of `SinkClient.writeStream`. */
@@ -106,7 +103,8 @@ export class SinkClient extends Client {
   /**
    * Writes a stream of records, never more than the sink has room for, and commits at its end.
    * Yields the results as they come. The loop ends when the sink has confirmed the commit. Leaving
-   * it earlier ends the stream without a commit.
+   * it earlier ends the stream without a commit. If a proxy resets the stream, uncommitted records are
+   * written again.
    */
   writeStream(
     records: Records,
@@ -115,10 +113,11 @@ export class SinkClient extends Client {
     const sinkId = this.#sinkId;
     const { write = {} } = requireCallOptions(options);
     requiredObject("write", write);
-    return exchangeRecords(
+    return streamRecords(
       this.transport,
       {
         method: sinkService.methods.writeStream,
+        commits: true,
         first: (streamId) => ({
           init: { sinkId, streamId, options: { requireAck: true, ...write } },
         }),

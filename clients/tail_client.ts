@@ -1,5 +1,6 @@
 /** Reads a live sample of the records that pass a stage. */
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { reopened } from "../lib/net/reopening.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { TailRequest, TailResponse } from "../proto/messages/tail.ts";
 import { recordTailService } from "../proto/services.ts";
@@ -20,6 +21,8 @@ export class TailClient extends Client {
 
   /** Yields the samples of all routers until the loop is left. */
   tail(request: MessageInit<TailRequest>): AsyncIterable<TailResponse> {
-    return this.transport.stream(methods.tail, onlyItem(request));
+    return reopened(() =>
+      this.transport.stream(methods.tail, onlyItem(request))
+    );
   }
 }

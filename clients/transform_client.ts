@@ -14,11 +14,8 @@ import type {
 } from "../proto/messages/transform.ts";
 import { transformService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import {
-  exchangeRecords,
-  type Records,
-  type StreamAnswer,
-} from "./record_stream.ts";
+import type { Records, StreamAnswer } from "./record_stream.ts";
+import { streamRecords } from "./record_streams.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Settings that a transform gets with its records. */
@@ -97,7 +94,8 @@ export class TransformClient extends Client {
 
   /**
    * Transforms a stream of records, never more at a time than the service has room for. Yields the
-   * results as they come. Leaving the loop ends the stream.
+   * results as they come. Leaving the loop ends the stream. If a proxy resets it, records without a
+   * result are sent again.
    */
   processStream(
     records: Records,
@@ -105,7 +103,7 @@ export class TransformClient extends Client {
   ): AsyncGenerator<TransformResult, void, void> {
     const { config = {} } = requireCallOptions(options);
     const transformId = this.#transformId;
-    return exchangeRecords(
+    return streamRecords(
       this.transport,
       {
         method: transformService.methods.processStream,

@@ -94,7 +94,7 @@ export class UnansweredRecords {
 }
 
 /** The source is last because it may hold any character: so keys are unique. */
-function keyOf(id: MessageInit<RecordId>): string {
+export function keyOf(id: MessageInit<RecordId>): string {
   return `${id.partition ?? 0}/${id.sequenceNumber ?? 0n}/${id.sourceId ?? ""}`;
 }
 

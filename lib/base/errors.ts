@@ -101,14 +101,19 @@ export type NoAnswer = "unsent" | "refused" | "lost" | "proxy";
 export class UnansweredError extends ConveyorError {
   /** Why the call ended. */
   readonly reason: NoAnswer;
+  /** The HTTP status with which a proxy answered, if it did. */
+  readonly httpStatus: number | undefined;
 
   constructor(
     reason: NoAnswer,
     code: Code,
     message: string,
-    options: ConveyorErrorOptions = {},
+    options: ConveyorErrorOptions & {
+      readonly httpStatus?: number | undefined;
+    } = {},
   ) {
     super(code, message, options);
+    this.httpStatus = options.httpStatus;
     this.reason = reason;
   }
 }

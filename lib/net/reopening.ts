@@ -5,10 +5,12 @@
  */
 import { type Clock, systemClock } from "../base/clock.ts";
 import { Code, type ConveyorError, UnansweredError } from "../base/errors.ts";
+import { pause } from "../base/pause.ts";
 import { type Random, systemRandom } from "../base/random.ts";
 import { backoffMs, isTransient, resolveRetryPolicy } from "../base/retry.ts";
+import { requireCallOptions } from "./call_options.ts";
 import { streamFailuresUnsaid, streamWorkedMs } from "./limits.ts";
-import { httpStatusOf } from "./runtime/status.ts";
+import type { CallOptions } from "./transport.ts";
 
 /**
  * True if the transport or a proxy ended the call, and not the peer. A proxy that denies the call or
@@ -16,8 +18,13 @@ import { httpStatusOf } from "./runtime/status.ts";
  */
 export function isReset(error: unknown): error is UnansweredError {
   if (!(error instanceof UnansweredError)) return false;
-  const status = httpStatusOf(error) ?? 0;
+  const status = error.httpStatus ?? 0;
   return error.code === Code.Unavailable || status === 413 || status >= 500;
+}
+
+/** True for a reset that leaves the connection open. The peer is then probably still there. */
+export function isProxyReset(error: unknown): error is UnansweredError {
+  return isReset(error) && error.reason === "proxy";
 }
 
 /**
@@ -75,5 +82,33 @@ export class Reopening {
     const ms = backoffMs(this.#policy, this.#failures || 1, this.#random);
     this.#opensMs = nowMs + ms;
     return ms;
+  }
+}
+
+/**
+ * Yields the answers of `open`, and calls it again after a reset by a proxy. Throws every other error,
+ * and the last reset if streams keep failing. `call` returns `options` with the time that is left.
+ */
+export async function* reopened<O>(
+  open: (call: () => CallOptions) => AsyncIterable<O>,
+  options: CallOptions = {},
+  ended = (): EndedStream => ({ progressed: false, answered: true }),
+): AsyncGenerator<O, void, void> {
+  const { timeoutMs, signal } = requireCallOptions(options);
+  const endMs = systemClock.monotonicMs() + (timeoutMs ?? Infinity);
+  const call = (): CallOptions =>
+    timeoutMs === undefined ? options : {
+      ...options,
+      timeoutMs: Math.max(1, Math.ceil(endMs - systemClock.monotonicMs())),
+    };
+  for (const reopening = new Reopening();;) {
+    try {
+      return yield* open(call);
+    } catch (error) {
+      if (!isProxyReset(error)) throw error;
+      const pauseMs = reopening.ended(ended());
+      if (reopening.isFailing) throw error;
+      await pause(pauseMs, signal);
+    }
   }
 }

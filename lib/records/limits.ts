@@ -9,7 +9,7 @@ export const recordsInFlightMax = 10_000;
 export const pullBatchRecords = 500;
 
 /** Bytes of acks in one call to a pulled source. More follow in the next call. */
-export const pullAckBytes = 1024 * 1024;
+export const pullAckBytes = 512 * 1024;
 /** First and longest pause before a source is pulled again after a failure. */
 export const pullBackoffMs = 200;
 export const pullBackoffMsMax = 5_000;

@@ -16,6 +16,8 @@ import {
 } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
+import { streamWorkedMs } from "../../net/limits.ts";
+import { isProxyReset } from "../../net/reopening.ts";
 import type { Message } from "../raft/types.ts";
 import { type PeerAddress, PeerStream } from "./peer_stream.ts";
 import { SendQueue } from "./send_queue.ts";
@@ -107,8 +109,12 @@ export class PeerLink {
       if (this.#closed) return;
       // If a peer accepts a stream and ends it soon, the next attempt waits too.
       const wasStable = stream.up && lastedMs >= this.#policy.maxBackoffMs;
-      failures = wasStable ? 1 : failures + 1;
-      this.#report(error);
+      // If the peer is gone, the next stream reports that.
+      const wasReset = stream.up && isProxyReset(error) &&
+        lastedMs >= streamWorkedMs;
+      failures = wasStable || wasReset ? 1 : failures + 1;
+      if (wasReset) this.#lose("broken");
+      else this.#report(error);
       if (!this.#dialNow) await this.#wait(failures);
       this.#dialNow = false;
     }

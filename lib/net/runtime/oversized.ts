@@ -1,9 +1,10 @@
 /**
  * Distinguishes a message that is too large from an overloaded service. Both have the status
  * RESOURCE_EXHAUSTED, but a retry never makes a message smaller. So the records are at fault: the
- * request can be split, and a single record that is too large can never be sent.
+ * request can be split, and a single record that is too large can never be sent. The same holds for
+ * HTTP 413 from a proxy.
  */
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, UnansweredError } from "../../base/errors.ts";
 
 /**
  * The texts of this error: first that of this package, then those of grpc-js and the C core, Go,
@@ -28,6 +29,9 @@ export function asOversized(
   error: unknown,
   sizes?: readonly number[],
 ): unknown {
+  if (error instanceof UnansweredError && error.httpStatus === 413) {
+    return new ConveyorError(Code.OutOfRange, error.message, { cause: error });
+  }
   if (
     !(error instanceof ConveyorError) || error.code !== Code.ResourceExhausted
   ) return error;

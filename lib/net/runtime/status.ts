@@ -103,8 +103,11 @@ const reset: readonly RegExp[] = [
   /^stream timeout$/,
 ];
 
+const tooLargeForProxy =
+  "the request is larger than a proxy allows; in nginx, set client_max_body_size 0";
+
 /** Text of grpc-js for an HTTP status without a gRPC status. */
-const bareStatus = /^Received HTTP status code \d+/;
+const bareStatus = /^Received HTTP status code (\d+)/;
 /** Text of grpc-js for a page. It reads the first bytes of the page as the length of a message. */
 const largeMessage = /^Received message larger than max \((\d+) vs \d+\)/;
 
@@ -132,13 +135,6 @@ function noAnswer({ code, details }: FailedCall): NoAnswer | undefined {
   return isOneOf(reset) ? "proxy" : undefined;
 }
 
-/** The HTTP status with which a proxy answered in place of the service, if it did. */
-export function httpStatusOf(error: unknown): number | undefined {
-  if (!(error instanceof UnansweredError)) return undefined;
-  const status = /: Received HTTP status code (\d+)/.exec(error.message)?.[1];
-  return status === undefined ? undefined : Number(status);
-}
-
 /** True if the server refused the call unread. Such a call can be sent again safely. */
 export function isRefused(error: unknown): boolean {
   return error instanceof UnansweredError && error.reason === "refused";
@@ -160,8 +156,8 @@ export function errorFromStatus(
   const unreachable = unconnected.exec(status.details)?.[1];
   const isReset = reason === "proxy" &&
     reset.some((text) => text.test(status.details));
-  const isPage = reason === "proxy" && !isReset &&
-    !bareStatus.test(status.details);
+  const httpStatus = Number(bareStatus.exec(status.details)?.[1]) || undefined;
+  const isPage = reason === "proxy" && !isReset && httpStatus === undefined;
   const isLate = startedTooLate.test(status.details);
   const text = reason === "lost"
     ? "the connection was lost"
@@ -173,6 +169,8 @@ export function errorFromStatus(
     ? `no connection: ${unreachable}`
     : isPage
     ? "the answer was a web page, which proxies send if the service is unavailable"
+    : httpStatus === 413
+    ? `${status.details}: ${tooLargeForProxy}`
     : status.details || "no reason given";
   const message = `Cannot call "${path}": ${text}`;
   const metadata = metadataFromGrpc(status.metadata);
@@ -180,7 +178,7 @@ export function errorFromStatus(
     const code = reason === "lost" || isReset || isPage || isLate
       ? Code.Unavailable
       : knownCode(status.code);
-    return new UnansweredError(reason, code, message, { metadata });
+    return new UnansweredError(reason, code, message, { metadata, httpStatus });
   }
   const trailer = metadata[detailsKey]?.[0];
   const { violations: details, retryDelayMs } = decodeStatusDetails(

@@ -8,8 +8,10 @@
 import { rawMethod } from "../../../proto/service.ts";
 import { sourceService } from "../../../proto/services.ts";
 import { abortable } from "../../base/abortable.ts";
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { callTimeoutMs } from "../../net/limits.ts";
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
+import { callTimeoutMs, streamWorkedMs } from "../../net/limits.ts";
+import { isProxyReset } from "../../net/reopening.ts";
 import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
 import {
   isLasting,
@@ -18,13 +20,14 @@ import {
 } from "../flow/acks/rejection.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
-import { pullBatchRecords } from "../limits.ts";
+import { pullBatchRecords, pullWatermarkTimeoutMs } from "../limits.ts";
 import { PullAcks } from "./pull_acks.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
 
 const { methods } = sourceService;
 const pullRecords = rawMethod(methods.pullRecords);
 const acknowledge = rawMethod(methods.acknowledge);
+const getWatermark = rawMethod(methods.getWatermark);
 const pullRequest = sourceService.methods.pullRecords.request;
 
 /** Signals that end an attempt before its stream ends. */
@@ -39,6 +42,7 @@ export interface PullSignals {
 export class PullAttempt implements Attempt, SourceListener {
   settled = 0;
   hasReceived = false;
+  wasReset = false;
   readonly #target: PullTarget;
   readonly #ports: PullPorts;
   readonly #signals: PullSignals;
@@ -76,11 +80,15 @@ export class PullAttempt implements Attempt, SourceListener {
   async run(): Promise<void> {
     const { draining, closing } = this.#signals;
     const { signal: failing } = this.#failing;
+    const startMs = systemClock.monotonicMs();
     try {
       await this.#read(AbortSignal.any([draining, closing, failing]));
     } catch (error) {
       // If this node ended the stream, the records that were read are still finished.
-      if (!draining.aborted && !failing.aborted) throw error;
+      if (!draining.aborted && !failing.aborted) {
+        this.wasReset = await this.#isOnlyReset(error, startMs);
+        if (!this.wasReset) throw error;
+      }
     }
     while (this.#session.inFlight > 0 || this.#acks.waiting > 0) {
       if (failing.aborted) break;
@@ -117,6 +125,25 @@ export class PullAttempt implements Attempt, SourceListener {
 
   readable(): void {
     this.#wake();
+  }
+
+  /**
+   * True if a proxy has reset a stream that worked, and the source still answers. The error alone does
+   * not tell: nginx answers 504 for an idle source as for a dead one.
+   */
+  async #isOnlyReset(error: unknown, startMs: number): Promise<boolean> {
+    const lastedMs = systemClock.monotonicMs() - startMs;
+    const hasWorked = this.hasReceived || lastedMs >= streamWorkedMs;
+    if (!isProxyReset(error) || !hasWorked) return false;
+    return await this.#ports.channels.call(
+      this.#target.url,
+      getWatermark,
+      new Uint8Array(0),
+      {
+        timeoutMs: pullWatermarkTimeoutMs,
+        signal: this.#signals.draining,
+      },
+    ).then(() => true, (error) => hasCode(error, Code.Unimplemented));
   }
 
   #rejected(batch: InboundBatch, place: number): void {

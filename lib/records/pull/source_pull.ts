@@ -56,6 +56,8 @@ export interface Attempt {
   readonly settled: number;
   /** True if the source has sent a batch. */
   readonly hasReceived: boolean;
+  /** True if a proxy ended a stream that worked. */
+  readonly wasReset?: boolean;
   /** Resolves when the stream has ended and all its records are acked. Rejects with the error that broke it. */
   run(): Promise<void>;
   /** Ends the stream. Its records are still processed, but not acked. Idempotent. */
@@ -145,19 +147,19 @@ export class SourcePull {
 
   async #run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const settled = await this.#attempt();
+      const worked = await this.#attempt();
       // Records that share their cursor with the large record settle again in each attempt.
       const waits = this.target.waitsAtLargeRecord &&
         this.#trouble?.code === Code.OutOfRange;
-      this.#failures = settled > 0 && !waits ? 1 : this.#failures + 1;
+      this.#failures = worked && !waits ? 1 : this.#failures + 1;
       const { scheduler, random = systemRandom } = this.#ports;
       const ms = backoffMs(this.#policy, this.#failures, random);
       await pause(ms, signal, scheduler);
     }
   }
 
-  /** Returns the number of settled records. */
-  async #attempt(): Promise<number> {
+  /** Resolves with true if records were settled, or if only a proxy ended the stream. */
+  async #attempt(): Promise<boolean> {
     const { signal: draining } = this.#draining;
     const { signal: closing } = this.#closing;
     try {
@@ -175,7 +177,7 @@ export class SourcePull {
     const attempt = this.#current;
     this.#current = undefined;
     attempt?.close();
-    return attempt?.settled ?? 0;
+    return Boolean(attempt?.settled || attempt?.wasReset);
   }
 
   #failed(error: ConveyorError): void {

@@ -17,6 +17,7 @@ import {
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
+import { reopened } from "../../net/reopening.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { StageTap } from "../../records/flow/stage_tap.ts";
 import {
@@ -156,7 +157,10 @@ export class TailHandler {
     while (!signal.aborted && otherRouters(this.#place).get(nodeId) === url) {
       try {
         for await (
-          const answer of channels.stream(url, rawTail, bytes, signal)
+          const answer of reopened(
+            () => channels.stream(url, rawTail, bytes, signal),
+            { signal },
+          )
         ) {
           onAnswer();
           isReported = false;
