@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "87e714534a2450a493c72dc980ec63212662e2ce1684ff83d31256c73d4cad7a";
+  "46c6a43183fd8ac48684ea973517705899c7596950861ba1d4fd4ce4490675f8";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

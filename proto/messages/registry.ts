@@ -16,7 +16,10 @@ export interface ServiceRegistryMethods {
     response: RegisterResponse;
     kind: "unary";
   };
-  /** Deregisters a service. */
+  /**
+   * Deregisters a service. Go on with heartbeats until the answer, so that the
+   * lease outlasts a drain.
+   */
   deregister: {
     request: DeregisterRequest;
     response: DeregisterResponse;
@@ -24,7 +27,8 @@ export interface ServiceRegistryMethods {
   };
   /**
    * Renews the lease with every message. Every answer has the router's
-   * commands.
+   * commands. The lease outlives the stream: if that breaks, open another one
+   * with the same registration.
    */
   heartbeat: {
     request: HeartbeatRequest;
@@ -39,8 +43,8 @@ export interface ServiceRegistryMethods {
   };
   /**
    * The present services as "added" events, then each change in order and
-   * without gaps. The stream ends if the client reads too slowly; then call it
-   * again.
+   * without gaps. The stream ends if the client reads too slowly or a proxy
+   * resets it; then call it again.
    */
   watchServices: {
     request: WatchServicesRequest;
@@ -127,7 +131,11 @@ export interface DeregisterRequest {
   serviceId: string;
   /** Id of its registration; refused if it was replaced. */
   registrationId: string;
-  /** Whether to drain records in flight first. */
+  /**
+   * Whether to wait first for the answering router's records in flight,
+   * including pending ones. Other routers finish their calls afterwards, so
+   * stop the server gracefully too.
+   */
   graceful: boolean;
   /** Drain timeout; absent: the router's default. */
   drainTimeout?: Duration | undefined;

@@ -13,7 +13,11 @@ import type { Timestamp } from "./google.ts";
 export interface SourceRouterMethods {
   /**
    * Takes batches and heartbeats, and answers with acks, credit and pressure. A
-   * producer must not send more records than it has credit for.
+   * producer must not send more records than it has credit for. If the stream
+   * breaks, open another one and send the records without an ack again, in
+   * order. If the producer ends its requests, the stream ends after the last
+   * ack: so it can stay below a proxy's limit of bytes. An empty batch is acked
+   * at once.
    */
   pushRecords: {
     request: PushRequest;

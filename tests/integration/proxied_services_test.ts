@@ -246,7 +246,9 @@ test("routers that reach each other through nginx lose no peer", async () => {
       ).start()
     ),
   );
-  await using registry = await RegistryClient.connect(`http://${started!.grpc}`);
+  await using registry = await RegistryClient.connect(
+    `http://${started!.grpc}`,
+  );
   const register = (name: string) =>
     registry.register({ identity: { serviceId: name, name, serviceType: 3 } });
   await register("a");

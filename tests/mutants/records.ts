@@ -2,6 +2,25 @@
 import type { Mutant } from "./mutant.ts";
 
 export const recordMutants: readonly Mutant[] = [{
+  name:
+    "sink client forgets uncommitted records when a proxy resets its stream",
+  job: "integration/proxied_services",
+  filter: "carry more than nginx allows",
+  edits: [{
+    file: "clients/record_streams.ts",
+    from: "if (keeps()) uncommitted.push(entry);",
+    to: "if (bytes < 0) uncommitted.push(entry);",
+  }],
+}, {
+  name: "kit closes a sink without a flush of its last writes",
+  job: "integration/kit_drain",
+  filter: "whose caller has left",
+  edits: [{
+    file: "lib/connector/kit/sink_flush.ts",
+    from: "if (this.#holdsRecords) await this.begin();",
+    to: "",
+  }],
+}, {
   name: "copy replaces the folder that has its input",
   job: "clients/ctl/copy/copy_pipeline",
   edits: [{
