@@ -2,5 +2,5 @@
 import { fifthRelease } from "../../fixtures/releases/released_source.ts";
 import { testHalfMirror } from "./half_mirror.ts";
 
-await testHalfMirror(fifthRelease, "postgres", "sqlite");
-await testHalfMirror(fifthRelease, "mysql", "postgres");
+await testHalfMirror(fifthRelease, "postgres", "sqlite", { isGrouped: true });
+await testHalfMirror(fifthRelease, "mysql", "postgres", { isGrouped: true });

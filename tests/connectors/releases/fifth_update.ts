@@ -14,6 +14,7 @@ export async function fifthChecks(update: Update): Promise<UpdateChecks> {
     (await sql`select (select count(*)::int from kin.rounds), (select count(*)::int from kin.parts),
       (select count(*)::int from kin.steps), (select max(id) from kin.rounds)`
       .values())[0]!;
+  const progress = () => counts().then(String, String);
   let round = 0, steps = 0;
 
   return {
@@ -33,7 +34,7 @@ export async function fifthChecks(update: Update): Promise<UpdateChecks> {
       };
       await applyLine("kin", [{ connector: { mysql: read } }, {
         connector: { postgres: { url, mirror: true, table: "kin.{{table}}" } },
-        batch: { max_records: 7 },
+        batch: { max_records: 16 },
       }]);
     },
 
@@ -55,15 +56,16 @@ export async function fifthChecks(update: Update): Promise<UpdateChecks> {
     async atEachStep() {
       await checks.atEachStep!();
       await mysql.query("insert into steps values ('step')");
-      await until(async () =>
-        (await counts().catch(() => []))[2] === steps + 1
+      await until(
+        async () => (await counts().catch(() => []))[2] === steps + 1,
+        { progress },
       );
       steps++;
     },
 
     async atEnd(sent) {
       await checks.atEnd(sent);
-      await until(async () => (await counts())[3] === round);
+      await until(async () => (await counts())[3] === round, { progress });
       assertEquals(await counts(), [1, 20, steps, round]);
     },
   };

@@ -51,10 +51,12 @@ const changes = `
   update products set price = null where code = 'p2';
   delete from products where code = 'p3'`;
 
+/** `isGrouped` is true for a release that copies small tables together, and so has finished the products. */
 export async function testHalfMirror(
   release: string,
   kind: ShopKind,
   targetName: string,
+  { isGrouped = false } = {},
 ): Promise<void> {
   testOrSkip(
     shopMissing(kind) ?? targetMissing[targetName] ??
@@ -82,7 +84,10 @@ export async function testHalfMirror(
           });
           await router.apply(pipeline);
           const phases = phasesHalfWay.map((it) =>
-            it.replace("public", schema)
+            it.replace("public", schema).replace(
+              "queued",
+              isGrouped ? "following" : "queued",
+            )
           );
           await untilHalfWay(
             router,
@@ -107,7 +112,7 @@ export async function testHalfMirror(
         await untilSound(router, () => shop.difference(target));
         assertEquals(copyStarts(router), [
           `${schema}.orders from ${ordersCopied + 1}`,
-          `${schema}.products from p1`,
+          ...isGrouped ? [] : [`${schema}.products from p1`],
         ]);
 
         // The checks of `apply` must know the tables as those of this mirror.
