@@ -7,6 +7,14 @@ import type { Allowance } from "./differences.ts";
 
 export const allowed: readonly Allowance[] = [{
   release: fifthRelease,
+  note: "Under `replace`, a column [keeps its type]",
+  now: {
+    "prices 2: postgres prices types": null,
+    "prices 2: sqlite prices types": null,
+    "prices 2: sqlite prices": "'bolt',9.0\n'nut',3.0",
+  },
+}, {
+  release: fifthRelease,
   note: "A zip's `license.txt` is read",
   now: { "register 1: out/rows.jsonl": '{"no":"17","holder":"Ann Lee"}\n' },
 }, {
