@@ -47,6 +47,7 @@ export type {
 } from "./pipeline_init.ts";
 export type {
   Pipeline,
+  PipelineAddress,
   PipelineCondition,
   PipelineConnector,
   PipelineStage,

@@ -39,7 +39,12 @@ const layers: readonly (readonly string[])[] = [
   ["lib/formats/"],
   ["lib/table/"],
   ["clients/"],
-  ["lib/records/pull/", "lib/records/dead_letters/", "lib/records/traces/"],
+  [
+    "lib/records/pull/",
+    "lib/records/dead_letters/",
+    "lib/records/replicas/",
+    "lib/records/traces/",
+  ],
   [
     "lib/records/flow/flow.ts",
     "lib/records/flow/flow_metrics.ts",

@@ -110,8 +110,8 @@ export type PipelineStage = {
     /** Rules with a higher priority are checked first, and equal ones in the order of the list. */
     priority?: number | `\${${string}}` | undefined;
   }> | undefined;
-  /** Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane. */
-  parallelism?: number | `\${${string}}` | undefined;
+  /** Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane, or "auto" for a stage with an address. Files can write "auto", which sets auto_parallelism. */
+  parallelism?: number | `\${${string}}` | "auto" | undefined;
   /** Settings for a transform, sent as transform_config. */
   config?: { [name: string]: string } | undefined;
   /** Settings of a lookup stage. */
@@ -126,6 +126,20 @@ export type PipelineStage = {
     cache_ttl?: string | undefined;
     /** Largest number of cached answers; 0: none. The least recently used one is removed first. */
     cache_entries?: number | `\${${string}}` | undefined;
+    url?: string | undefined;
+    token?: string | undefined;
+    tls?: {
+      /** The authorities that verify the service; empty: those of the runtime. */
+      ca?: string | undefined;
+      /** The router's certificate, for a service that asks for one. */
+      cert?: string | undefined;
+      /** The key of cert. It must refer to a secret. */
+      key?: string | undefined;
+      /** The name that the service's certificate must have; empty: the host of the URL. */
+      server_name?: string | undefined;
+    } | undefined;
+    name?: string | undefined;
+    load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | undefined;
   } | string | undefined;
   /** How failed records are retried; absent: the router's default. */
   retry?: {
@@ -159,6 +173,8 @@ export type PipelineStage = {
   routers?: ReadonlyArray<number | `\${${string}}`> | undefined;
   /** The record parts that identify a row at the target, such as "json.id". Use "nothing" if the stage only appends or reads. Files can write one part without a list. Empty: the connector's choice, or the record's key. */
   replaces_by?: ReadonlyArray<string> | string | undefined;
+  /** Whether the stage has one lane for each healthy replica of its service, in place of parallelism. */
+  auto_parallelism?: boolean | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;
   /** A transform that the router hosts, or a source if it has "every". */
@@ -190,14 +206,16 @@ export type PipelineStage = {
     /** Largest number of keys; 0: 1,000,000. When it is reached, the oldest key is forgotten. */
     max_keys?: number | `\${${string}}` | undefined;
   } | undefined;
+  /** A service that needs no registration. It needs stage_type. Files write it in place of the name, as in "transform: { url: ... }". */
+  address?: PipelineAddress | undefined;
   /** Name of a source. */
-  source?: string | undefined;
+  source?: string | PipelineAddress | undefined;
   /** Name of a transform service. */
-  transform?: string | undefined;
+  transform?: string | PipelineAddress | undefined;
   /** Name of a lookup service. */
-  lookup_service?: string | undefined;
+  lookup_service?: string | PipelineAddress | undefined;
   /** Name of a sink service. */
-  sink?: string | undefined;
+  sink?: string | PipelineAddress | undefined;
 };
 
 /** The condition of an edge or of a routing rule. */
@@ -230,6 +248,31 @@ export type PipelineCondition = {
     /** The condition. Required. */
     condition?: PipelineCondition | undefined;
   } | undefined;
+};
+
+/** The address of a service that needs no registration. */
+export type PipelineAddress = {
+  /** "http://host:port", "https://host:port" or "unix:/path". Each address of the host is a replica. */
+  url: string;
+  /** Sent as "authorization: Bearer ..." with each call. It must refer to a secret. */
+  token?: string | undefined;
+  /** Certificates for a URL with "https://". */
+  tls?: {
+    /** The authorities that verify the service; empty: those of the runtime. */
+    ca?: string | undefined;
+    /** The router's certificate, for a service that asks for one. */
+    cert?: string | undefined;
+    /** The key of cert. It must refer to a secret. */
+    key?: string | undefined;
+    /** The name that the service's certificate must have; empty: the host of the URL. */
+    server_name?: string | undefined;
+  } | undefined;
+  /** Sent as transform_id, lookup_id, sink_id or source_id; empty: "<pipeline_id>/<stage_id>". */
+  name?: string | undefined;
+  /** How calls are balanced between replicas; unspecified: least connections. */
+  load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | undefined;
+  /** For a source: the number of its partitions, which the routers then share. 0: one router pulls all. */
+  partitions?: number | `\${${string}}` | undefined;
 };
 
 /** One connector with its options, or only its name. */

@@ -41,11 +41,15 @@ export function fieldsOf(
           "is a generator function, whose body would never run. Give runOnce a callback that takes one record";
         return faults.addDescription(`${path}.sink`, rule);
       }
-      const stage = withList(withList(form, "replaces_by"), "replacesBy");
+      const { parallelism, ...others } = form;
+      const auto = parallelism === "auto"
+        ? { ...others, auto_parallelism: true }
+        : form;
+      const stage = withList(withList(auto, "replaces_by"), "replacesBy");
       const { lookup, ...rest } = stage;
       return typeof lookup === "string"
         ? { ...rest, lookup_service: lookup }
-        : stage;
+        : withAddress(stage);
     }
     case "ConnectorConfig":
       return connectorFields(form, path, faults);
@@ -84,6 +88,40 @@ const notStored = {
   sink:
     `is a callback, which a router cannot store. Use runOnce, or serveSink ${kit}`,
 };
+
+/** The fields of `ServiceAddress`. The mapping of `lookup` has them beside its own. */
+const addressField = /^(url|token|tls|name|load_balance|loadBalance)$/;
+const stageTypes = {
+  source: "source",
+  transform: "transform",
+  sink: "sink",
+  lookup_service: "lookup",
+  lookupService: "lookup",
+};
+
+/** A mapping in place of the name of a service is its address. */
+function withAddress(
+  stage: Readonly<Record<string, unknown>>,
+): Readonly<Record<string, unknown>> {
+  const { lookup } = stage;
+  if (isMapping(lookup) && Object.hasOwn(lookup, "url")) {
+    const { address, own = [] } = Object.groupBy(
+      Object.entries(lookup),
+      ([name]) => addressField.test(name) ? "address" : "own",
+    );
+    return {
+      stage_type: "lookup",
+      ...stage,
+      lookup: Object.fromEntries(own),
+      address: Object.fromEntries(address!),
+    };
+  }
+  for (const [name, type] of Object.entries(stageTypes)) {
+    const { [name]: address, ...rest } = stage;
+    if (isMapping(address)) return { stage_type: type, ...rest, address };
+  }
+  return stage;
+}
 
 /** A text in place of a list is its only item. */
 function withList(

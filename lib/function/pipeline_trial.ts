@@ -1,6 +1,6 @@
 /**
  * Runs records through the flow of a router, in memory. The caller takes the place of the sources and
- * the sinks, so a trial opens no connector and calls no service.
+ * the sinks, so a trial opens no connector. It calls only transforms and lookups that have an address.
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record, RecordId } from "../../proto/messages/common.ts";
@@ -18,6 +18,7 @@ import { Flow } from "../records/flow/flow.ts";
 import type { StageReport } from "../records/flow/flow_report.ts";
 import type {
   FailedRecord,
+  ServiceDirectory,
   SinkPort,
   TransformPort,
 } from "../records/flow/ports.ts";
@@ -57,6 +58,14 @@ export type TrialEvent =
 export interface TrialOptions extends Pick<FunctionHost, "readSecrets"> {
   /** Returns the port that answers for a transform or a lookup. The caller closes the port. */
   readonly standIn?: (stage: CompiledStage) => TransformPort | undefined;
+  /** Finds the services of the stages with an address that have no stand-in. The trial closes it. */
+  readonly addresses?: TrialAddresses;
+}
+
+export interface TrialAddresses
+  extends Required<Pick<ServiceDirectory, "pick" | "replicas">> {
+  onChange: () => void;
+  close(): Promise<void>;
 }
 
 export class PipelineTrial implements AsyncDisposable {
@@ -67,16 +76,26 @@ export class PipelineTrial implements AsyncDisposable {
   readonly #ports = new Map<string, TransformPort>();
   readonly #functions: HostedFunction[] = [];
   readonly #events: TrialEvent[] = [];
+  readonly #addresses: TrialAddresses | undefined;
 
-  private constructor(pipeline: CompiledPipeline) {
+  private constructor(pipeline: CompiledPipeline, { addresses }: TrialOptions) {
+    this.#addresses = addresses;
+    if (addresses) addresses.onChange = () => this.#flow.servicesChanged();
     this.#pipeline = pipeline;
     this.#flow = new Flow({
       clock: systemClock,
       scheduler: systemScheduler,
       random: systemRandom,
       services: {
-        pick: ({ stageId: id, leaveOut }) =>
-          leaveOut(id) ? undefined : { id, port: this.#ports.get(id) as never },
+        pick: (request) => {
+          const { stageId: id } = request, port = this.#ports.get(id) as never;
+          if (!port) return addresses?.pick(request);
+          return request.leaveOut(id) ? undefined : { id, port };
+        },
+        replicas: (stage) =>
+          this.#ports.has(stage.stageId)
+            ? undefined
+            : addresses?.replicas(stage),
         source: () => undefined,
       },
       deadLetters: {
@@ -97,7 +116,7 @@ export class PipelineTrial implements AsyncDisposable {
     options: TrialOptions = {},
   ): Promise<PipelineTrial> {
     await using stack = new AsyncDisposableStack();
-    const trial = stack.use(new PipelineTrial(pipeline));
+    const trial = stack.use(new PipelineTrial(pipeline, options));
     const served = withStages(pipeline, (each) => trial.#serve(each, options));
     for (const each of trial.#functions) await each.check();
     trial.#flow.setPipeline(served);
@@ -128,6 +147,7 @@ export class PipelineTrial implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#flow.close();
+    await this.#addresses?.close();
     for (const each of this.#functions) await each.close();
   }
 
@@ -137,12 +157,13 @@ export class PipelineTrial implements AsyncDisposable {
     { standIn, readSecrets }: TrialOptions,
   ): CompiledStage {
     const batch = { ...given.batch, lingerMs: 0 };
-    const stage = { ...given, batch, parallelism: 1 };
+    const stage = { ...given, batch, parallelism: 1, followsReplicas: false };
     const isDedupe = stage.selector.hosted?.kind === "dedupe";
     if (stage.kind === "source" || isDedupe) return stage;
     const port = stage.kind === "sink"
       ? this.#sink(stage.id)
       : standIn?.(given) ?? this.#function(stage, readSecrets);
+    if (!port && stage.selector.address && this.#addresses) return stage;
     this.#ports.set(stage.id, port ?? unchanged);
     if (port) return stage;
     this.skippedStages.push(stage.id);

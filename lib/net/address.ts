@@ -1,3 +1,4 @@
+// Pure: no I/O, no clock, no randomness.
 /**
  * Parses service addresses (`http://host:port`, `https://host:port`, `unix:/path`) into the targets
  * that grpc-js dials.

@@ -56,6 +56,8 @@ export interface ConnectOptions {
    * @default none
    */
   readonly bearerToken?: string | (() => string);
+  /** The host that each request names, for a proxy that routes by it. @default that of the address */
+  readonly authority?: string;
   /** Request metadata for every call. @default {} */
   readonly metadata?: Readonly<Record<string, string | Uint8Array>>;
   /** Largest message sent or received, in bytes. @default 67108864 (64 MiB) */

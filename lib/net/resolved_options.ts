@@ -117,6 +117,12 @@ export async function resolveConnectOptions(
         "grpc.ssl_target_name_override": tls.serverName,
         "grpc.default_authority": tls.serverName,
       }),
+      ...options.authority !== undefined && {
+        "grpc.default_authority": requiredString(
+          "authority",
+          options.authority,
+        ),
+      },
     },
   };
 }

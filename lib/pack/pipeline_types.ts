@@ -39,6 +39,10 @@ const exported: Readonly<Record<string, readonly [name: string, doc: string]>> =
       "PipelineCondition",
       "The condition of an edge or of a routing rule.",
     ],
+    ServiceAddress: [
+      "PipelineAddress",
+      "The address of a service that needs no registration.",
+    ],
     ConnectorConfig: [
       "PipelineConnector",
       "One connector with its options, or only its name.",

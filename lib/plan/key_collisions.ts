@@ -160,15 +160,15 @@ function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
 
 function originOf(
   pipelineId: string,
-  { id, facts, config: { connector, serviceSelector } }: PlannedStage,
+  { id, facts, config: { connector, address, serviceSelector } }: PlannedStage,
 ): string {
   if (facts.keysFrom === "content") return `/${connector!.name}`;
-  if (connector) return hostedName(pipelineId, id);
+  if (connector || address) return hostedName(pipelineId, id);
   const name = serviceSelector?.serviceName ?? "";
   return name.includes("/") ? anyOrigin : name;
 }
 
 function scopeOf({ config, facts }: PlannedStage): string | undefined {
-  const name = config.serviceSelector?.serviceName;
+  const name = config.serviceSelector?.serviceName ?? config.address?.url;
   return name ? `the service ${quote(name)}` : facts.keyScope;
 }

@@ -125,8 +125,14 @@ function checkStage(stage: CompiledStage, why: string, faults: Faults): void {
       `must not be set ${why}, which needs every change and skips repeats by itself`,
     );
   }
-  if (parallelism > 1) {
-    faults.add(`${at}.parallelism`, `must be 1 ${inOrder}`, parallelism);
+  // An address has one lane here by default.
+  const isAuto = stage.followsReplicas && !selector.address;
+  if (parallelism > 1 || isAuto) {
+    faults.add(
+      `${at}.parallelism`,
+      `must be 1 ${inOrder}`,
+      isAuto ? "auto" : parallelism,
+    );
   }
   if (onUnavailable !== "block") {
     faults.add(

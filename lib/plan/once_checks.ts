@@ -3,7 +3,10 @@ import { type FieldViolation, quote } from "../base/errors.ts";
 import type { Plan } from "./plan.ts";
 
 const wayOut = 'Use "conveyor serve" for this pipeline';
+const otherWayOut = 'Or use "conveyor serve" for this pipeline';
 const needsService = "it needs a service, and the run has no port for one";
+const needsUrl =
+  `${needsService} to register. Give the service's address in place of its name: { url: "http://127.0.0.1:50061" }`;
 
 /** The stages with which the run would wait forever. The calling program provides the services `own`. */
 export function endlessFaults(
@@ -15,8 +18,10 @@ export function endlessFaults(
   const faults = pipeline.stages.flatMap(({ id, index, selector }) => {
     const reason = selector.hosted
       ? stages[index]!.facts.endless
-      : !own.includes(selector.serviceName) && needsService;
-    const description = `(${quote(id)}) cannot run once: ${reason}. ${wayOut}`;
+      : !selector.address && !own.includes(selector.serviceName) && needsUrl;
+    const description = `(${quote(id)}) cannot run once: ${reason}. ${
+      selector.hosted ? wayOut : otherWayOut
+    }`;
     return reason ? [{ field: `stages[${index}]`, description }] : [];
   });
   const description = `cannot run once: ${needsService}. ${wayOut}`;

@@ -25,6 +25,8 @@ const letterSinkLevel = 4;
 const replacesByLevel = 5;
 /** The level from which conditions have `record.json`. */
 const jsonConditionLevel = 5;
+/** The level from which routers know `address` and `auto_parallelism`. */
+const addressLevel = 6;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
@@ -45,6 +47,7 @@ function stageLevel({ config: stage, spec, facts }: PlannedStage): number {
     isLater ? laterStagesLevel : isHosted(stage) ? hostedLevel : 0,
     stage.routers?.length ? placementLevel : 0,
     stage.replacesBy?.length ? replacesByLevel : 0,
+    stage.address || stage.autoParallelism !== undefined ? addressLevel : 0,
     facts.level ?? 0,
     valueLevel(optionsIn(stage), spec?.options.type),
   );

@@ -8,6 +8,7 @@ import { withBufferStages } from "../records/pipeline/buffer_stages.ts";
 import { type LongForm, longForm } from "../records/pipeline/long_form.ts";
 import type { PipelineResult } from "../records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../records/pipeline/types.ts";
+import { addressFaults } from "./address_checks.ts";
 import { batchWarnings } from "./batch_checks.ts";
 import { bufferFaults } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
@@ -106,6 +107,7 @@ export class Plan {
       ...snapshotFaults(this),
       ...letterSinkFaults(this),
       ...secretFaults(this),
+      ...addressFaults(this),
     ];
   }
 

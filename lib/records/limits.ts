@@ -123,6 +123,11 @@ export const rememberedTextCharsMax = 128;
 
 /** Lanes of a stage. More are refused. */
 export const parallelismMax = 1_024;
+/** Lanes of a stage with `parallelism: auto`, and the buckets of keys that they divide. Further replicas take turns. */
+export const autoLanesMax = 64;
+export const laneBuckets = 1_024;
+/** Time for which records wait beside an idle replica before the status says so. */
+export const idleReplicaMs = 1_000;
 /** Records that wait before a stage: the default, and the upper bound of the setting. */
 export const stageQueueRecords = 10_000;
 export const stageQueueRecordsMax = 10_000_000;

@@ -1,5 +1,6 @@
 /** Passes changes of pipelines and services from the supervisor to the parts of a router. */
 import type { Flow } from "../records/flow/flow.ts";
+import type { AddressedSources } from "./addresses/addressed_sources.ts";
 import type { DedupeFiles } from "./hosted/dedupe_files.ts";
 import type { HostedStages } from "./hosted/hosted_stages.ts";
 import type { StagePlaces } from "./placement/stage_places.ts";
@@ -15,6 +16,7 @@ export interface PipelineParts {
   /** Absent for a router without ports. */
   readonly places: StagePlaces | undefined;
   readonly hosted: HostedStages;
+  readonly addressed: AddressedSources;
   readonly keys: DedupeFiles;
   readonly flow: Flow;
   readonly pulls: PullSupervisor;
@@ -22,19 +24,22 @@ export interface PipelineParts {
 
 /** Combines the parts into one. */
 export function pipelinesPort(
-  { directory, outlets, places, hosted, keys, flow, pulls }: PipelineParts,
+  { directory, outlets, places, hosted, addressed, keys, flow, pulls }:
+    PipelineParts,
 ): PipelinesPort {
   return {
     setPipeline: (pipeline) => {
       outlets.set(pipeline);
       places?.set(pipeline);
       hosted.set(pipeline);
+      addressed.set(pipeline);
       flow.setPipeline(pipeline);
     },
     removePipeline: (pipelineId) => {
       outlets.remove(pipelineId);
       places?.remove(pipelineId);
       hosted.remove(pipelineId);
+      addressed.remove(pipelineId);
       return flow.removePipeline(pipelineId);
     },
     giveUpPipeline: (pipelineId) => flow.giveUpPipeline(pipelineId),

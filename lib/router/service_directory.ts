@@ -3,28 +3,28 @@
  * and connects. The selection is computed when services change, not for each batch.
  */
 import type {
-  CallLimits,
   InstanceRequest,
+  Picked,
   RegisteredSource,
+  Replicas,
   ServedKind,
+  ServedStage,
   ServiceDirectory,
   ServiceInstance,
   SinkPort,
 } from "../records/flow/ports.ts";
 import type { ServiceSelection } from "../records/pipeline/types.ts";
 import type { Random } from "../base/random.ts";
-import type { Balancer, Instance } from "../metadata/registry/balancer.ts";
+import { quote } from "../base/errors.ts";
 import { sourceIdFor } from "../metadata/state/pull_shares.ts";
 import { healthOf } from "../metadata/state/services.ts";
 import type { State } from "../metadata/state/state.ts";
 import type { RegisteredService } from "../metadata/state/types.ts";
-import { HealthStatus } from "../../proto/messages/common.ts";
+import { HealthStatus, ServiceType } from "../../proto/messages/common.ts";
 import { type ChannelPool, urlOf } from "../net/channel_pool.ts";
-import {
-  balancerOf,
-  type CallBytes,
-  portOf,
-} from "../records/flow/calls/stage_ports.ts";
+import { Replica } from "../records/replicas/replica.ts";
+import { ReplicaSet } from "../records/replicas/replica_set.ts";
+import type { Role } from "../records/replicas/statement.ts";
 import { CallsInFlight } from "./calls_in_flight.ts";
 
 /** Capability of a sink that drops records whose idempotency_key it already has. */
@@ -45,13 +45,25 @@ export interface HostedPort {
   instance(request: InstanceRequest): ServiceInstance;
 }
 
-/** The instances that a stage selects, and the balancer between them. */
-interface Selected {
-  readonly balancer: Balancer;
-  /** Number of the last change of services that was applied. */
-  version: number;
-  instances: ReadonlyMap<string, ServiceInstance>;
+/** The services that need no registration. */
+export interface Unregistered {
+  readonly addresses?: Required<Pick<ServiceDirectory, "pick" | "replicas">>;
+  /** The services that the program of a run provides, by name. */
+  readonly inProcess?: ReadonlyMap<string, ServiceInstance> | undefined;
 }
+
+/** The instances that a stage selects. */
+interface Selected extends Pick<Replicas, "absence"> {
+  readonly set: ReplicaSet;
+  /** Number of the last change of services that was applied. */
+  readonly version: number;
+}
+
+const serviceTypes: Readonly<Record<Role, ServiceType>> = {
+  transform: ServiceType.Transform,
+  lookup: ServiceType.Lookup,
+  sink: ServiceType.Sink,
+};
 
 export class StateDirectory implements ServiceDirectory {
   readonly calls: CallsInFlight = new CallsInFlight();
@@ -62,10 +74,12 @@ export class StateDirectory implements ServiceDirectory {
   readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
   readonly #outlets: OutletsPort;
   readonly #hosted: HostedPort;
-  /** The services that the program of a run provides, by name. */
-  readonly #inProcess: ReadonlyMap<string, ServiceInstance> | undefined;
+  readonly #inProcess: Unregistered["inProcess"];
+  readonly #addresses: Unregistered["addresses"];
+  /** By registration. A service without a type can have several roles. */
+  readonly #replicas: Map<string, { [role in Role]?: Replica }> = new Map();
   /** Replicas of sources by their shared id. */
-  #replicas: ReadonlyMap<string, RegisteredService> = new Map();
+  #sources: ReadonlyMap<string, RegisteredService> = new Map();
   #listed: readonly RegisteredService[] = [];
   /** The addresses of deregistered services with calls in flight, by id. */
   readonly #leaving: Map<string, string> = new Map();
@@ -77,8 +91,9 @@ export class StateDirectory implements ServiceDirectory {
     outlets: OutletsPort,
     hosted: HostedPort,
     random: Random,
-    inProcess?: ReadonlyMap<string, ServiceInstance>,
+    { addresses, inProcess }: Unregistered = {},
   ) {
+    this.#addresses = addresses;
     this.#inProcess = inProcess;
     this.#state = state;
     this.#pool = pool;
@@ -94,9 +109,13 @@ export class StateDirectory implements ServiceDirectory {
     const urls = all.flatMap(({ endpoint }) =>
       endpoint ? [urlOf(endpoint)] : []
     );
-    this.#replicas = new Map(
+    this.#sources = new Map(
       all.map((service) => [sourceIdFor(service), service]),
     );
+    const keys = new Set(all.map(keyOf));
+    for (const key of this.#replicas.keys()) {
+      if (!keys.has(key)) this.#replicas.delete(key);
+    }
     for (const service of this.#listed) this.#finishCalls(service);
     this.#listed = all;
     this.#pool.keepOnly(new Set([...urls, ...this.#leaving.values()]));
@@ -119,8 +138,9 @@ export class StateDirectory implements ServiceDirectory {
 
   pick<Kind extends ServedKind>(
     request: InstanceRequest<Kind>,
-  ): ServiceInstance<Kind> | "busy" | undefined {
-    const { hosted, serviceName } = request.selector;
+  ): Picked<Kind> {
+    const { hosted, address, serviceName } = request.selector;
+    if (address) return this.#addresses?.pick(request);
     const only = hosted
       ? this.#hosted.instance(request)
       : this.#inProcess?.get(serviceName);
@@ -138,21 +158,20 @@ export class StateDirectory implements ServiceDirectory {
         exactlyOnce: true,
       } satisfies ServiceInstance<"sink"> as ServiceInstance<Kind>;
     }
-    const { balancer, instances } = this.#find(request);
-    const pick = balancer.pick(
-      this.#random(),
-      request.keyHash,
-      request.leaveOut,
-    );
-    if (pick.kind === "busy") return "busy";
-    if (pick.kind === "none") return undefined;
-    // The selection was made for a stage of this kind.
-    return instances.get(pick.instance.id) as ServiceInstance<Kind> | undefined;
+    return this.#find(request).set.pick(request);
+  }
+
+  replicas(stage: ServedStage): Replicas | undefined {
+    const { hosted, address, serviceName } = stage.selector;
+    if (address) return this.#addresses?.replicas(stage);
+    if (hosted || stage.pulled || this.#inProcess?.has(serviceName)) return;
+    const { set, absence } = this.#find(stage);
+    return { healthy: set.healthy.length, absence };
   }
 
   source(sourceId: string): RegisteredSource | undefined {
     const { services, groups } = this.#state;
-    const service = services.get(sourceId) ?? this.#replicas.get(sourceId);
+    const service = services.get(sourceId) ?? this.#sources.get(sourceId);
     if (service === undefined) return undefined;
     const { identity: { serviceId, name, groupId }, metadata } = service;
     return {
@@ -162,56 +181,65 @@ export class StateDirectory implements ServiceDirectory {
     };
   }
 
-  #find(request: InstanceRequest): Selected {
-    const { selector } = request;
-    let selected = this.#selected.get(selector);
-    if (selected === undefined) {
-      selected = {
-        balancer: balancerOf(selector),
-        version: -1,
-        instances: new Map(),
-      };
-      this.#selected.set(selector, selected);
-    }
-    if (selected.version !== this.#version) this.#refresh(request, selected);
+  #find({ kind, selector }: ServedStage): Selected {
+    const known = this.#selected.get(selector);
+    if (known?.version === this.#version) return known;
+    // A router relays no stage that calls a service.
+    const role = kind as Role, { serviceName: name, groupId } = selector;
+    const named = this.#state.select({ name, groupId, includeUnhealthy: true })
+      .filter((service) => service.endpoint && hasLabels(selector, service));
+    const own = named.filter(({ identity: { serviceType } }) =>
+      !serviceType || serviceType === serviceTypes[role]
+    );
+    const replicaOf = (service: RegisteredService) =>
+      this.#replica(service, role);
+    const set = known?.set ?? new ReplicaSet(selector, this.#random);
+    set.set(own.filter(takesCalls).map(replicaOf), own.map(replicaOf));
+    const other = own.length === 0 && named[0]?.identity.serviceType;
+    const absence = other
+      ? {
+        code: "UNAVAILABLE",
+        message: `no ${role} ${quote(name)} is registered, only a ${
+          ServiceType[other]?.toLowerCase()
+        } of that name`,
+      }
+      : undefined;
+    const selected = { set, version: this.#version, absence };
+    this.#selected.set(selector, selected);
     return selected;
   }
 
-  #refresh({ kind, selector }: InstanceRequest, selected: Selected): void {
-    selected.version = this.#version;
-    const { serviceName: name, groupId } = selector;
-    const services = this.#state
-      .select({ name, groupId, includeUnhealthy: true })
-      .filter((service) => service.endpoint && hasLabels(selector, service));
-    selected.balancer.set(services.map(instanceOf));
-    selected.instances = new Map(services.map((service) => {
-      const { serviceId: id, capabilities } = service.identity;
-      const url = urlOf(service.endpoint!);
-      const port = portOf(kind, {
-        call: this.#caller(id, url, selected.balancer),
-        incarnation: () => this.#pool.incarnation(url),
-        hold: (records) => this.calls.hold(id, records),
-      });
-      return [id, {
-        id,
-        port,
+  #replica(service: RegisteredService, role: Role): Replica {
+    const { identity: { serviceId: id, capabilities }, metadata } = service;
+    const url = urlOf(service.endpoint!), key = keyOf(service);
+    const byRole = this.#replicas.get(key) ?? {};
+    this.#replicas.set(key, byRole);
+    return byRole[role] ??= new Replica({
+      id,
+      role,
+      weight: metadata.weight,
+      registered: {
+        callsMax: metadata.maxConcurrentRequests,
+        recordTypes: metadata.recordTypesHandled,
         exactlyOnce: capabilities.includes(exactlyOnce),
-      }];
-    }));
+      },
+      incarnation: () => this.#pool.incarnation(url),
+      hold: (records) => this.calls.hold(id, records),
+      call: async (method, request, limits) => {
+        this.calls.start(id, limits.records);
+        try {
+          return await this.#pool.call(url, method, request, limits);
+        } finally {
+          this.calls.end(id, limits.records);
+        }
+      },
+    });
   }
+}
 
-  #caller(id: string, url: string, balancer: Balancer): CallBytes {
-    return async (method, request, limits: CallLimits) => {
-      balancer.start(id);
-      this.calls.start(id, limits.records);
-      try {
-        return await this.#pool.call(url, method, request, limits);
-      } finally {
-        balancer.end(id);
-        this.calls.end(id, limits.records);
-      }
-    };
-  }
+/** A service that registers again with the same data keeps the count of its calls. */
+function keyOf({ identity, endpoint, metadata }: RegisteredService): string {
+  return JSON.stringify([identity, endpoint, metadata]);
 }
 
 function hasLabels(
@@ -225,12 +253,6 @@ function hasLabels(
   return true;
 }
 
-function instanceOf(service: RegisteredService): Instance {
-  const { identity, metadata, draining } = service;
-  return {
-    id: identity.serviceId,
-    weight: metadata.weight,
-    maxConcurrentRequests: metadata.maxConcurrentRequests,
-    takesNew: !draining && healthOf(service) !== HealthStatus.Unhealthy,
-  };
+function takesCalls(service: RegisteredService): boolean {
+  return !service.draining && healthOf(service) !== HealthStatus.Unhealthy;
 }

@@ -17,10 +17,14 @@ import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
 import { Flow } from "../records/flow/flow.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
 import type { LocalSource } from "../records/pull/local_source.ts";
+import type { PullProgress } from "../records/pull/pull_progress.ts";
+import { replicatedProgress } from "../records/pull/replicated_progress.ts";
 import { PullRelay } from "../records/pull/pull_relay.ts";
 import { PullSupervisor } from "../records/pull/pull_supervisor.ts";
 import { PulledStages } from "../records/pull/pulled_stages.ts";
 import { exporterOf } from "../records/traces/span_exporter.ts";
+import { AddressDirectory } from "./addresses/address_directory.ts";
+import { AddressedSources } from "./addresses/addressed_sources.ts";
 import { clusterLags } from "./cluster_lags.ts";
 import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
@@ -77,6 +81,8 @@ export interface StartedRecords {
   readonly supervisor: PipelineSupervisor;
   /** For a router without ports, whose caller reads the sources. */
   readonly sources: () => Iterable<LocalSource>;
+  readonly addressedSources: AddressedSources["list"];
+  readonly progress: PullProgress;
   readonly finishSinks: (waitMs: number) => Promise<void>;
   readonly createTarget: HostedStages["createTarget"];
   readonly sink: HostedStages["sink"];
@@ -126,6 +132,7 @@ export async function startRecords(
     isClosure: (name) => options.local?.instances?.has(name) ?? false,
     spans: spans && started.add(spans),
   }, options.flow);
+  targets.addresses.onChange = () => flow.servicesChanged();
   started.add(new TroubleLog(flow, systemScheduler));
   if (!options.local) started.add(logOpenGaps(state, time));
   started.add(flow);
@@ -145,6 +152,7 @@ export async function startRecords(
         onLateWrite: options.onLateWrite,
       }),
       localSources: () => targets.hosted.sources(),
+      addressedSources: () => targets.addressed.list(),
       beforeRead: (sourceId) => placement?.keys.beforePull(sourceId),
       mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,
       channels,
@@ -203,6 +211,8 @@ export async function startRecords(
     hosted: targets.lifecycle,
     placement,
     sources: () => targets.hosted.sources(),
+    addressedSources: () => targets.addressed.list(),
+    progress: replicatedProgress(replicated),
     finishSinks: (waitMs) => targets.hosted.finish(waitMs),
     createTarget: (stage) => targets.hosted.createTarget(stage),
     sink: (stageId) => targets.hosted.sink(stageId),
@@ -290,13 +300,15 @@ async function openTargets(
       placement?.relay,
     ),
   );
+  const addresses = started.add(new AddressDirectory({ grants, ...dial }));
+  const addressed = started.add(new AddressedSources({ grants, ...dial }));
   const directory = new StateDirectory(
     replicated.state,
     channels,
     outlets,
     hosted,
     systemRandom,
-    local?.instances,
+    { addresses, inProcess: local?.instances },
   );
   const sinks = new SinkLetters(
     directory,
@@ -315,6 +327,8 @@ async function openTargets(
     placement,
     lifecycle,
     directory,
+    addresses,
+    addressed,
     letters,
     values,
     host,

@@ -8,25 +8,27 @@ import { isHosted } from "../metadata/state/pipeline_outline.ts";
 import type {
   CallLimits,
   InstanceRequest,
+  Picked,
   RegisteredSource,
+  Replicas,
   ServedKind,
+  ServedStage,
   ServiceDirectory,
-  ServiceInstance,
 } from "../records/flow/ports.ts";
 import { systemRandom } from "../base/random.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
-import { portOf } from "../records/flow/calls/stage_ports.ts";
+import {
+  type InstanceConnection,
+  portOf,
+} from "../records/flow/calls/stage_ports.ts";
+import type { ReplicaSet } from "../records/replicas/replica_set.ts";
 import { StageType } from "../../proto/messages/router.ts";
 import type {
   PipelineAssignment,
   StageAssignment,
 } from "../../proto/messages/sidecar.ts";
 import { LocalCalls } from "./local_calls.ts";
-import {
-  LocalBalancers,
-  type LocalInstances,
-  type LocalPick,
-} from "./local_balancers.ts";
+import { LocalBalancers, type LocalInstances } from "./local_balancers.ts";
 
 export interface RoutingTableParts {
   readonly sidecarId: string;
@@ -65,7 +67,11 @@ export class RoutingTable implements ServiceDirectory {
 
   constructor(parts: RoutingTableParts) {
     this.#parts = parts;
-    this.#balancers = new LocalBalancers(parts.services, systemRandom);
+    this.#balancers = new LocalBalancers(
+      parts.services,
+      systemRandom,
+      ({ url, service }) => this.#connection(url, service),
+    );
   }
 
   /**
@@ -89,14 +95,18 @@ export class RoutingTable implements ServiceDirectory {
     const unplaced = stages.filter(({ stageId, stageType }) =>
       stageType !== StageType.Source && places.get(stageId)!.length === 0
     );
-    const hosted = new Set(config?.stages.filter(isHosted).map(({ id }) => id));
+    const hosted = new Set(
+      config?.stages.filter((stage) => isHosted(stage) || stage.address).map((
+        { id },
+      ) => id),
+    );
     this.#unplaced.set(
       pipelineId,
       new Map(
         unplaced.map(({ stageId, serviceName }) => [
           stageId,
           hosted.has(stageId)
-            ? "a sidecar runs no connector and no function: push these records to a router"
+            ? "a sidecar runs no connector and no function, and calls no url: push these records to a router"
             : `no pod has a working service ${quote(serviceName)}`,
         ]),
       ),
@@ -134,18 +144,21 @@ export class RoutingTable implements ServiceDirectory {
 
   pick<Kind extends ServedKind>(
     request: InstanceRequest<Kind>,
-  ): ServiceInstance<Kind> | undefined {
+  ): Picked<Kind> {
     const { kind, pipelineId, stageId, leaveOut } = request;
-    const places = this.#places.get(pipelineId)?.get(stageId) ?? [];
-    if (kind !== "relay") {
-      const place = places.find(({ isLocal }) => isLocal);
-      return place && this.#pickLocal(request, place);
-    }
-    const place = places.find(({ id }) => !leaveOut(id));
+    if (kind !== "relay") return this.#localSet(request)?.pick(request);
+    const place = this.#places.get(pipelineId)?.get(stageId)
+      ?.find(({ id }) => !leaveOut(id));
     if (place === undefined) return undefined;
     const { id, url, isLocal } = place;
     // These records were to go to another pod, but their stage has moved here since.
-    return this.#instance(kind, id, isLocal ? this.#parts.ownUrl() : url);
+    const connection = this.#connection(isLocal ? this.#parts.ownUrl() : url);
+    return { id, port: portOf(kind, connection) } as Picked<Kind>;
+  }
+
+  replicas(stage: ServedStage): Replicas | undefined {
+    const set = this.#localSet(stage);
+    return set && { healthy: set.healthy.length };
   }
 
   /** A source is known only by its own name, as pods do not see the registry. */
@@ -153,45 +166,34 @@ export class RoutingTable implements ServiceDirectory {
     return undefined;
   }
 
-  #pickLocal<Kind extends ServedKind>(
-    { kind, selector, keyHash, leaveOut }: InstanceRequest<Kind>,
-    { url, service }: Place,
-  ): ServiceInstance<Kind> | undefined {
-    const wanted = { selector, service, url, keyHash, leaveOut };
-    const picked = this.#balancers.pick(wanted);
-    if (picked === undefined) return undefined;
-    return this.#instance(kind, picked.url, picked.url, { ...picked, service });
+  #localSet(
+    { kind, pipelineId, stageId, selector }: ServedStage,
+  ): ReplicaSet | undefined {
+    const place = this.#places.get(pipelineId)?.get(stageId)
+      ?.find(({ isLocal }) => isLocal);
+    if (place === undefined || kind === "relay") return undefined;
+    return this.#balancers.replicasOf(kind, selector, place);
   }
 
-  #instance<Kind extends ServedKind>(
-    kind: Kind,
-    id: string,
-    url: string,
-    { exactlyOnce = false, balancer, service }: Partial<LocalPick> & {
-      readonly service?: string;
-    } = {},
-  ): ServiceInstance<Kind> {
+  /** `service` is the name of a service in this pod. */
+  #connection(url: string, service?: string): InstanceConnection {
     const { pool, sidecarId } = this.#parts;
-    const port = portOf(kind, {
+    return {
       call: async (method, request, limits) => {
         const call = (limits: CallLimits) =>
           pool.call(url, method, request, limits);
         this.#count(url, 1);
-        balancer?.start(id);
         try {
           return service === undefined
             ? await call(limits)
             : await this.#localCalls.run(service, url, limits, call);
         } finally {
           this.#count(url, -1);
-          balancer?.end(id);
         }
       },
       incarnation: () => pool.incarnation(url),
       sender: sidecarId,
-    });
-    // The route was made for a stage of this kind.
-    return { id, port, exactlyOnce } as ServiceInstance<Kind>;
+    };
   }
 
   #count(url: string, change: number): void {

@@ -162,7 +162,8 @@ export interface Stage {
   routingRules: RoutingRule[];
   /**
    * Number of lanes, which process records in parallel. Order is kept within a
-   * lane. 0: one lane.
+   * lane. 0: one lane, or "auto" for a stage with an address. Files can write
+   * "auto", which sets auto_parallelism.
    */
   parallelism: number;
   /** Settings for a transform, sent as transform_config. */
@@ -198,6 +199,11 @@ export interface Stage {
    */
   replacesBy?: string[] | undefined;
   /**
+   * Whether the stage has one lane for each healthy replica of its service, in
+   * place of parallelism.
+   */
+  autoParallelism?: boolean | undefined;
+  /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */
@@ -206,6 +212,11 @@ export interface Stage {
   function?: FunctionConfig | undefined;
   /** A transform that drops duplicates. */
   dedupe?: DedupeConfig | undefined;
+  /**
+   * A service that needs no registration. It needs stage_type. Files write it
+   * in place of the name, as in "transform: { url: ... }".
+   */
+  address?: ServiceAddress | undefined;
   /** Name of a source. */
   source?: string | undefined;
   /** Name of a transform service. */
@@ -214,6 +225,54 @@ export interface Stage {
   lookupService?: string | undefined;
   /** Name of a sink service. */
   sink?: string | undefined;
+}
+
+/**
+ * Where a service listens. Texts can refer to secrets as ${env:NAME} and
+ * ${file:PATH}.
+ */
+export interface ServiceAddress {
+  /**
+   * "http://host:port", "https://host:port" or "unix:/path". Each address of
+   * the host is a replica.
+   */
+  url: string;
+  /**
+   * Sent as "authorization: Bearer ..." with each call. It must refer to a
+   * secret.
+   */
+  token: string;
+  /** Certificates for a URL with "https://". */
+  tls?: ServiceTls | undefined;
+  /**
+   * Sent as transform_id, lookup_id, sink_id or source_id; empty:
+   * "<pipeline_id>/<stage_id>".
+   */
+  name: string;
+  /**
+   * How calls are balanced between replicas; unspecified: least connections.
+   */
+  loadBalance: LoadBalanceStrategy;
+  /**
+   * For a source: the number of its partitions, which the routers then share.
+   * 0: one router pulls all.
+   */
+  partitions: number;
+}
+
+/** The certificates for a service, as PEM texts. */
+export interface ServiceTls {
+  /** The authorities that verify the service; empty: those of the runtime. */
+  ca: string;
+  /** The router's certificate, for a service that asks for one. */
+  cert: string;
+  /** The key of cert. It must refer to a secret. */
+  key: string;
+  /**
+   * The name that the service's certificate must have; empty: the host of the
+   * URL.
+   */
+  serverName: string;
 }
 
 /** Drops a record if an earlier record with the same key has arrived. */
@@ -291,7 +350,10 @@ export enum StageType {
   Lookup = 4,
 }
 
-/** Selects registered services. All fields that are set must match. */
+/**
+ * Selects registered services. All fields that are set must match, and the
+ * service must have the role of the stage, or none.
+ */
 export interface ServiceSelector {
   /**
    * Name of the service. For a source stage, this is also the source_id of
@@ -315,7 +377,10 @@ export interface ServiceSelector {
  * new calls.
  */
 export enum LoadBalanceStrategy {
-  /** Not specified; same as round robin. */
+  /**
+   * Not specified: round robin, or least connections if the stage has
+   * auto_parallelism or an address.
+   */
   Unspecified = 0,
   /** One instance after the other. */
   RoundRobin = 1,
@@ -1021,6 +1086,11 @@ export interface StageStatus {
    * since the start of the router.
    */
   recordsRepeated: bigint;
+  /**
+   * How the stage could be faster, while records wait beside an idle replica.
+   * Absent otherwise.
+   */
+  advice?: string | undefined;
 }
 
 /** Requests all pipelines. */

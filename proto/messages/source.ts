@@ -274,6 +274,12 @@ export interface PullRequest {
    * record of a stage: it sends such a record alone.
    */
   maxMessageBytes: bigint;
+  /**
+   * Whether the source should end the stream after the records that it has now,
+   * as "conveyor once" needs. The consumer pulls again until a stream brings no
+   * new record.
+   */
+  untilNow?: boolean | undefined;
 }
 
 /** Start position in one partition. */

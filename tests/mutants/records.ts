@@ -90,8 +90,9 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/records/flow/dedupe",
   filter: "dropped in an outage",
   edits: [{
-    file: "lib/records/flow/stages/lane.ts",
-    from: "if (dropped.length > 0) this.#missed(batch.slotsOf(dropped));",
+    file: "lib/records/flow/stages/batch_outcomes.ts",
+    from:
+      "if (dropped.length > 0) noteMissed(this.#stage, batch.slotsOf(dropped));",
     to: "",
   }],
 }, {

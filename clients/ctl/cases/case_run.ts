@@ -14,6 +14,8 @@ import type {
   CompiledPipeline,
   LookupStage,
 } from "../../../lib/records/pipeline/types.ts";
+import { AddressDirectory } from "../../../lib/router/addresses/address_directory.ts";
+import { Grants } from "../../../lib/router/hosted/grants.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { LookupStatus } from "../../../proto/messages/lookup.ts";
@@ -37,9 +39,11 @@ export async function runCase(
   try {
     await using trial = await PipelineTrial.start(withStandIns(given), {
       standIn: (stage) =>
-        stage.kind === "lookup"
+        stage.kind === "lookup" &&
+          (!stage.selector.address || given.lookups.has(stage.id))
           ? lookupPort(stage, given.lookups.get(stage.id) ?? [])
           : undefined,
+      addresses: new AddressDirectory({ grants: new Grants(true) }),
     });
     for (const id of trial.skippedStages) {
       note(`Stage "${id}" needs a service, so records pass it unchanged`);

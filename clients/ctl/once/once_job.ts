@@ -132,7 +132,7 @@ export async function runJob(
         replay(fromSource, router, config.id, sinceMs, warnings)
       ),
     )
-    : run.read(sources)
+    : run.read(sources, tables.results.length > 0)
       .then(() => run.createTargets(creatingSinks(plan, run.counts.read)));
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;

@@ -8,6 +8,7 @@ import {
   connectors,
 } from "../../../lib/connector/builtin/connectors.ts";
 import { Enum, type Field, Type } from "../../../proto/declarations.ts";
+import { schema } from "../../../proto/schema.ts";
 import { fieldName, isRequired, valueNames } from "../../forms/form_names.ts";
 import type { Call } from "../command.ts";
 import {
@@ -18,6 +19,8 @@ import {
   referencePattern,
 } from "./connector_schema.ts";
 import { pipelineType } from "./pipeline_file.ts";
+
+const addressType = schema.lookupType("conveyor.router.ServiceAddress");
 
 export function printSchema({ say }: Call): void {
   say(JSON.stringify(pipelineSchema(), null, 2));
@@ -52,9 +55,9 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
   const patternProperties: Definitions = {};
   for (const field of type.fields) {
     const name = fieldName(field.name);
-    const schema = orNull(fieldSchema(field, definitions));
-    properties[name] = schema;
-    if (name !== field.name) patternProperties[`^${field.name}$`] = schema;
+    const own = orNull(fieldSchema(field, definitions));
+    properties[name] = own;
+    if (name !== field.name) patternProperties[`^${field.name}$`] = own;
   }
   const long = {
     type: "object",
@@ -73,13 +76,28 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
     case "Stage":
       properties["replaces_by"] = orNull(texts);
       patternProperties["^replacesBy$"] = orNull(texts);
+      properties["parallelism"] = {
+        anyOf: [properties["parallelism"]!, { enum: ["auto"] }],
+      };
+      for (const name of ["source", "transform", "lookup_service", "sink"]) {
+        properties[name] = {
+          anyOf: [{ type: "string" }, properties["address"]!],
+        };
+      }
+      patternProperties["^lookupService$"] = properties["lookup_service"]!;
       return long;
+    case "ServiceAddress":
+      return { ...long, required: ["url"] };
     case "DedupeConfig": {
       const required = ["key", "within"];
       return { ...long, properties: { ...properties, key: texts }, required };
     }
-    case "LookupConfig":
-      return orText;
+    case "LookupConfig": {
+      referenceTo(addressType, definitions);
+      const { partitions: _, ...address } = definitions["ServiceAddress"]!
+        .properties as Definitions;
+      return { ...orText, properties: { ...properties, ...address } };
+    }
     case "FunctionConfig":
       return {
         ...orText,

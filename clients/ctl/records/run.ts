@@ -41,8 +41,13 @@ export async function run(call: Call): Promise<void> {
     "../../../lib/router/hosted/secrets.ts"
   );
   const { Grants } = await import("../../../lib/router/hosted/grants.ts");
+  const { AddressDirectory } = await import(
+    "../../../lib/router/addresses/address_directory.ts"
+  );
+  const grants = new Grants(true);
   await using trial = await PipelineTrial.start(pipeline, {
-    readSecrets: (written) => functionSecrets(written, new Grants(true)),
+    readSecrets: (written) => functionSecrets(written, grants),
+    addresses: new AddressDirectory({ grants }),
   });
   if (config.stages.some(({ connector }) => connector)) {
     const from = path === "-" ? "standard input" : `"${path}"`;

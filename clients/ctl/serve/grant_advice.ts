@@ -3,6 +3,8 @@ import {
   hasReference,
   referencesIn,
 } from "../../../lib/connector/references/secret_references.ts";
+import { parseAddress } from "../../../lib/net/address.ts";
+import { addressStages } from "../../../lib/plan/address_checks.ts";
 import { hostedStages } from "../../../lib/plan/hosted_stages.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import { grantForms, type Grants } from "../../../lib/router/hosted/grants.ts";
@@ -14,17 +16,30 @@ export function grantAdvice(
   grants: Grants,
 ): string | undefined {
   const parts = plans.flatMap(({ running }) => running.parts);
-  const references = plans.flatMap(hostedStages).flatMap((stage) =>
-    referencesIn(
+  const addresses = plans.flatMap(addressStages).map(({ address }) => address);
+  const references = [
+    ...plans.flatMap(hostedStages).map((stage) =>
       stage.kind === "connector"
         ? stage.options
-        : JSON.stringify(stage.secrets ?? {}),
-    )
-  );
+        : JSON.stringify(stage.secrets ?? {})
+    ),
+    JSON.stringify(addresses),
+  ].flatMap(referencesIn);
+  const targets = addresses.filter(({ url }) => !hasReference(url)).map((
+    { url },
+  ) => parseAddress(url).target);
+  const after = (scheme: string) =>
+    targets.filter((each) => each.startsWith(scheme)).map((each) =>
+      each.slice(scheme.length)
+    );
   const named = (wanted: string) =>
     references.filter(({ kind }) => kind === wanted).map(({ name }) => name);
-  const paths = parts.flatMap(({ facts }) => facts.uses?.paths ?? []);
+  const paths = [
+    ...parts.flatMap(({ facts }) => facts.uses?.paths ?? []),
+    ...after("unix:"),
+  ];
   const hosts = [
+    ...after("dns:"),
     ...parts.flatMap(({ facts }) => facts.uses?.hosts ?? []),
     ...plans.flatMap(hostedStages).flatMap((stage) =>
       stage.kind === "function" && stage.network?.hosts || []

@@ -45,6 +45,7 @@ const columns: readonly Column[] = [
         conditionTrouble(form) ||
         lagTrouble(form) ||
         (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
+        fieldAt(form, "advice"),
         endedText(form),
         fieldAt(form, "gaps.summary"),
       ].filter(Boolean).join("; "),

@@ -41,6 +41,8 @@ export interface PullStart {
   readonly positions: ReadonlyMap<number, bigint>;
   /** The wanted partitions; empty means all. Records of others are skipped. */
   readonly partitions: ReadonlySet<number>;
+  /** True if the function should return after the records that the source has now, as for `conveyor once`. */
+  readonly untilNow?: boolean;
   /** Aborts when the router ends the pull. */
   readonly signal: AbortSignal;
 }

@@ -121,7 +121,13 @@ async function* pullBatches(
   try {
     const pulled = batchedRecords(
       wanted(
-        source.pull({ sourceId, positions, partitions, signal }),
+        source.pull({
+          sourceId,
+          positions,
+          partitions,
+          signal,
+          ...request.untilNow && { untilNow: true },
+        }),
         partitions,
       ),
       () => Math.min(batchRecords, window.room),

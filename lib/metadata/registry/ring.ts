@@ -35,8 +35,8 @@ export class Ring<M extends RingMember> {
     this.#members = points.map(({ member }) => member);
   }
 
-  /** The member that a hash belongs to. Undefined if the ring is empty. */
-  at(hash: number): M | undefined {
+  /** The member that a hash belongs to, among those that fit. Undefined if there is none. */
+  at(hash: number, fits: (member: M) => boolean = () => true): M | undefined {
     let low = 0;
     let high = this.#points.length;
     while (low < high) {
@@ -44,6 +44,10 @@ export class Ring<M extends RingMember> {
       if (this.#points[middle]! < hash) low = middle + 1;
       else high = middle;
     }
-    return this.#members[low < this.#points.length ? low : 0];
+    const { length } = this.#members;
+    for (let step = 0; step < length; step++) {
+      const member = this.#members[(low + step) % length]!;
+      if (fits(member)) return member;
+    }
   }
 }

@@ -153,7 +153,7 @@ function partsOf(pipelineId: string, stage: Stage): Omit<StageOutline, "next"> {
     id,
     stageType,
     service: serviceSelector?.serviceName ??
-      (isHosted(stage) ? hostedName(pipelineId, id) : ""),
+      (isHosted(stage) || stage.address ? hostedName(pipelineId, id) : ""),
     groupId: serviceSelector?.groupId ?? "",
     labels: serviceSelector?.labels ?? {},
     parallelism,

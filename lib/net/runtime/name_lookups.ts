@@ -24,7 +24,7 @@ interface Resolver {
 
 /** Limits all lookups from now on. Idempotent. */
 export function installNameLookups(max: number = nameLookupsMax): void {
-  const resolver = resolverPrototype();
+  const resolver: Resolver = Object.getPrototypeOf(resolverOf("127.0.0.1:1"));
   if (resolver[installed]) return;
   resolver[installed] = true;
   const lookup = resolver.lookup;
@@ -44,6 +44,15 @@ export function installNameLookups(max: number = nameLookupsMax): void {
   };
 }
 
+/** The addresses of a host, within the same limit as the lookups of channels. */
+export function lookUp(
+  host: string,
+  port: number,
+): Promise<readonly Endpoint[]> {
+  installNameLookups();
+  return resolverOf(`${host}:${port}`).lookup(host);
+}
+
 /** Deno's permission for a name does not cover its addresses. Then the socket must get the name. */
 function usable(name: string, found: readonly Endpoint[]): readonly Endpoint[] {
   const isPermitted = ({ host, port }: Endpoint): boolean =>
@@ -56,10 +65,9 @@ function usable(name: string, found: readonly Endpoint[]): readonly Endpoint[] {
     : [{ host: name, port: found[0].port }];
 }
 
-/** grpc-js does not export the class. An address that is an IP makes an instance that looks nothing up. */
-function resolverPrototype(): Resolver {
-  const target = { scheme: "dns", path: "127.0.0.1:1" };
-  const resolver = createResolver(target, () => true, {});
+/** grpc-js does not export the class. This instance looks nothing up by itself. */
+function resolverOf(path: string): Resolver {
+  const resolver = createResolver({ scheme: "dns", path }, () => true, {});
   resolver.destroy();
-  return Object.getPrototypeOf(resolver);
+  return resolver as unknown as Resolver;
 }

@@ -3,6 +3,7 @@
  * the failed record, with the failure in its metadata. A connector gets it in an envelope. The record is
  * settled when the sink has confirmed its dead letter.
  */
+import { abortable } from "../../base/abortable.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import {
   DeliveryGuarantee,
@@ -98,7 +99,20 @@ export class SinkLetters implements LetterSinkPort {
     letters: readonly FailedRecord[],
     signal: AbortSignal,
   ): Promise<readonly FailedRecord[]> {
-    const { port } = this.#pick(sink, letters[0]!.pipelineId);
+    const { pipelineId } = letters[0]!;
+    const { port, recordsMax = Infinity } = await this.#pick(
+      sink,
+      pipelineId,
+      signal,
+    );
+    if (letters.length > recordsMax) {
+      const refused = [];
+      for (let at = 0; at < letters.length; at += recordsMax) {
+        const some = letters.slice(at, at + recordsMax);
+        refused.push(...await this.put(sink, some, signal));
+      }
+      return refused;
+    }
     const records = withTags(
       letters.map(typeof sink === "string" ? withReason : this.#envelope),
     );
@@ -145,8 +159,13 @@ export class SinkLetters implements LetterSinkPort {
     );
   }
 
-  #pick(sink: LetterSink, pipelineId: string): ServiceInstance<"sink"> {
-    const instance = this.#services.pick({
+  async #pick(
+    sink: LetterSink,
+    pipelineId: string,
+    signal: AbortSignal,
+  ): Promise<ServiceInstance<"sink">> {
+    const room = Promise.withResolvers<void>();
+    const request = {
       kind: "sink",
       ...typeof sink === "string"
         ? { pipelineId: "", stageId: sink, selector: this.#selectionOf(sink) }
@@ -154,12 +173,15 @@ export class SinkLetters implements LetterSinkPort {
       pulled: false,
       keyHash: 0,
       leaveOut: () => false,
-    });
-    if (instance === undefined) {
+      wake: room.resolve,
+    } as const;
+    const instance = this.#services.pick(request);
+    if (typeof instance === "object") return instance;
+    if (instance !== "busy") {
       throw refusal(sink, "no healthy instance is registered");
     }
-    if (instance === "busy") throw refusal(sink, "all instances are busy");
-    return instance;
+    await abortable(room.promise, signal);
+    return await this.#pick(sink, pipelineId, signal);
   }
 
   #selectionOf(serviceName: string): ServiceSelection {

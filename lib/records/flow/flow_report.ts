@@ -34,6 +34,8 @@ export interface StageReport {
   readonly sent: ReadonlyMap<string, number> | undefined;
   /** Why the stage waits. Undefined if it does not wait. */
   readonly trouble: Failure | undefined;
+  /** How the stage could be faster. */
+  readonly advice?: string | undefined;
 }
 
 /** Sums up all versions of a pipeline. Returns undefined if there is none. */
@@ -76,5 +78,6 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
     latency: counters.latency,
     sent: counters.sent,
     trouble: before?.trouble ?? stage.trouble,
+    advice: before?.advice ?? stage.advice,
   };
 }

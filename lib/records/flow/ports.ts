@@ -9,6 +9,7 @@
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
+import type { Failure } from "./failure.ts";
 
 export interface CallLimits {
   /** Time after which the call fails with DeadlineExceeded. Undefined if there is no timeout. */
@@ -86,10 +87,24 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly exactlyOnce?: boolean;
   /** True for a sink in this process, whose results are in the order of the records. */
   readonly answersInOrder?: boolean;
+  /** Largest number of records in a call, if the service has stated one. */
+  readonly recordsMax?: number;
+  /** Defined if the service has stated the record types that it accepts. */
+  readonly accepts?: ((recordType: string) => boolean) | undefined;
 }
 
-/** Describes the stage that needs an instance. */
-export interface InstanceRequest<Kind extends ServedKind = ServedKind> {
+/**
+ * An instance, or why there is none. "busy": one is healthy, but has no room for a call now. "unaccepted": none
+ * accepts the type of the record. Undefined: none is healthy.
+ */
+export type Picked<Kind extends ServedKind> =
+  | ServiceInstance<Kind>
+  | "busy"
+  | "unaccepted"
+  | undefined;
+
+/** Describes a stage that calls a service. */
+export interface ServedStage<Kind extends ServedKind = ServedKind> {
   readonly kind: Kind;
   readonly pipelineId: string;
   readonly stageId: string;
@@ -97,10 +112,27 @@ export interface InstanceRequest<Kind extends ServedKind = ServedKind> {
   readonly selector: ServiceSelection;
   /** True for a sink stage from which consumers pull. */
   readonly pulled: boolean;
+}
+
+/** Describes the call that needs an instance. */
+export interface InstanceRequest<Kind extends ServedKind = ServedKind>
+  extends ServedStage<Kind> {
   /** Hash of the record's key, for consistent hashing. */
   readonly keyHash: number;
   /** Returns true for instances to avoid, as their calls failed recently. */
   readonly leaveOut: (instanceId: string) => boolean;
+  /** The type of the first record. */
+  readonly recordType?: string;
+  /** After "busy", it is called when an instance has room. */
+  readonly wake?: () => void;
+}
+
+/** The instances of a stage's service. */
+export interface Replicas {
+  /** Undefined while they are looked for. */
+  readonly healthy: number | undefined;
+  /** Why none is healthy, if the directory knows more than that none is registered. */
+  readonly absence?: Failure | undefined;
 }
 
 /** A registered source service. */
@@ -113,10 +145,10 @@ export interface RegisteredSource {
 
 /** Finds registered services and balances calls between them. */
 export interface ServiceDirectory {
-  /** Chooses a healthy instance. "busy": there is one, which has no room for another call now. */
-  pick<Kind extends ServedKind>(
-    request: InstanceRequest<Kind>,
-  ): ServiceInstance<Kind> | "busy" | undefined;
+  /** Chooses a healthy instance. */
+  pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind>;
+  /** Undefined for a stage that runs in this process, or in another sidecar. */
+  replicas?(stage: ServedStage): Replicas | undefined;
   /** The registered service with the source's id. */
   source(sourceId: string): RegisteredSource | undefined;
 }

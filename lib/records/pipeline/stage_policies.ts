@@ -27,6 +27,7 @@ import {
   type LookupConfig,
   LookupMissPolicy,
   type RetryPolicy,
+  type ServiceSelector,
   type Stage,
 } from "../../../proto/messages/router.ts";
 import type { Faults } from "./faults.ts";
@@ -35,10 +36,29 @@ import type {
   BatchSettings,
   LookupSettings,
   RetrySettings,
+  ServiceSelection,
   StageSettings,
 } from "./types.ts";
 
 const missPolicies = ["pass_through", "drop", "error"] as const;
+
+const balances = [
+  "round_robin",
+  "least_connections",
+  "weighted_random",
+  "consistent_hash",
+] as const;
+
+/** With `isAuto`, each lane should find the replica that no other lane calls. */
+export function loadBalanceOf(
+  given: Pick<ServiceSelector, "loadBalance"> | undefined,
+  isAuto: boolean,
+  path: string,
+  read: SettingReader,
+): ServiceSelection["loadBalance"] {
+  const choices = [balances[isAuto ? 1 : 0], ...balances] as const;
+  return read.choice(`${path}.load_balance`, given?.loadBalance ?? 0, choices);
+}
 
 /** The size of the queue and of batches. */
 export function queueSettings(

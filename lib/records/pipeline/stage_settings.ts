@@ -5,11 +5,14 @@
 import { fieldNamed } from "../../data/field.ts";
 import { parallelismMax } from "../limits.ts";
 import { serviceLabelsMax } from "../../metadata/limits.ts";
+import { isHosted } from "../../metadata/state/pipeline_outline.ts";
 import type { ServiceSelector, Stage } from "../../../proto/messages/router.ts";
+import { addressSelection } from "./address_settings.ts";
 import type { Faults } from "./faults.ts";
 import { hostedSelection } from "./hosted_settings.ts";
 import { SettingReader } from "./setting_reader.ts";
 import {
+  loadBalanceOf,
   lookupSettings,
   queueSettings,
   retrySettings,
@@ -26,13 +29,6 @@ export type UnroutedStage = WithoutRoutes<CompiledStage>;
 type WithoutRoutes<S> = S extends StageSettings ? Omit<S, "routes"> : never;
 
 const kinds = [undefined, "source", "transform", "sink", "lookup"] as const;
-const balances = [
-  "round_robin",
-  "round_robin",
-  "least_connections",
-  "weighted_random",
-  "consistent_hash",
-] as const;
 const unavailablePolicies = ["block", "dead_letter", "drop"] as const;
 
 /** Label of a sink stage whose records are pulled. */
@@ -60,13 +56,16 @@ export function stageSettings(
   const settings = {
     index,
     id: stage.id,
-    selector: hostedSelection(pipelineId, stage, path, faults) ?? selection(
-      stage.serviceSelector,
-      delivery === "push",
-      `${path}.service_selector`,
-      read,
-      faults,
-    ),
+    selector: hostedSelection(pipelineId, stage, path, faults) ??
+      addressSelection(pipelineId, stage, path, faults) ??
+      selection(
+        stage,
+        delivery === "push",
+        `${path}.service_selector`,
+        read,
+        faults,
+      ),
+    ...followsReplicas(stage) && { followsReplicas: true },
     parallelism: read.count(
       `${path}.parallelism`,
       stage.parallelism,
@@ -126,6 +125,7 @@ function checkFit(
     );
   }
   checkReplacesBy(stage, kind, `${path}.replaces_by`, faults);
+  checkAuto(stage, kind, `${path}.parallelism`, faults);
   const { routers = [] } = stage;
   if (routers.length > 0 && !stage.connector && !stage.function) {
     faults.addDescription(
@@ -148,6 +148,35 @@ function checkFit(
     faults.addDescription(
       `${path}.service_selector.labels["${deliveryLabel}"]`,
       `must not be set on a ${kind} stage: only the records of a sink stage can be pulled`,
+    );
+  }
+}
+
+function followsReplicas(
+  { autoParallelism, address, parallelism }: Stage,
+): boolean {
+  return autoParallelism ?? (address !== undefined && parallelism === 0);
+}
+
+function checkAuto(
+  stage: Stage,
+  kind: CompiledStage["kind"],
+  path: string,
+  faults: Faults,
+): void {
+  if (!stage.autoParallelism) return;
+  const isPulled = stage.serviceSelector?.labels[deliveryLabel] !== undefined;
+  if (kind === "source" || isPulled || isHosted(stage)) {
+    faults.add(
+      path,
+      "must be a number on a stage that calls no replicas of a service",
+      "auto",
+    );
+  } else if (stage.parallelism > 0) {
+    faults.add(
+      path,
+      "must not be set beside auto_parallelism",
+      stage.parallelism,
     );
   }
 }
@@ -193,7 +222,7 @@ function deliveryOf(
  * The services that get the records of a stage. A service name must be set if `required` is true.
  */
 function selection(
-  selector: ServiceSelector | undefined,
+  { serviceSelector: selector, autoParallelism }: Stage,
   required: boolean,
   path: string,
   read: SettingReader,
@@ -215,10 +244,6 @@ function selection(
     ),
     groupId: read.name(`${path}.group_id`, selector?.groupId ?? "", false),
     labels,
-    loadBalance: read.choice(
-      `${path}.load_balance`,
-      selector?.loadBalance ?? 0,
-      balances,
-    ),
+    loadBalance: loadBalanceOf(selector, autoParallelism === true, path, read),
   };
 }

@@ -3,6 +3,7 @@
  * up or checked at run time. A compiled pipeline never changes, so records in flight can stay in the version in which
  * they started.
  */
+import type { ServiceAddress } from "../../../proto/messages/router.ts";
 import type { Condition } from "./condition.ts";
 
 /** A valid pipeline, compiled. */
@@ -34,6 +35,8 @@ export interface StageSettings {
   readonly selector: ServiceSelection;
   /** Number of lanes. Order holds within a lane. */
   readonly parallelism: number;
+  /** True if the stage begins with one lane, and gets one for each healthy replica. */
+  readonly followsReplicas?: boolean;
   /** Maximum number of records that wait before the stage. */
   readonly queueRecords: number;
   readonly batch: BatchSettings;
@@ -113,6 +116,8 @@ export interface ServiceSelection {
     | "consistent_hash";
   /** Set if the router hosts the service itself. */
   readonly hosted?: ConnectorSettings | FunctionSettings | DedupeSettings;
+  /** Set if the service needs no registration. Its texts have references. */
+  readonly address?: ServiceAddress;
 }
 
 /** A connector that the router hosts. */

@@ -10,15 +10,12 @@ import { type Lease, NodeLease } from "../../metadata/consensus/node_lease.ts";
 import { commitOffsets } from "../../metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import {
-  cursorsCapability,
   isUnfenced,
   ownedShares,
-  type PullShare,
   shareOf,
   sourceIdFor,
 } from "../../metadata/state/pull_shares.ts";
 import type { Metric } from "../../monitor/sample.ts";
-import { urlOf } from "../../net/channel_pool.ts";
 import { codeName, type Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
@@ -27,6 +24,11 @@ import { localPull, reread } from "./local_pulls.ts";
 import type { LocalSource } from "./local_source.ts";
 import { leaseMetrics, pullMetrics } from "./pull_metrics.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
+import {
+  addressedPull,
+  type AddressedSource,
+  registeredPull,
+} from "./service_pulls.ts";
 import { type PullPorts, type PullTarget, SourcePull } from "./source_pull.ts";
 import type { Reread } from "./repairs.ts";
 import type { Share } from "./stored_share.ts";
@@ -55,6 +57,7 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   /** Limits of the node. */
   readonly flow: FlowOptions;
   readonly localSources: () => Iterable<LocalSource>;
+  readonly addressedSources?: () => readonly AddressedSource[];
   /** False while this node must not pull a source, although it owns partitions. @default true */
   readonly mayPull?: (sourceId: string) => boolean;
 }
@@ -209,11 +212,12 @@ export class PullSupervisor {
     const lease = this.#lease?.current;
     const sources = state.pulledSources();
     const locals = [...this.#parts.localSources()];
+    const addressed = this.#parts.addressedSources?.() ?? [];
     this.#pulledAnywhere = new Set([
       ...sources.map(sourceIdFor),
-      ...locals.filter(({ partitions }) => partitions !== "local").map((
-        { sourceId },
-      ) => sourceId),
+      ...locals.filter(({ partitions }) => partitions !== "local").map(idOf),
+      // The state expects an owner for each partition, so the offsets of an undivided source count as pushed.
+      ...addressed.filter(({ partitions }) => partitions > 0).map(idOf),
     ]);
     for (const id of this.#pulledHere) {
       if (this.#pulledAnywhere.has(id) || state.services.get(id)) continue;
@@ -230,11 +234,20 @@ export class PullSupervisor {
         ...shares.filter(isUnfenced),
         // The next owner has not started, and will start behind these offsets.
         ...this.#tenures.sharesIn("keeping", "draining"),
-      ].map(({ sourceId }) => sourceId),
+      ].map(idOf),
     );
     const wanted = new Map([
-      ...shares.map((share) =>
-        [keyOf(share), () => this.#pullService(share, lease!)] as const
+      ...[
+        ...shares.map(registeredPull),
+        ...addressed.flatMap((source) =>
+          this.partitionsOf(
+            { ...source, partitions: source.partitions || 1 },
+            keeps,
+          )
+            .map((partition) => addressedPull(source, partition))
+        ),
+      ].map(({ key, target, of }) =>
+        [key, () => this.#begin(target, of, lease)] as const
       ),
       ...locals.flatMap((source) =>
         this.partitionsOf(source, keeps).map((partition) =>
@@ -255,7 +268,7 @@ export class PullSupervisor {
 
   /** The partitions of a local source that this node owns or `keeps`. */
   partitionsOf(
-    { sourceId, partitions }: LocalSource,
+    { sourceId, partitions }: Pick<LocalSource, "sourceId" | "partitions">,
     keeps: (sourceId: string, partition: number) => boolean = () => false,
   ): readonly number[] {
     if (partitions === "local") return [this.#parts.nodeId % 2 ** 32];
@@ -267,21 +280,6 @@ export class PullSupervisor {
       .filter((partition) =>
         this.#owns({ sourceId, partition }) || keeps(sourceId, partition)
       );
-  }
-
-  #pullService(
-    { sourceId, source, partition, of }: PullShare,
-    lease: Lease,
-  ): SourcePull {
-    const renumbers = source.identity.capabilities.includes(cursorsCapability);
-    const target = {
-      sourceId,
-      partition,
-      url: urlOf(source.endpoint!),
-      renumbers,
-      waitsAtLargeRecord: renumbers,
-    };
-    return this.#begin(target, of, lease);
   }
 
   #pullLocal(
@@ -380,12 +378,6 @@ export class PullSupervisor {
   }
 }
 
-function keyOf({ sourceId, source, partition }: PullShare): string {
-  const { registrationId, endpoint } = source;
-  return JSON.stringify([
-    sourceId,
-    partition,
-    registrationId,
-    urlOf(endpoint!),
-  ]);
+function idOf({ sourceId }: { readonly sourceId: string }): string {
+  return sourceId;
 }

@@ -44,11 +44,18 @@ export interface PullTarget {
   readonly waitsAtLargeRecord?: boolean;
   /** Defined for a source inside the router. Then `inFlightMax` is for all its partitions together. */
   readonly local?: LocalPull;
+  /** Defined for a source with an address. It takes the place of the router's channels. */
+  readonly channels?: PullChannels;
   /** Defined if another router can take the share over. The pull reads nothing until it is `ready`. */
   readonly tenure?:
     | { readonly fence: Fence; readonly ready: Promise<void> }
     | undefined;
 }
+
+export type PullChannels = Pick<
+  ChannelPool,
+  "call" | "stream" | "messageBytesMax"
+>;
 
 /** One stream of a pull. */
 export interface Attempt {
@@ -67,7 +74,7 @@ export interface Attempt {
 /** The dependencies of pulls. */
 export interface PullPorts {
   readonly intake: Pick<Flow, "openSource" | "numbers">;
-  readonly channels: Pick<ChannelPool, "call" | "stream" | "messageBytesMax">;
+  readonly channels: PullChannels;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;
   /** @default that of the system */
@@ -99,7 +106,7 @@ export class SourcePull {
     earlier: readonly SourcePull[] = [],
   ) {
     this.target = target;
-    this.#ports = ports;
+    this.#ports = { ...ports, channels: target.channels ?? ports.channels };
     this.#running = this.#begin(earlier.map(({ ended }) => ended));
   }
 

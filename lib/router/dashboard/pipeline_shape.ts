@@ -80,6 +80,7 @@ function workerOf(stage: Stage): string {
   if (stage.connector) return `${stage.connector.name} connector`;
   if (stage.function) return "function";
   if (stage.dedupe) return "dedupe";
+  if (stage.address) return stage.address.url;
   const { serviceName, groupId, labels = {} } = stage.serviceSelector ?? {};
   return serviceName || groupId && `group ${groupId}` ||
     Object.entries(labels).map((label) => label.join("=")).join(", ");

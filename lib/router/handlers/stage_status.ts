@@ -26,6 +26,7 @@ export function statusOf(stage: StageReport): StageStatus {
     recordsDeadLettered: BigInt(stage.deadLettered),
     oldestMs: BigInt(Math.round(stage.oldestMs)),
     recordsRepeated: BigInt(stage.repeated),
+    ...stage.advice && { advice: stage.advice },
   };
 }
 
@@ -95,6 +96,7 @@ export function sumOf(
   ) as unknown as StageStatus;
   const troubles = new Set([a.trouble, b.trouble].filter(Boolean));
   return {
+    ...b,
     ...sum,
     avgLatencyMs: latencyOf(a, b),
     oldestMs: a.oldestMs > b.oldestMs ? a.oldestMs : b.oldestMs,

@@ -14,6 +14,7 @@ import { log } from "../../base/log.ts";
 import type { Recopy } from "../../connector/contract.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
+import { movedSourceWarnings } from "../../plan/address_checks.ts";
 import {
   bufferUpdateFaults,
   needsEmptyBuffer,
@@ -72,6 +73,7 @@ export class HostedLifecycle {
         ...plan.warnings,
         ...found.warnings,
         ...before ? unusedWarnings(before, plan) : [],
+        ...before ? movedSourceWarnings(before, plan) : [],
         ...before
           ? editWarnings(
             before,

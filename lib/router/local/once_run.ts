@@ -14,6 +14,7 @@ import { copyReports } from "../hosted/copy_reports.ts";
 import { openGaps } from "../hosted/open_gaps.ts";
 import { usefulRecords } from "../hosted/useful_bytes.ts";
 import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "../limits.ts";
+import { AddressToEnd } from "./address_to_end.ts";
 import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
@@ -38,6 +39,8 @@ export interface OnceOptions {
   readonly progress: (counts: OnceCounts, trouble?: Trouble) => void;
 }
 
+type ReadToEnd = SourceToEnd | AddressToEnd;
+
 export class OnceRun {
   readonly #router: LocalRouter;
   readonly #pipeline: CompiledPipeline;
@@ -45,7 +48,7 @@ export class OnceRun {
   readonly #draining = new AbortController();
   readonly #closing = new AbortController();
   /** By stage id. */
-  readonly #sources = new Map<string, SourceToEnd>();
+  readonly #sources = new Map<string, ReadToEnd>();
 
   constructor(
     router: LocalRouter,
@@ -91,8 +94,11 @@ export class OnceRun {
     }
   }
 
-  /** Reads what the sources have now. Rejects as `watch` does. */
-  async read(own: readonly IterableSource[] = []): Promise<void> {
+  /** Reads what the sources have now. With `replaces`, only a source can say that it has no more. Rejects as `watch` does. */
+  async read(
+    own: readonly IterableSource[] = [],
+    replaces = false,
+  ): Promise<void> {
     const { records } = this.#router, { id } = this.#pipeline;
     const signals = {
       draining: this.#draining.signal,
@@ -102,6 +108,17 @@ export class OnceRun {
     for (const source of [...records.sources(), ...own]) {
       const stageId = source.sourceId.slice(id.length + 1);
       this.#sources.set(stageId, new SourceToEnd(source, records, signals));
+    }
+    for (const source of records.addressedSources()) {
+      const stage = this.#pipeline.sources.find(({ selector }) =>
+        selector.serviceName === source.sourceId
+      );
+      if (stage) {
+        this.#sources.set(
+          stage.id,
+          new AddressToEnd(source, records, signals, replaces),
+        );
+      }
     }
     const isBuffered = this.#sources.keys().some(isBufferReader);
     const first = [...this.#sources].filter(([id]) => !isBufferReader(id));
@@ -151,7 +168,7 @@ export class OnceRun {
   }
 
   /** A full buffer holds up its source, so the buffer is read meanwhile, and once more afterwards. */
-  async #readBuffer(buffer: SourceToEnd, filled: Promise<void>): Promise<void> {
+  async #readBuffer(buffer: ReadToEnd, filled: Promise<void>): Promise<void> {
     const done = filled.then(() => true);
     while (!await inTime(onceLookMs, done)) await buffer.read();
     await buffer.read();

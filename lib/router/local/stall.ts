@@ -13,6 +13,7 @@ const lastingCodes: ReadonlySet<string> = new Set([
   "FAILED_PRECONDITION",
   "PERMISSION_DENIED",
   "UNAUTHENTICATED",
+  "UNIMPLEMENTED",
 ]);
 
 /** A router waits for an operator to remove an obstacle. That is impossible while a run has the data directory. */

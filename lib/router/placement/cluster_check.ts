@@ -9,6 +9,7 @@ import {
   type FieldViolation,
   quote,
 } from "../../base/errors.ts";
+import { addressStages } from "../../plan/address_checks.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import {
   type Checks,
@@ -56,7 +57,7 @@ export async function checkOnAllRouters(
   before: Replaced | undefined,
   host: ConnectorHost,
 ): Promise<Findings> {
-  const stages = hostedStages(plan);
+  const stages = [...hostedStages(plan), ...addressStages(plan)];
   if (stages.length === 0) return { faults: [], warnings: [] };
   const { answers, isMixed, ...found } = await survey(plan, before?.plan, host);
   const members = host.peers?.members;

@@ -1,4 +1,4 @@
-/** Checks the connectors and functions of a pipeline on this router, against their servers. */
+/** Checks the connectors, functions and addresses of a pipeline on this router, against their servers. */
 import type { StageCheck } from "../../../proto/messages/placement.ts";
 import {
   asConveyorError,
@@ -9,6 +9,7 @@ import {
 import type { SourceTables, StageName } from "../../connector/contract.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { type AddressStage, addressStages } from "../../plan/address_checks.ts";
 import { ownSinks } from "../../plan/edge_checks.ts";
 import {
   holdsPort,
@@ -20,6 +21,7 @@ import { readsSnapshot } from "../../plan/snapshot_checks.ts";
 import { isNamedFor, placingOf, Presence } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { FunctionSettings } from "../../records/pipeline/types.ts";
+import { AddressedService } from "../addresses/addressed_service.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
 import { lackOf, presenceOf } from "./stage_needs.ts";
@@ -43,7 +45,7 @@ export function checkStages(
   host: ConnectorHost,
 ): Promise<StageCheck[]> {
   return Promise.all(
-    hostedStages(plan)
+    [...hostedStages(plan), ...addressStages(plan)]
       .filter(({ stageId }) =>
         host.local || isNamedFor(placingOf(plan, stageId), host.nodeId)
       )
@@ -71,15 +73,21 @@ export async function tablesFor(
 async function checkStage(
   plan: Plan,
   before: Plan | undefined,
-  stage: HostedStage,
+  stage: HostedStage | AddressStage,
   host: ConnectorHost,
 ): Promise<StageCheck> {
   const { stageId } = stage;
   const inCluster = (host.peers?.members.length ?? 0) > 1;
-  const lack = inCluster && await lackOf(stage, host) || "";
+  // No router can pass the calls to an address on to another one.
+  const lack =
+    inCluster && stage.kind !== "address" && await lackOf(stage, host) || "";
   const check = { stageId, lack, fault: "", warnings: [], presence: 0 };
   if (lack) return check;
   try {
+    if (stage.kind === "address") {
+      await checkAddress(stage, host);
+      return check;
+    }
     if (stage.kind === "function") {
       await checkFunction(stage, host);
       return check;
@@ -112,6 +120,16 @@ async function checkStage(
     }
     return { ...check, fault: message };
   }
+}
+
+async function checkAddress(
+  stage: AddressStage,
+  { grants }: ConnectorHost,
+): Promise<void> {
+  const service = new AddressedService(stage, { grants });
+  await service.found;
+  await service.close();
+  if (service.absence) throw service.absence;
 }
 
 async function checkFunction(

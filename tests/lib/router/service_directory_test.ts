@@ -1,8 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { systemScheduler } from "../../../lib/base/scheduler.ts";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
-import { RpcServer } from "../../../lib/net/rpc/server.ts";
 import type {
   InstanceRequest,
   ServedKind,
@@ -14,12 +12,13 @@ import { StateDirectory } from "../../../lib/router/service_directory.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
 import type { Service } from "../../../proto/messages/state.ts";
+import { askAll, UnpluggedPool } from "../../fixtures/net/unplugged_pool.ts";
 import { Machine, serviceNamed } from "../../fixtures/state/machine.ts";
 
 /** A state, and a directory that follows its changes. */
 class Register implements AsyncDisposable {
   readonly #machine = new Machine();
-  readonly #pool = new ChannelPool();
+  readonly #pool = new UnpluggedPool();
   readonly directory = new StateDirectory(
     this.#machine.state,
     this.#pool,
@@ -71,25 +70,23 @@ class Register implements AsyncDisposable {
     this.directory.changed();
   }
 
-  /** The ids of this many picks in a row. "-" means none. */
-  /** Chooses an instance that has room for a call. */
-  pick<Kind extends ServedKind>(
+  async pick<Kind extends ServedKind>(
     asked: InstanceRequest<Kind>,
-  ): ServiceInstance<Kind> | undefined {
+  ): Promise<ServiceInstance<Kind> | undefined> {
+    await askAll(this.directory, asked);
     const picked = this.directory.pick(asked);
-    return picked === "busy" ? undefined : picked;
+    return typeof picked === "object" ? picked : undefined;
   }
 
-  picks(
+  /** The ids of this many picks in a row. "-" means none. */
+  async picks(
     count: number,
     selector: Partial<ServiceSelection> = {},
     more: Partial<InstanceRequest> = {},
-  ): string {
-    const asked = request(selector, more);
-    return Array.from(
-      { length: count },
-      () => this.pick(asked)?.id ?? "-",
-    ).join(" ");
+  ): Promise<string> {
+    const asked = request(selector, more), ids = [];
+    while (ids.length < count) ids.push((await this.pick(asked))?.id ?? "-");
+    return ids.join(" ");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -121,23 +118,23 @@ function request(
 
 Deno.test("StateDirectory.pick() takes the selected instances in turn", async () => {
   await using register = new Register();
-  assertEquals(register.picks(1), "-");
+  assertEquals(await register.picks(1), "-");
   register.add("a");
   register.add("b", { metadata: { labels: { zone: "eu", tier: "1" } } });
   register.add("c", { identity: { name: "enrich", groupId: "blue" } });
   register.add("d", { identity: { name: "other" } });
-  assertEquals(register.picks(4), "a b c a");
-  assertEquals(register.picks(2, { groupId: "blue" }), "c c");
+  assertEquals(await register.picks(4), "a b c a");
+  assertEquals(await register.picks(2, { groupId: "blue" }), "c c");
   register.join("a", "blue");
   register.join("d", "blue");
-  assertEquals(register.picks(3, { groupId: "blue" }), "a c a");
+  assertEquals(await register.picks(3, { groupId: "blue" }), "a c a");
   register.leave("a", "blue");
-  assertEquals(register.picks(2, { groupId: "blue" }), "c c");
+  assertEquals(await register.picks(2, { groupId: "blue" }), "c c");
   const labels = new Map([["zone", "eu"], ["conveyor/delivery", "push"]]);
-  assertEquals(register.picks(2, { labels }), "b b");
+  assertEquals(await register.picks(2, { labels }), "b b");
   const nowhere = new Map([["zone", "us"]]);
-  assertEquals(register.picks(1, { labels: nowhere }), "-");
-  assertEquals(register.picks(1, { serviceName: "none" }), "-");
+  assertEquals(await register.picks(1, { labels: nowhere }), "-");
+  assertEquals(await register.picks(1, { serviceName: "none" }), "-");
 });
 
 Deno.test("StateDirectory.pick() separates the instances that two versions of a stage select", async () => {
@@ -145,9 +142,10 @@ Deno.test("StateDirectory.pick() separates the instances that two versions of a 
   register.add("a");
   register.add("b", { identity: { name: "other" } });
   const [old, next] = [request({}), request({ serviceName: "other" })];
-  const picked = [old, next, old, next].map((asked) =>
-    register.pick(asked)?.id
-  );
+  const picked = [];
+  for (const asked of [old, next, old, next]) {
+    picked.push((await register.pick(asked))?.id);
+  }
   assertEquals(picked, ["a", "b", "a", "b"]);
 });
 
@@ -155,36 +153,34 @@ Deno.test("StateDirectory.pick() skips instances that are unhealthy, draining, r
   await using register = new Register();
   for (const id of ["a", "b", "c"]) register.add(id);
   register.report("a", HealthStatus.Unhealthy);
-  assertEquals(register.picks(2), "b c");
+  assertEquals(await register.picks(2), "b c");
   register.report("a", HealthStatus.Healthy);
   register.drain("b");
   register.remove("c");
-  assertEquals(register.picks(2), "a a");
+  assertEquals(await register.picks(2), "a a");
   const leaveOut = (id: string): boolean => id === "a";
-  assertEquals(register.picks(1, {}, { leaveOut }), "-");
+  assertEquals(await register.picks(1, {}, { leaveOut }), "-");
 });
 
 Deno.test("StateDirectory.pick() uses the services that are registered at the time of the call", async () => {
   await using register = new Register();
   const asked = request({});
-  const picked = () => register.pick(asked)?.id;
-  assertEquals(picked(), undefined);
+  const picked = async () => (await register.pick(asked))?.id;
+  assertEquals(await picked(), undefined);
   register.add("a");
   register.add("b");
-  assertEquals([picked(), picked(), picked()], ["a", "b", "a"]);
+  assertEquals([await picked(), await picked(), await picked()], [
+    "a",
+    "b",
+    "a",
+  ]);
   register.drain("b");
-  assertEquals([picked(), picked()], ["a", "a"]);
+  assertEquals([await picked(), await picked()], ["a", "a"]);
 });
 
 Deno.test("StateDirectory.pick() respects the maximum of calls of an instance", async () => {
-  // The instance answers that it does not know the method.
-  await using server = new RpcServer(undefined, () => {});
-  const port = Number((await server.listen("127.0.0.1:0")).split(":")[1]);
   await using register = new Register();
-  register.add("a", {
-    endpoint: { host: "127.0.0.1", port },
-    metadata: { maxConcurrentRequests: 1 },
-  });
+  register.add("a", { metadata: { maxConcurrentRequests: 1 } });
   const asked: InstanceRequest<"transform"> = {
     ...request({}),
     kind: "transform",
@@ -192,10 +188,10 @@ Deno.test("StateDirectory.pick() respects the maximum of calls of an instance", 
   const pick = () => register.pick(asked);
   const { signal } = new AbortController();
   const limits = { timeoutMs: 1_000, records: 3, signal };
-  const call = pick()!.port.call(new Uint8Array(), limits);
+  const call = (await pick())!.port.call(new Uint8Array(), limits);
   assertEquals(register.directory.pick(asked), "busy");
   await assertRejects(() => Promise.resolve(call));
-  assertEquals(pick()?.id, "a");
+  assertEquals((await pick())?.id, "a");
 });
 
 Deno.test("StateDirectory.pick() with a hashing selector uses one instance for each key", async () => {
@@ -204,7 +200,9 @@ Deno.test("StateDirectory.pick() with a hashing selector uses one instance for e
   const selector = { loadBalance: "consistent_hash" } as const;
   const seen = new Set<string>();
   for (let keyHash = 0; keyHash < 2 ** 32; keyHash += 2 ** 27) {
-    const [one, other] = register.picks(2, selector, { keyHash }).split(" ");
+    const [one, other] = (await register.picks(2, selector, { keyHash })).split(
+      " ",
+    );
     assertEquals(one, other);
     seen.add(one!);
   }
@@ -219,10 +217,9 @@ Deno.test("StateDirectory.pick() reports whether a sink drops duplicates", async
     identity: { ...identity, capabilities: ["exactly_once"] },
   });
   const asked = request({}, { kind: "sink" });
-  const flags = Array.from({ length: 2 }, () => {
-    const { id, exactlyOnce } = register.pick(asked)!;
-    return `${id} ${exactlyOnce}`;
-  });
+  const flags = [await register.pick(asked), await register.pick(asked)].map((
+    each,
+  ) => `${each!.id} ${each!.exactlyOnce}`);
   assertEquals(flags.sort(), ["once true", "plain false"]);
 });
 
@@ -246,5 +243,8 @@ Deno.test("StateDirectory.source() finds a registered source by its id", async (
 
 Deno.test("StateDirectory.pick() returns the consumers of a stage that is pulled from", async () => {
   await using register = new Register();
-  assertEquals(register.picks(2, {}, { pulled: true }), "consumers consumers");
+  assertEquals(
+    await register.picks(2, {}, { pulled: true }),
+    "consumers consumers",
+  );
 });

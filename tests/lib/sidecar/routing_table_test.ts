@@ -1,8 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { ChannelPool } from "../../../lib/net/channel_pool.ts";
-import type { ServedKind } from "../../../lib/records/flow/ports.ts";
+import type { ChannelPool } from "../../../lib/net/channel_pool.ts";
+import type {
+  InstanceRequest,
+  ServedKind,
+} from "../../../lib/records/flow/ports.ts";
 import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import type { StageAssignment } from "../../../proto/messages/sidecar.ts";
+import { askAll, UnpluggedPool } from "../../fixtures/net/unplugged_pool.ts";
 import { podOf } from "../../fixtures/sidecars/local_instances.ts";
 
 const routers = ["http://10.0.0.8:50051", "http://10.0.0.9:50051"];
@@ -14,12 +18,14 @@ const once = {
   exactlyOnce: true,
 };
 
+const services = [once];
+
 function tableOf(...stages: Partial<StageAssignment>[]): RoutingTable {
   const table = new RoutingTable({
     sidecarId: "pod-1",
-    pool: new ChannelPool(),
+    pool: new UnpluggedPool(),
     ownUrl: () => "http://10.0.0.1:9091",
-    services: podOf(() => [once]),
+    services: podOf(() => services),
     routers,
   });
   table.set({
@@ -37,13 +43,19 @@ function tableOf(...stages: Partial<StageAssignment>[]): RoutingTable {
   return table;
 }
 
+async function picked(table: RoutingTable, request: InstanceRequest) {
+  await askAll(table, request);
+  const found = table.pick(request);
+  return typeof found === "object" ? found : undefined;
+}
+
 function pick(
   table: RoutingTable,
   kind: ServedKind,
   stageId = "s",
   leaveOut: (id: string) => boolean = () => false,
 ) {
-  return table.pick({
+  return picked(table, {
     kind,
     pipelineId: "p",
     stageId,
@@ -59,30 +71,30 @@ function pick(
   });
 }
 
-Deno.test("RoutingTable knows which sinks of the pod drop duplicates", () => {
+Deno.test("RoutingTable knows which sinks of the pod drop duplicates", async () => {
   const here = { localEndpoint: "http://here:1" };
-  const once = pick(tableOf(here), "sink");
+  const once = await pick(tableOf(here), "sink");
   assertEquals([once?.id, once?.exactlyOnce], ["http://here:1", true]);
-  const other = pick(tableOf({ ...here, serviceName: "often" }), "sink");
+  const other = await pick(tableOf({ ...here, serviceName: "often" }), "sink");
   assertEquals(other?.exactlyOnce, false);
 });
 
-Deno.test("RoutingTable sends records of a stage in another pod to that pod, and makes no other calls to it", () => {
+Deno.test("RoutingTable sends records of a stage in another pod to that pod, and makes no other calls to it", async () => {
   const remoteSidecar = { sidecarId: "pod-2", endpoint: "http://there:1" };
   const table = tableOf({ remoteSidecar });
-  assertEquals(pick(table, "sink"), undefined);
-  assertEquals(pick(table, "relay")?.id, "pod-2 http://there:1");
-  assertEquals(pick(table, "relay", "s", () => true), undefined);
+  assertEquals(await pick(table, "sink"), undefined);
+  assertEquals((await pick(table, "relay"))?.id, "pod-2 http://there:1");
+  assertEquals(await pick(table, "relay", "s", () => true), undefined);
   table.delete("p");
-  assertEquals(pick(table, "relay"), undefined);
+  assertEquals(await pick(table, "relay"), undefined);
 });
 
-Deno.test("RoutingTable sends records of a pulled stage to a router, or to the next one", () => {
+Deno.test("RoutingTable sends records of a pulled stage to a router, or to the next one", async () => {
   const table = tableOf({ stageId: "pulled" });
-  assertEquals(pick(table, "sink", "pulled"), undefined);
+  assertEquals(await pick(table, "sink", "pulled"), undefined);
   const ids = routers.map((url) => `router ${url}`);
-  assertEquals(pick(table, "relay", "pulled")?.id, ids[0]);
-  const second = pick(table, "relay", "pulled", (id) => id === ids[0]);
+  assertEquals((await pick(table, "relay", "pulled"))?.id, ids[0]);
+  const second = await pick(table, "relay", "pulled", (id) => id === ids[0]);
   assertEquals(second?.id, ids[1]);
 });
 
@@ -128,13 +140,13 @@ Deno.test("RoutingTable closes the connection to a pod once no pipeline has a st
   assertEquals(kept.slice(2), [changed]);
 });
 
-Deno.test("RoutingTable balances a stage over services of one name, and skips a broken one", () => {
+Deno.test("RoutingTable balances a stage over services of one name, and skips a broken one", async () => {
   const second = { ...once, localEndpoint: "http://here:2" };
   const unnamed = { ...once, localEndpoint: "http://here:3", isAlias: true };
   const broken = new Set<string>();
   const table = new RoutingTable({
     sidecarId: "pod-1",
-    pool: new ChannelPool(),
+    pool: new UnpluggedPool(),
     ownUrl: () => "http://10.0.0.1:9091",
     services: podOf(() => [once, second, unnamed], broken),
     routers,
@@ -157,8 +169,8 @@ Deno.test("RoutingTable balances a stage over services of one name, and skips a 
       localEndpoint: "http://here:1",
     }],
   });
-  const next = (leftOut?: string) =>
-    table.pick({
+  const next = async (leftOut?: string) =>
+    (await picked(table, {
       kind: "sink",
       pipelineId: "p",
       stageId: "s",
@@ -166,20 +178,34 @@ Deno.test("RoutingTable balances a stage over services of one name, and skips a 
       pulled: false,
       keyHash: 0,
       leaveOut: (id) => id === leftOut,
-    })?.id;
-  assertEquals([next(), next(), next()], [
+    }))?.id;
+  assertEquals([await next(), await next(), await next()], [
     "http://here:1",
     "http://here:2",
     "http://here:1",
   ]);
-  assertEquals([next("http://here:2"), next("http://here:2")], [
+  assertEquals([await next("http://here:2"), await next("http://here:2")], [
     "http://here:1",
     "http://here:1",
   ]);
   broken.add("http://here:1");
-  assertEquals([next(), next()], ["http://here:2", "http://here:2"]);
+  assertEquals([await next(), await next()], [
+    "http://here:2",
+    "http://here:2",
+  ]);
   // It does not replace one that only failed a moment ago.
-  assertEquals(next("http://here:2"), undefined);
+  assertEquals(await next("http://here:2"), undefined);
   broken.add("http://here:2");
-  assertEquals(new Set([next(), next()]).size, 2);
+  assertEquals(new Set([await next(), await next()]).size, 2);
+});
+
+Deno.test("RoutingTable gives a stage only the services of its role", async () => {
+  const lookup = { ...once, serviceType: 0, localEndpoint: "http://here:2" };
+  const table = tableOf({ localEndpoint: "http://here:2" });
+  services.push(lookup);
+  const ids = [await pick(table, "sink"), await pick(table, "lookup")].map((
+    each,
+  ) => each?.id);
+  services.pop();
+  assertEquals(ids, ["http://here:1", "http://here:2"]);
 });

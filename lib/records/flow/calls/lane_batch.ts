@@ -225,11 +225,18 @@ export class LaneBatch {
     else outputs.release();
   }
 
-  /** Forwards the outputs of finished records, in order. */
+  /** Forwards the outputs of finished records before the position `end`, in order. */
   forwardFinished(
     forward: (buffer: RecordBuffer, records: Records) => void,
+    end: number = this.count,
   ): void {
     if (this.#outputs.length === 0) return;
+    if (this.#isOneForEach && end < this.count) {
+      const outputs = this.#outputs.pop()!;
+      this.#isOneForEach = false;
+      for (let at = 0; at < this.count; at++) this.setOutputs(at, at, at + 1);
+      this.addOutputs(outputs);
+    }
     if (this.#isOneForEach) {
       this.#isOneForEach = false;
       this.#next = this.count;
@@ -238,9 +245,9 @@ export class LaneBatch {
     }
     const { statuses } = this;
     while (
-      this.#next < this.count && statuses[this.#next] === RecordStatus.Done
+      this.#next < end && statuses[this.#next] === RecordStatus.Done
     ) {
-      if (this.#outputsOf[this.#next]) this.#forwardRun(forward);
+      if (this.#outputsOf[this.#next]) this.#forwardRun(forward, end);
       else this.#next++;
     }
   }
@@ -296,14 +303,17 @@ export class LaneBatch {
   }
 
   /** Forwards consecutive outputs of one buffer. */
-  #forwardRun(forward: (buffer: RecordBuffer, records: Records) => void): void {
+  #forwardRun(
+    forward: (buffer: RecordBuffer, records: Records) => void,
+    before: number,
+  ): void {
     const first = this.#next;
     const number = this.#outputsOf[first]!;
     let end = this.#starts[first]!;
     let records = 0;
     let inOrder = true;
     let position = first;
-    for (; position < this.count; position++) {
+    for (; position < before; position++) {
       if (this.statuses[position] !== RecordStatus.Done) break;
       if (!this.#outputsOf[position]) continue;
       if (this.#outputsOf[position] !== number) break;

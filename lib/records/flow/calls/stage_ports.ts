@@ -1,5 +1,4 @@
-/** Connects stages to their services, with calls of serialized messages and with load balancers. */
-import { LoadBalanceStrategy } from "../../../../proto/messages/router.ts";
+/** Connects stages to their services, with calls of serialized messages. */
 import { type Method, rawMethod } from "../../../../proto/service.ts";
 import {
   lookupService,
@@ -7,9 +6,7 @@ import {
   sinkService,
   transformService,
 } from "../../../../proto/services.ts";
-import { Balancer } from "../../../metadata/registry/balancer.ts";
 import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
-import type { ServiceSelection } from "../../pipeline/types.ts";
 import type { CallLimits, ServedKind, SinkPort, StagePorts } from "../ports.ts";
 
 /** A gRPC method whose messages stay serialized. */
@@ -90,16 +87,4 @@ function sinkPort({ call, incarnation, hold }: InstanceConnection): SinkPort {
       return incarnation();
     },
   };
-}
-
-const strategies = {
-  round_robin: LoadBalanceStrategy.RoundRobin,
-  least_connections: LoadBalanceStrategy.LeastConnections,
-  weighted_random: LoadBalanceStrategy.WeightedRandom,
-  consistent_hash: LoadBalanceStrategy.ConsistentHash,
-} as const;
-
-/** Creates an empty balancer for the selector of a stage. */
-export function balancerOf({ loadBalance }: ServiceSelection): Balancer {
-  return new Balancer(strategies[loadBalance]);
 }

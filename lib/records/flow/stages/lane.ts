@@ -10,22 +10,22 @@ import {
   LaneBatch,
   RecordStatus,
 } from "../calls/lane_batch.ts";
-import { countEnded } from "./ended_records.ts";
+import { BatchOutcomes } from "./batch_outcomes.ts";
 import { watchTaken } from "./fenced_call.ts";
 import { LaneQueue } from "./lane_queue.ts";
-import { outputBuffer } from "./output_buffer.ts";
+import type { Supply } from "./lanes.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { ServedKind } from "../ports.ts";
 import { LaneRetries, type NextStep, type Pause } from "./lane_retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
-import type {
-  CallResult,
-  MadeRecords,
-  PlanCall,
-  StageCall,
-  WrittenRecords,
-} from "../calls/stage_call.ts";
-import type { Choice, EndedCall, StageService } from "./stage_service.ts";
+import type { CallResult, PlanCall, StageCall } from "../calls/stage_call.ts";
+import {
+  type CallingLane,
+  type NextCall,
+  nextCall,
+  unaccepted,
+} from "./next_call.ts";
+import type { EndedCall, StageService } from "./stage_service.ts";
 
 const isClosed = ({ isClosed }: Fence): boolean => isClosed;
 
@@ -44,6 +44,10 @@ export class Lane<Kind extends ServedKind> {
   readonly #planCall: PlanCall<Kind>;
   readonly #forward: (buffer: RecordBuffer, records: Records) => void;
   readonly #calls: CallQueue = new CallQueue();
+  readonly #calling: CallingLane<Kind>;
+  readonly #outcomes: BatchOutcomes;
+  /** Where the batch came from. */
+  #supply: Supply | undefined;
   /** Defined once a call for the batch has failed. */
   #retries: LaneRetries<Kind> | undefined;
   /** Finished records of the batch. */
@@ -66,11 +70,18 @@ export class Lane<Kind extends ServedKind> {
     const { run, settings: { index, batch } } = stage;
     this.#forward = (buffer, records) => run.forward(index, buffer, records);
     this.queue = new LaneQueue(batch);
+    this.#outcomes = new BatchOutcomes(stage, this.batch);
+    const wake = (): void => {
+      this.wake();
+      run.context.flushAcks();
+    };
+    const calls = this.#calls, { settings } = stage;
+    this.#calling = { settings, service, batch: this.batch, calls, wake };
   }
 
-  /** Number of records that no service has processed yet. */
+  /** Number of records in the batch that no service has processed yet. */
   get unfinished(): number {
-    return this.#calls.count + this.queue.count;
+    return this.#calls.count;
   }
 
   /** Number of unfinished records that failed while a later record of the same call passed. */
@@ -104,28 +115,27 @@ export class Lane<Kind extends ServedKind> {
     else this.pump();
   }
 
-  /** Settles the records in these slots, except those in a running call. */
+  /** If the whole batch is forwarded, clears it. */
+  forwardBefore(end: number): boolean {
+    const { count } = this.batch;
+    this.batch.forwardFinished(this.#forward, end);
+    if (end < count) return !this.#calls.some((position) => position < end);
+    if (!this.#calls.isEmpty) return false;
+    this.#done = 0;
+    this.batch.clear();
+    this.#retries = this.#supply = undefined;
+    this.#stage.finished(count);
+    return true;
+  }
+
+  /** Settles the records of its batch that are in these slots, unless a call is running. */
   skip(slots: ReadonlySet<number>): void {
-    const queued = Uint32Array.from(this.queue.takeOut(slots));
-    this.#missed(queued);
-    this.#stage.skipped(queued);
     const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
     if (this.busy || !this.#calls.some(isSkipped)) return;
     this.#retries?.endInquiry();
-    const retried = Uint32Array.from(this.#calls.takeOut(isSkipped));
-    this.#missed(this.batch.slotsOf(retried));
-    this.#settle(retried);
+    this.#outcomes.skip(Uint32Array.from(this.#calls.takeOut(isSkipped)));
     this.#finish();
     if (this.#calls.isEmpty) this.#resume();
-  }
-
-  /** Removes all records for good. Calls `each` with the slot of each branch. */
-  takeUnfinished(each: (slot: number) => void): void {
-    this.close();
-    this.queue.clear((buffer, indexes) => {
-      for (const index of indexes) each(buffer.slots[index]!);
-    });
-    this.batch.takeUnfinished(each);
   }
 
   /** Stops at once. Later answers are ignored. */
@@ -137,55 +147,52 @@ export class Lane<Kind extends ServedKind> {
   /** Takes the next batch if one is due. Returns true if there is a call to make. */
   #hasCall(): boolean {
     if (!this.#calls.isEmpty) return this.#stage.mayContinue();
-    if (this.queue.count === 0) return false;
+    // A finished batch can wait for its turn.
+    const supply = this.batch.count === 0 && this.#stage.supplyOf(this);
+    if (!supply) return false;
     const { run } = this.#stage;
     const nowMs = run.context.ports.clock.monotonicMs();
-    const dueInMs = this.queue.dueInMs(nowMs, run.lingerMsMax);
+    const dueInMs = supply.queue.dueInMs(nowMs, run.lingerMsMax);
     if (dueInMs > 0) {
       if (!this.#cancelTimer) this.#startTimer(dueInMs, () => this.pump());
       return false;
     }
     this.#clearTimer();
-    const count = this.#stage.takeable(this.queue.count);
+    const count = this.#stage.takeable(supply.count);
     if (count === 0) return false;
-    this.queue.take(this.batch, count);
-    this.#stage.taken(this.batch.count);
-    this.#calls.begin(firstPositions(this.batch.count));
-    watchTaken(this.#stage, this.batch, 0);
+    this.#supply = supply;
+    this.#take(count, (positions) => this.#calls.begin(positions));
     return true;
   }
 
   /** Adds queued records to the batch, to test whether others pass. Returns false if there are none. */
   #takeMore(): boolean {
-    const { count } = this.batch;
-    const { rest } = this.#calls;
-    const more = this.#stage.takeableInDoubt(this.queue.count, rest.length);
-    if (more === 0) return false;
-    this.queue.take(this.batch, more);
-    this.#stage.taken(this.batch.count - count);
-    this.#calls.append(firstPositions(this.batch.count).subarray(count));
-    watchTaken(this.#stage, this.batch, count);
-    return true;
+    const { count } = this.#supply!.queue;
+    const more = this.#stage.takeableInDoubt(count, this.#calls.rest.length);
+    if (more > 0) this.#take(more, (added) => this.#calls.append(added));
+    return more > 0;
+  }
+
+  #take(recordsMax: number, plan: (positions: Uint32Array) => void): void {
+    const { batch } = this, { count } = batch, { queue, turns } = this.#supply!;
+    queue.take(batch, recordsMax);
+    turns?.add(this, batch.count);
+    plan(firstPositions(batch.count).subarray(count));
+    this.#stage.taken(batch.count - count);
+    watchTaken(this.#stage, batch, count);
   }
 
   #send(): void {
-    const { positions, grouped } = this.#calls.next;
     const { tracker } = this.#stage.run.context;
-    const fences = tracker.fencesOf(this.batch.slots, positions);
+    const { positions: planned } = this.#calls.next;
+    let fences = tracker.fencesOf(this.batch.slots, planned);
     if (fences.some(isClosed)) return this.#stage.withdraw();
-    const { loadBalance } = this.#stage.settings.selector;
-    const isByKey = loadBalance === "consistent_hash";
-    if (isByKey && !grouped) {
-      const groups = this.#service.groupByKey(this.batch, positions);
-      if (groups) return this.#calls.group(groups);
+    const choice = nextCall(this.#calling, this.#retries?.instanceId);
+    if (choice?.kind !== "call") return choice && this.#waitFor(choice);
+    const { instance } = choice, { positions } = this.#calls.next;
+    if (positions !== planned) {
+      fences = tracker.fencesOf(this.batch.slots, positions);
     }
-    const keyHash = isByKey ? this.batch.orderHash(positions[0]!) : 0;
-    const only = this.#retries?.instanceId;
-    const choice = this.#service.choose(keyHash, only);
-    if (choice.kind !== "call") return this.#waitFor(choice, keyHash, only);
-    const { instance } = choice;
-    const { recordsMax } = this.#service;
-    if (positions.length > recordsMax) return this.#calls.splitAt(recordsMax);
     const call = this.#planCall(this.batch, positions, instance);
     const { length } = call.positions;
     if (length < positions.length) return this.#calls.splitAt(length);
@@ -213,19 +220,17 @@ export class Lane<Kind extends ServedKind> {
     });
   }
 
-  /** Waits, as no instance can be called now. `only` names the one instance that was allowed. */
-  #waitFor(
-    choice: Exclude<Choice<Kind>, { readonly kind: "call" }>,
-    keyHash: number,
-    only: string | undefined,
-  ): void {
-    const isGone = only !== undefined && (choice.kind === "none" ||
-      this.#service.choose(keyHash).kind === "call");
-    if (isGone) return this.#failures.endInquiry();
-    const ms = choice.kind === "none"
-      ? this.#service.waitForInstance()
-      : choice.ms;
+  /** Waits, as no instance can be called now. */
+  #waitFor(choice: Exclude<NextCall<Kind>, { readonly kind: "call" }>): void {
     const until = "instance is back";
+    if (choice.kind === "busy") return this.#pause({ ms: choice.ms, until });
+    if (choice.kind === "gone") return this.#failures.endInquiry();
+    if (choice.kind === "unaccepted") {
+      return this.#pause(this.#follow(unaccepted(this.#calling)));
+    }
+    const ms = choice.kind === "wait"
+      ? choice.ms
+      : this.#service.waitForInstance();
     this.#pause(this.#follow(this.#failures.withoutService({ ms, until })));
   }
 
@@ -250,9 +255,9 @@ export class Lane<Kind extends ServedKind> {
         batch.positionsWith(call.positions, RecordStatus.Failed).length;
     }
     if (result.spent) ports.release(result.spent);
-    if (result.kind === "made") this.#keep(result);
+    if (result.kind === "made") this.#outcomes.keep(result);
     else {
-      this.#settleWritten(result, call.positions);
+      this.#outcomes.settleWritten(result, call.positions);
       if (result.left) {
         return this.#follow(this.#failures.notAllTaken(result.left, ended));
       }
@@ -278,88 +283,24 @@ export class Lane<Kind extends ServedKind> {
     );
   }
 
-  /** Keeps the records that a service made until they are forwarded. Settles records that end here. */
-  #keep({ outputs, split, filtered, dropped, missed = 0 }: MadeRecords): void {
-    const { run } = this.#stage;
-    if (outputs) this.batch.addOutputs(outputBuffer(run.context, outputs));
-    for (const { slot, more } of split) run.addBranches(slot, more);
-    this.#stage.counters.missed += missed;
-    this.#end(filtered, "filtered");
-    this.#end(dropped, "dropped");
-  }
-
-  /** Settles written records, or passes them to the flusher. */
-  #settleWritten(
-    { pendingIn, left, deadLetters = [] }: WrittenRecords,
-    positions: Uint32Array,
-  ): void {
-    const { batch } = this;
-    const { run, flusher } = this.#stage;
-    const done = batch.refused === 0 && left === undefined
-      ? positions
-      : batch.positionsWith(positions, RecordStatus.Done);
-    if (deadLetters.length > 0) {
-      const slot = batch.slots[positions[0]!]!;
-      this.#stage.deadLetters.handedBack(slot, deadLetters);
-    }
-    if (pendingIn) return flusher!.add(pendingIn, batch, done);
-    flusher?.wroteDurably();
-    run.settle(batch.slotsOf(done));
-  }
-
-  #settle(positions: Uint32Array): void {
-    this.batch.setAll(positions, RecordStatus.Done);
-    this.#stage.run.settle(this.batch.slotsOf(positions));
-  }
-
-  /** These records will be settled without arriving, so no dedupe stage may remember their keys. */
-  #missed(slots: Uint32Array): void {
-    const { run, settings } = this.#stage;
-    for (const slot of slots) {
-      run.context.tracker.watched.missed(slot, settings);
-    }
-  }
-
-  /** Counts and settles records that end here without reaching a sink. */
-  #end(positions: Uint32Array, how: "filtered" | "dropped"): void {
-    if (positions.length === 0) return;
-    countEnded(this.#stage, this.batch, positions, how);
-    this.#settle(positions);
-  }
-
   /** Makes dead letters and drops records after a failure. Returns the pause before the next call. */
-  #follow({ deadLetters, dropped, pause }: NextStep): Pause | undefined {
-    const { batch } = this;
-    for (const position of deadLetters) {
-      batch.statuses[position] = RecordStatus.Done;
-      this.#stage.deadLetters.add(
-        batch.buffer(position),
-        batch.indexes[position]!,
-        batch.failures.get(position)!,
-        batch.attempts[position]!,
-        batch.firstFailureMs.get(position),
-      );
-    }
-    if (dropped.length > 0) this.#missed(batch.slotsOf(dropped));
-    this.#end(dropped, "dropped");
+  #follow(step: NextStep): Pause | undefined {
+    this.#outcomes.giveUp(step);
     this.#finish();
-    return pause;
+    return step.pause;
   }
 
-  /** Forwards finished records. If the whole batch is finished, clears it. */
+  /** Counts and forwards finished records. */
   #finish(): void {
     const { counters, settings } = this.#stage;
     const { count } = this.batch;
-    this.batch.forwardFinished(this.#forward);
     const done = count - this.#calls.count;
     // Records at another sidecar are counted there.
     if (settings.kind !== "relay") counters.processed += done - this.#done;
     this.#done = done;
-    if (!this.#calls.isEmpty) return;
-    this.#done = 0;
-    this.batch.clear();
-    this.#retries = undefined;
-    this.#stage.finished(count);
+    const turns = this.#supply?.turns;
+    if (turns) turns.pass();
+    else this.forwardBefore(count);
   }
 
   /** Continues after a call. */

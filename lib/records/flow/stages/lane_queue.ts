@@ -45,6 +45,11 @@ export class LaneQueue {
     return this.#bytes;
   }
 
+  /** When the first record was queued. Infinity if there is none. */
+  get sinceMs(): number {
+    return this.#pieces[this.#first]?.sinceMs ?? Infinity;
+  }
+
   /** Queues records. Their buffer is kept until all of them are removed. */
   add(buffer: RecordBuffer, records: Records, nowMs: number): void {
     const count = buffer.countOf(records);
@@ -70,8 +75,7 @@ export class LaneQueue {
     if (this.#count === 0) return Infinity;
     const { recordsDue, bytesMax, lingerMs } = this.#bounds;
     if (this.#count >= recordsDue || this.#bytes >= bytesMax) return 0;
-    const { sinceMs } = this.#pieces[this.#first]!;
-    return sinceMs + Math.min(lingerMs, lingerMsMax) - nowMs;
+    return this.sinceMs + Math.min(lingerMs, lingerMsMax) - nowMs;
   }
 
   /** Moves a batch of one to `recordsMax` records into `batch`. */
@@ -184,21 +188,19 @@ function bytesOf({ view }: RecordBuffer, records: Records): number {
   return bytes;
 }
 
-/**
- * Distributes records over lanes, and calls `each` for every lane that gets some. Records that must keep their order
- * get the same lane.
- */
+/** Distributes records over lanes, in their order, and calls `each` for every lane that gets some. */
 export function byLane(
   buffer: RecordBuffer,
   records: Records,
   lanes: number,
+  laneFor: (index: number) => number,
   each: (lane: number, records: Uint32Array) => void,
 ): void {
   const count = buffer.countOf(records);
   const laneOf = new Uint16Array(count);
   const counts = new Uint32Array(lanes);
   for (let n = 0; n < count; n++) {
-    const lane = buffer.orderHash(records === "all" ? n : records[n]!) % lanes;
+    const lane = laneFor(records === "all" ? n : records[n]!);
     laneOf[n] = lane;
     counts[lane]!++;
   }

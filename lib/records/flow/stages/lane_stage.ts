@@ -1,12 +1,15 @@
 /** The parts of a stage that its lanes use. */
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { RetryingStage } from "./lane_retries.ts";
+import type { DealtLane, Supply } from "./lanes.ts";
 import type { SinkFlusher } from "./sink_flusher.ts";
 
 export interface LaneStage extends RetryingStage {
   readonly deadLetters: DeadLetterQueue;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
+  /** Where a lane takes its next batch. Undefined if it has nothing to take. */
+  supplyOf(lane: DealtLane): Supply | undefined;
   /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
   takeable(count: number): number;
   /**
@@ -18,8 +21,6 @@ export interface LaneStage extends RetryingStage {
   mayContinue(): boolean;
   /** Notes that records were taken from a queue. */
   taken(count: number): void;
-  /** Settles records that were taken from a queue and need no call. */
-  skipped(slots: Uint32Array): void;
   /** Ends the records of closed fences. */
   withdraw(): void;
   /** Notes that a batch is finished. */

@@ -4,11 +4,7 @@
  * records and the bytes of one answer.
  */
 import type { Failure } from "../failure.ts";
-import { byLane } from "./lane_queue.ts";
-import { hashOfNames } from "../lineage.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
-import { LookupCache } from "../calls/lookup_cache.ts";
-import type { ServedKind } from "../ports.ts";
 import {
   failedConditionsMax,
   othersAskedMax,
@@ -17,40 +13,18 @@ import {
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
+import { noteMissed } from "./batch_outcomes.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
-import { DedupeRun } from "./dedupe_run.ts";
-import { Lane } from "./lane.ts";
+import type { DedupeRun } from "./dedupe_run.ts";
+import { idleAdvice } from "./idle_replicas.ts";
 import type { LaneStage } from "./lane_stage.ts";
+import { Lanes, type Supply } from "./lanes.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
-import { LookupCall } from "../calls/lookup_call.ts";
-import { RelayCall } from "../calls/relay_call.ts";
-import { SinkCall } from "../calls/sink_call.ts";
-import { type FlushedStage, SinkFlusher } from "./sink_flusher.ts";
-import type { PlanCall } from "../calls/stage_call.ts";
+import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import type { PipelineScope } from "./stage_scope.ts";
-import { StageService } from "./stage_service.ts";
-import { TransformCall } from "../calls/transform_call.ts";
+import { type AnyLane, type Workers, workersOf } from "./stage_workers.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
-import { withSpans } from "./traced_call.ts";
-
-/** A lane for any kind of service. */
-type AnyLane =
-  | Lane<"transform">
-  | Lane<"lookup">
-  | Lane<"sink">
-  | Lane<"relay">;
-
-/** The parts of a stage that depend on its kind. */
-interface Workers {
-  readonly service?: Pick<
-    StageService<ServedKind>,
-    "trouble" | "lookAgain" | "forgetFailures"
-  >;
-  readonly flusher?: SinkFlusher;
-  readonly dedupe?: DedupeRun;
-  readonly makeLane?: () => AnyLane;
-}
 
 export class StageRun implements LaneStage, FlushedStage {
   readonly run: PipelineScope;
@@ -67,9 +41,7 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Defined for a dedupe stage, which has no lanes. */
   readonly #dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
-  readonly #makeLane: Workers["makeLane"];
-  /** Empty until the first records arrive, as there may be thousands of idle pipelines. */
-  #lanes: readonly AnyLane[] = [];
+  readonly #lanes: Lanes<AnyLane>;
   #closed = false;
   #targets: readonly StageRun[] = [];
   /** Stages that wait for room here. */
@@ -89,11 +61,16 @@ export class StageRun implements LaneStage, FlushedStage {
     this.hasTimeout = settings.kind !== "relay" &&
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);
-    const { service, flusher, dedupe, makeLane } = this.#findWorkers();
+    const { service, flusher, dedupe, makeLane } = workersOf(this);
     this.#dedupe = dedupe;
     this.#service = service;
     this.flusher = flusher;
-    this.#makeLane = makeLane;
+    const openLane = (): AnyLane => {
+      const lane = makeLane!();
+      if (this.#closed) lane.close();
+      return lane;
+    };
+    this.#lanes = new Lanes(this, openLane, () => service?.replicas);
   }
 
   /** Finds the next stages with a queue. A dedupe stage has none, so the stages behind it count. */
@@ -116,7 +93,7 @@ export class StageRun implements LaneStage, FlushedStage {
     // Records at another sidecar are counted there, unless the stage has trouble.
     if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;
     let working = 0;
-    for (const lane of this.#lanes) working += lane.working;
+    for (const lane of this.#lanes.all) working += lane.working;
     return this.#waiting + working + this.deadLetters.count +
       (this.flusher?.count ?? this.#dedupe?.count ?? 0);
   }
@@ -130,7 +107,7 @@ export class StageRun implements LaneStage, FlushedStage {
   /** True while a call is in flight or about to start. */
   get busy(): boolean {
     return this.deadLetters.busy || this.flusher?.busy === true ||
-      this.#lanes.some((lane) => lane.busy);
+      this.#lanes.all.some((lane) => lane.busy);
   }
 
   /** Why the stage waits. Undefined if it does not wait. */
@@ -139,32 +116,34 @@ export class StageRun implements LaneStage, FlushedStage {
       this.flusher?.trouble;
   }
 
+  /** Names the option that would let an idle replica take the waiting records. */
+  get advice(): string | undefined {
+    if (this.#waiting === 0 || this.trouble) return undefined;
+    return idleAdvice(this, this.#lanes.all, this.#service?.replicas);
+  }
+
   /** Queues records. Each has a branch for this stage already. */
   add(buffer: RecordBuffer, records: Records): void {
     if (this.#dedupe) return this.#dedupe.add(buffer, records);
-    const { hold, ports } = this.run.context;
-    const nowMs = ports.clock.monotonicMs();
     this.#waiting += buffer.countOf(records);
-    const lanes = this.#openLanes();
-    if (lanes.length === 1) {
-      const lane = lanes[0]!;
-      lane.queue.add(buffer, records, nowMs);
-      return hold.pump(lane);
-    }
-    byLane(buffer, records, lanes.length, (index, part) => {
-      const lane = lanes[index]!;
-      lane.queue.add(buffer, part, nowMs);
-      hold.pump(lane);
-    });
+    this.#lanes.add(
+      buffer,
+      records,
+      this.run.context.ports.clock.monotonicMs(),
+    );
   }
 
   putBack(buffer: RecordBuffer, indexes: Uint32Array): void {
-    const nowMs = this.run.context.ports.clock.monotonicMs();
     this.#waiting += indexes.length;
-    const lanes = this.#openLanes();
-    byLane(buffer, indexes, lanes.length, (lane, part) => {
-      lanes[lane]!.queue.putBack(buffer, part, nowMs);
-    });
+    this.#lanes.putBack(
+      buffer,
+      indexes,
+      this.run.context.ports.clock.monotonicMs(),
+    );
+  }
+
+  supplyOf(lane: AnyLane): Supply | undefined {
+    return this.#lanes.supplyOf(lane);
   }
 
   takeable(count: number): number {
@@ -209,23 +188,16 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Settles the records in these slots, except those in a running call. */
   skip(slots: ReadonlySet<number>): void {
     // The records of a running call would overtake the skipped ones.
-    if (this.settings.stopsAtFailure) return;
-    for (const lane of this.#lanes) lane.skip(slots);
+    if (!this.settings.stopsAtFailure) this.#skip(slots);
   }
 
   /** Ends the records in these slots, except those in a running call. Their failures end with them. */
   withdraw(slots = this.run.context.tracker.withdrawn()): void {
     const { unfinished } = this;
-    for (const lane of this.#lanes) lane.skip(slots);
+    this.#skip(slots);
     if (unfinished > 0 && this.unfinished === 0) {
       this.#service?.forgetFailures();
     }
-  }
-
-  skipped(slots: Uint32Array): void {
-    this.#waiting -= slots.length;
-    this.run.settle(slots);
-    this.#unblock();
   }
 
   finished(count: number): void {
@@ -236,15 +208,18 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   get unfinished(): number {
-    return this.#lanes.reduce((sum, lane) => sum + lane.unfinished, 0);
+    return this.#lanes.all.reduce(
+      (sum, lane) => sum + lane.unfinished,
+      this.#waiting,
+    );
   }
 
   get overtaken(): number {
-    return this.#lanes.reduce((sum, lane) => sum + lane.overtaken, 0);
+    return this.#lanes.all.reduce((sum, lane) => sum + lane.overtaken, 0);
   }
 
   wake(isServiceBack = false): void {
-    for (const lane of this.#lanes) lane.wake(isServiceBack);
+    for (const lane of this.#lanes.all) lane.wake(isServiceBack);
   }
 
   /** Looks for services again after a change. */
@@ -278,10 +253,10 @@ export class StageRun implements LaneStage, FlushedStage {
     const { Processing, Relayed, Waiting } = RecordState;
     const inCall = kind === "relay" ? Relayed : Processing;
     if (kind === "source") yield this.run.findHeld(index, slots);
-    for (const { batch, busy, queue } of this.#lanes) {
+    for (const { batch, busy } of this.#lanes.all) {
       yield batch.find(slots, busy ? inCall : Waiting);
-      yield queue.find(slots);
     }
+    for (const queue of this.#lanes.queues) yield queue.find(slots);
     yield this.deadLetters.find(slots);
     yield (this.flusher ?? this.#dedupe)?.find(slots) ?? [];
   }
@@ -290,7 +265,13 @@ export class StageRun implements LaneStage, FlushedStage {
   takeUnfinished(each: (slot: number) => void): void {
     this.#closed = true;
     this.#dedupe?.takeUnfinished(each);
-    for (const lane of this.#lanes) lane.takeUnfinished(each);
+    for (const lane of this.#lanes.all) lane.close();
+    for (const queue of this.#lanes.queues) {
+      queue.clear(({ slots }, indexes) =>
+        indexes.forEach((at) => each(slots[at]!))
+      );
+    }
+    for (const { batch } of this.#lanes.all) batch.takeUnfinished(each);
     this.deadLetters.takeUnfinished(each);
     this.flusher?.takeUnfinished(each);
     this.#waiting = 0;
@@ -299,10 +280,21 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Stops at once. The records get no outcome. */
   close(): void {
     this.#closed = true;
-    for (const lane of this.#lanes) lane.close();
+    for (const lane of this.#lanes.all) lane.close();
     this.deadLetters.close();
     this.flusher?.close();
     this.#dedupe?.close();
+  }
+
+  #skip(slots: ReadonlySet<number>): void {
+    const queued = Uint32Array.from(
+      this.#lanes.queues.flatMap((queue) => queue.takeOut(slots)),
+    );
+    noteMissed(this, queued);
+    this.#waiting -= queued.length;
+    this.run.settle(queued);
+    this.#unblock();
+    for (const lane of this.#lanes.all) lane.skip(slots);
   }
 
   #hasRoom(records: number): boolean {
@@ -312,7 +304,7 @@ export class StageRun implements LaneStage, FlushedStage {
 
   get #hasByteRoom(): boolean {
     let bytes = 0;
-    for (const lane of this.#lanes) bytes += lane.queue.bytes;
+    for (const queue of this.#lanes.queues) bytes += queue.bytes;
     return bytes < stageQueueBytesMax;
   }
 
@@ -321,75 +313,7 @@ export class StageRun implements LaneStage, FlushedStage {
     const blocked = [...this.#blocked];
     this.#blocked.clear();
     for (const stage of blocked) {
-      for (const lane of stage.#lanes) lane.pump();
+      for (const lane of stage.#lanes.all) lane.pump();
     }
-  }
-
-  #openLanes(): readonly AnyLane[] {
-    const makeLane = this.#makeLane;
-    if (this.#lanes.length > 0 || makeLane === undefined) return this.#lanes;
-    const { parallelism } = this.settings;
-    this.#lanes = Array.from({ length: parallelism }, makeLane);
-    if (this.#closed) this.#lanes.forEach((lane) => lane.close());
-    return this.#lanes;
-  }
-
-  #findWorkers(): Workers {
-    const { settings, run: { context, pipeline } } = this;
-    const { views, replays } = context;
-    /** Identifies the stage in lineages. */
-    const hash = hashOfNames(pipeline.id, settings.id);
-    switch (settings.kind) {
-      case "source":
-        return {};
-      case "transform":
-        if (settings.selector.hosted?.kind === "dedupe") {
-          return { dedupe: new DedupeRun(this, settings.selector.hosted) };
-        }
-        return this.#serve(
-          "transform",
-          (...call) =>
-            new TransformCall(
-              settings,
-              hash,
-              views,
-              ...call,
-              this.run.context.ports.isClosure?.(settings.selector.serviceName),
-            ),
-        );
-      case "lookup": {
-        const { cache: bounds } = settings.lookup;
-        const cache = bounds &&
-          new LookupCache(bounds.entriesMax, bounds.ttlMs);
-        return this.#serve(
-          "lookup",
-          (batch, positions) =>
-            new LookupCall(settings, hash, views, cache, batch, positions),
-        );
-      }
-      case "sink": {
-        const workers = this.#serve(
-          "sink",
-          (...call) => new SinkCall(settings, hash, views, ...call),
-        );
-        const flusher = new SinkFlusher(this, workers.service);
-        return { ...workers, flusher };
-      }
-      case "relay": {
-        const stage = { pipelineId: pipeline.id, stageId: settings.id };
-        return this.#serve(
-          "relay",
-          (...call) => new RelayCall(stage, views, replays, ...call),
-        );
-      }
-      default:
-        return settings satisfies never;
-    }
-  }
-
-  #serve<Kind extends ServedKind>(kind: Kind, planCall: PlanCall<Kind>) {
-    const service = new StageService(this, kind);
-    const plan = withSpans(this, planCall);
-    return { service, makeLane: () => new Lane(this, service, plan) };
   }
 }

@@ -7,8 +7,13 @@ import { Breaker } from "./breaker.ts";
 import type { Failure } from "../failure.ts";
 import { type CallRecords, fencedCall } from "./fenced_call.ts";
 import type { Pass } from "./inquiry.ts";
-import type { LaneBatch } from "../calls/lane_batch.ts";
-import type { ServedKind, ServiceInstance } from "../ports.ts";
+import type {
+  InstanceRequest,
+  Replicas,
+  ServedKind,
+  ServedStage,
+  ServiceInstance,
+} from "../ports.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import {
   asConveyorError,
@@ -22,11 +27,14 @@ import {
 } from "../../limits.ts";
 import type { StageScope } from "./stage_scope.ts";
 
-/** The instance to call, the time to wait for one that failed or is busy, or none if no instance is registered. */
+/** The instance to call, or why there is none. With "wait", the instances that could take the call have failed. */
 export type Choice<Kind extends ServedKind> =
   | { readonly kind: "call"; readonly instance: ServiceInstance<Kind> }
-  | { readonly kind: "wait"; readonly ms: number }
-  | { readonly kind: "none" };
+  | { readonly kind: "wait" | "busy"; readonly ms: number }
+  | { readonly kind: "none" | "unaccepted" };
+
+/** What the choice of an instance depends on. */
+export type Wanted = Pick<InstanceRequest, "keyHash" | "recordType" | "wake">;
 
 export interface EndedCall<Kind extends ServedKind> {
   readonly instance: ServiceInstance<Kind>;
@@ -39,7 +47,7 @@ export interface EndedCall<Kind extends ServedKind> {
 
 export class StageService<Kind extends ServedKind> {
   readonly #stage: StageScope;
-  readonly #kind: Kind;
+  readonly #served: ServedStage<Kind>;
   #requests = 0;
   /** Breakers of unavailable instances. */
   readonly #breakers: Map<string, Breaker> = new Map();
@@ -61,7 +69,18 @@ export class StageService<Kind extends ServedKind> {
 
   constructor(stage: StageScope, kind: Kind) {
     this.#stage = stage;
-    this.#kind = kind;
+    const { run: { pipeline }, settings } = stage;
+    this.#served = {
+      kind,
+      pipelineId: pipeline.id,
+      stageId: settings.id,
+      selector: settings.selector,
+      pulled: settings.kind === "sink" && settings.delivery === "pull",
+    };
+  }
+
+  get replicas(): Replicas | undefined {
+    return this.#stage.run.context.ports.services.replicas?.(this.#served);
   }
 
   /** Why the stage waits for its service. Undefined if calls succeed. */
@@ -79,34 +98,29 @@ export class StageService<Kind extends ServedKind> {
     return this.#recordsMax;
   }
 
-  /** Chooses an instance for records with this hash. `only` names the one instance that is allowed. */
-  choose(keyHash: number, only?: string): Choice<Kind> {
+  /** Chooses an instance. `only` names the one instance that is allowed. */
+  choose(wanted: Wanted, only?: string): Choice<Kind> {
     if (only === undefined && this.#failing.size > 0) {
       const trusted = this.#pick(
-        keyHash,
+        wanted,
         (id, nowMs) => this.#failing.get(id)?.allows(nowMs) === false,
       );
       if (trusted.kind === "call") return trusted;
     }
-    return this.#pick(keyHash, (id) => only !== undefined && id !== only);
+    return this.#pick(wanted, (id) => only !== undefined && id !== only);
   }
 
   #pick(
-    keyHash: number,
+    wanted: Wanted,
     isExcluded: (id: string, nowMs: number) => boolean,
   ): Choice<Kind> {
-    const { run: { context, pipeline }, settings } = this.#stage;
-    const { services, clock } = context.ports;
+    const { services, clock } = this.#stage.run.context.ports;
     const nowMs = clock.monotonicMs();
     let waitMs = Infinity;
     let leftOut = false;
     const instance = services.pick({
-      kind: this.#kind,
-      pipelineId: pipeline.id,
-      stageId: settings.id,
-      selector: settings.selector,
-      pulled: settings.kind === "sink" && settings.delivery === "pull",
-      keyHash,
+      ...this.#served,
+      ...wanted,
       leaveOut: (id) => {
         if (isExcluded(id, nowMs)) return true;
         const breaker = this.#breakers.get(id);
@@ -117,37 +131,18 @@ export class StageService<Kind extends ServedKind> {
       },
     });
     if (instance === "busy") {
-      return { kind: "wait", ms: Math.min(waitMs, busyPauseMs) };
+      return { kind: "busy", ms: Math.min(waitMs, busyPauseMs) };
     }
+    if (instance === "unaccepted") return { kind: instance };
     if (instance !== undefined) return { kind: "call", instance };
     return leftOut ? { kind: "wait", ms: waitMs } : { kind: "none" };
-  }
-
-  /**
-   * Groups the positions by the instance that consistent hashing chooses. Returns undefined if a record has no
-   * instance.
-   */
-  groupByKey(
-    batch: LaneBatch,
-    positions: Uint32Array,
-  ): readonly (readonly number[])[] | undefined {
-    const groups = new Map<string, number[]>();
-    for (const position of positions) {
-      const choice = this.choose(batch.orderHash(position));
-      if (choice.kind !== "call") return undefined;
-      const { id } = choice.instance;
-      const group = groups.get(id);
-      if (group) group.push(position);
-      else groups.set(id, [position]);
-    }
-    return [...groups.values()];
   }
 
   /** Notes that there is no instance. Returns the time to wait before looking again. */
   waitForInstance(): number {
     const ms = this.#countOutage();
     const { serviceName } = this.#stage.settings.selector;
-    this.#trouble = {
+    this.#trouble = this.replicas?.absence ?? {
       code: "UNAVAILABLE",
       message:
         `no healthy instance of service "${serviceName}" is registered for the stage`,
@@ -241,7 +236,7 @@ export class StageService<Kind extends ServedKind> {
     counters.calls++;
     counters.callMs += ms;
     // Records at another sidecar are measured there.
-    if (this.#kind !== "relay") counters.latency.observe(ms, records);
+    if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
     if (startMs >= (this.#passes.get(id)?.startMs ?? -Infinity)) {
       remember(this.#passes, id, { startMs, endMs });
     }

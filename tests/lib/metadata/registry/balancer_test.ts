@@ -22,22 +22,21 @@ const every = [
   ConsistentHash,
 ];
 
-function instance(id: string, more: Partial<Instance> = {}): Instance {
-  return { id, weight: 1, maxConcurrentRequests: 0, takesNew: true, ...more };
+function instance(id: string, more: Partial<Instance> = {}) {
+  return { id, weight: 1, calls: 0, hasRoom: true, ...more };
 }
 
-function balancer(
+function balancer<I extends Instance>(
   strategy: LoadBalanceStrategy,
-  ...instances: readonly Instance[]
-): Balancer {
-  const made = new Balancer(strategy);
+  ...instances: readonly I[]
+): Balancer<I> {
+  const made = new Balancer<I>(strategy);
   made.set(instances);
   return made;
 }
 
-function pickId(from: Balancer, random = 0, hash = 0): string {
-  const pick = from.pick(random, hash);
-  return pick.kind === "picked" ? pick.instance.id : pick.kind;
+function pickId(from: Balancer<Instance>, random = 0, hash = 0): string {
+  return from.pick(random, hash)?.id ?? "none";
 }
 
 Deno.test("Balancer with round robin takes instances in turn", () => {
@@ -49,16 +48,15 @@ Deno.test("Balancer with round robin takes instances in turn", () => {
 });
 
 Deno.test("Balancer with least connections counts calls in flight, and takes equal instances in turn", () => {
-  const from = balancer(LeastConnections, instance("a"), instance("b"));
+  const b = instance("b"), from = balancer(LeastConnections, instance("a"), b);
   const picks = Array.from({ length: 4 }, () => {
-    const id = pickId(from);
-    from.start(id);
-    return id;
+    const picked = from.pick(0, 0)!;
+    picked.calls++;
+    return picked.id;
   });
   assertEquals(picks, ["a", "b", "a", "b"]);
-  from.end("b");
+  b.calls--;
   assertEquals(pickId(from), "b");
-  assertEquals(from.outstanding("a"), 2);
 });
 
 Deno.test("Balancer with weighted random follows the weights", () => {
@@ -80,78 +78,47 @@ Deno.test("Balancer with consistent hash keeps the keys of remaining instances",
   const keys = Array.from({ length: 1_000 }, (_, i) => hashText(`key ${i}`));
   const before = keys.map((key) => pickId(from, 0, key));
   assertEquals(new Set(before).size, 3);
-  from.set([instance("a"), instance("b", { takesNew: false }), three[2]!]);
+  from.set([instance("a"), three[2]!]);
   keys.forEach((key, i) => {
     if (before[i] !== "b") assertEquals(pickId(from, 0, key), before[i]);
     else assert(pickId(from, 0, key) !== "b");
   });
 });
 
-Deno.test("Balancer sends nothing new to unhealthy and draining instances", () => {
+Deno.test("Balancer sends a request only to an instance that fits it", () => {
   for (const strategy of every) {
-    const from = balancer(
-      strategy,
-      instance("a", { takesNew: false }),
-      instance("b"),
-    );
-    for (let i = 0; i < 20; i++) assertEquals(pickId(from, i / 20, i), "b");
-    from.set([instance("b", { takesNew: false })]);
-    assertEquals(pickId(from), "none");
-  }
-});
-
-Deno.test("Balancer skips instances with their maximum of calls", () => {
-  for (const strategy of every) {
-    const from = balancer(
-      strategy,
-      instance("a", { maxConcurrentRequests: 1 }),
-    );
-    from.start("a");
-    assertEquals(pickId(from), "busy");
-    from.set([instance("a", { maxConcurrentRequests: 1 }), instance("b")]);
-    if (strategy !== ConsistentHash) {
-      for (let i = 0; i < 20; i++) assertEquals(pickId(from, i / 20), "b");
-    }
-    from.end("a");
-    from.set([instance("a", { maxConcurrentRequests: 1 })]);
-    assertEquals(pickId(from), "a");
-  }
-});
-
-Deno.test("Balancer keeps its counts of calls when instances change", () => {
-  const from = balancer(LeastConnections, instance("a"), instance("b"));
-  from.start("a");
-  from.set([instance("b")]);
-  from.set([instance("a"), instance("b")]);
-  assertEquals(from.outstanding("a"), 1);
-  from.set([]);
-  from.end("a");
-  from.end("a");
-  from.end("unknown");
-  from.start("unknown");
-  assertEquals(from.outstanding("a"), 0);
-  from.set([instance("b")]);
-  assertEquals(from.outstanding("a"), 0);
-});
-
-Deno.test("Balancer skips an excluded instance", () => {
-  const leaveOut = (id: string): boolean => id === "a";
-  for (const strategy of [RoundRobin, LeastConnections, WeightedRandom]) {
     const from = balancer(strategy, instance("a"), instance("b"));
-    for (let i = 0; i < 10; i++) {
-      const pick = from.pick(i / 10, 0, leaveOut);
-      assertEquals(pick.kind === "picked" && pick.instance.id, "b");
+    for (let i = 0; i < 20; i++) {
+      const picked = from.pick(
+        i / 20,
+        hashText(`${i}`),
+        undefined,
+        ({ id }) => id === "b",
+      );
+      assertEquals(picked?.id, "b");
     }
-    assertEquals(from.pick(0, 0, () => true).kind, "none");
-    from.set([instance("a"), instance("b", { maxConcurrentRequests: 1 })]);
-    from.start("b");
-    assertEquals(from.pick(0, 0, leaveOut).kind, "busy");
+    assertEquals(from.pick(0, 0, undefined, () => false), undefined);
   }
-  // Another instance would break the order of the key.
-  const from = balancer(ConsistentHash, instance("a"), instance("b"));
-  const kinds = Array.from(
-    { length: 50 },
-    (_, hash) => from.pick(0, Math.imul(hash, 0x9e3779b1) >>> 0, leaveOut).kind,
-  );
-  assertEquals(new Set(kinds), new Set(["picked", "none"]));
+});
+
+Deno.test("Balancer skips an instance that is full or excluded, unless a key belongs to it", () => {
+  for (const strategy of every) {
+    for (const isFull of [true, false]) {
+      const from = balancer(
+        strategy,
+        instance("a", { hasRoom: !isFull }),
+        instance("b"),
+      );
+      const ids = Array.from(
+        { length: 50 },
+        (_, i) =>
+          from.pick(i / 50, hashText(`${i}`), (id) => !isFull && id === "a")
+            ?.id,
+      );
+      assertEquals(
+        new Set(ids),
+        new Set(strategy === ConsistentHash ? ["b", undefined] : ["b"]),
+      );
+    }
+  }
 });

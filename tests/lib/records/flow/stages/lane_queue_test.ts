@@ -129,7 +129,7 @@ Deno.test("byLane() gives each record to one lane, in order, and equal keys to t
   const laneOfKey = new Map<number, number>();
   const seen: number[] = [];
   const lanes = new Set<number>();
-  byLane(buffer, "all", 8, (lane, records) => {
+  byLane(buffer, "all", 8, (i) => buffer.orderHash(i) % 8, (lane, records) => {
     lanes.add(lane);
     assert(records.every((i, n) => n === 0 || i > records[n - 1]!));
     for (const i of records) {
@@ -148,6 +148,7 @@ Deno.test("byLane() distributes only the given records", () => {
     bufferOf(recordsOf(1, 2, 3, 4)),
     Uint32Array.of(1, 3),
     4,
+    (i) => i,
     (_, records) => seen.push(...records),
   );
   assertEquals(seen.sort(), [1, 3]);

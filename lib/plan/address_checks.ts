@@ -1,0 +1,89 @@
+/** Checks the stages that name the address of their service, as far as that needs no secret. */
+import type { ServiceAddress } from "../../proto/messages/router.ts";
+import { asConveyorError, type FieldViolation, quote } from "../base/errors.ts";
+import { hasReference } from "../connector/references/secret_references.ts";
+import { hostedName } from "../metadata/state/pipeline_outline.ts";
+import { parseAddress } from "../net/address.ts";
+import type { Role } from "../records/replicas/statement.ts";
+import type { Plan } from "./plan.ts";
+
+export interface AddressStage {
+  readonly kind: "address";
+  readonly stageId: string;
+  readonly role: Role | "source";
+  readonly address: ServiceAddress;
+}
+
+/** Empty if the graph has a fault. */
+export function addressStages({ pipeline }: Plan): readonly AddressStage[] {
+  return (pipeline?.stages ?? []).flatMap((
+    { id: stageId, kind: role, selector: { address } },
+  ) =>
+    address && role !== "relay"
+      ? [{ kind: "address", stageId, role, address }]
+      : []
+  );
+}
+
+/** No fault shows a secret. */
+export function addressFaults({ config }: Plan): readonly FieldViolation[] {
+  return config.stages.flatMap(({ address }, index) =>
+    Object.entries(address ? faultsOf(address) : {}).flatMap((
+      [name, description],
+    ) =>
+      description
+        ? [{ field: `stages[${index}].address.${name}`, description }]
+        : []
+    )
+  );
+}
+
+/** A source that has moved keeps its offsets, but another source would lose its first records to them. */
+export function movedSourceWarnings(
+  before: Plan,
+  plan: Plan,
+): readonly string[] {
+  const earlier = addressStages(before);
+  return addressStages(plan).filter((
+    { stageId, role, address: { url, name } },
+  ) =>
+    role === "source" &&
+    earlier.some((each) =>
+      each.stageId === stageId && each.role === role &&
+      (each.address.url !== url || each.address.name !== name)
+    )
+  ).map(({ stageId }) =>
+    `Stage ${
+      quote(stageId)
+    } has a new address, and goes on from its offsets. If that is another source: conveyor offsets reset ${
+      hostedName(plan.config.id, stageId)
+    } --to earliest --yes`
+  );
+}
+
+function faultsOf(
+  { url, token, tls }: ServiceAddress,
+): Record<string, string | false | undefined> {
+  const stored = (secret = "") =>
+    secret !== "" && !hasReference(secret) &&
+    "must have ${env:NAME} or ${file:PATH}, because the cluster stores this text";
+  return {
+    url: !hasReference(url) && urlFault(url),
+    token: stored(token),
+    "tls.key": stored(tls?.key),
+    tls: tls &&
+      (/^(http|unix):/.test(url)
+        ? `must not be set for ${quote(url)}: use https://`
+        : !tls.cert !== !tls.key &&
+          'must have both "cert" and "key", or neither'),
+  };
+}
+
+function urlFault(url: string): string | undefined {
+  if (url.includes("@")) return 'must have no user or password: use "token"';
+  try {
+    parseAddress(url);
+  } catch (error) {
+    return asConveyorError(error).details[0]!.description;
+  }
+}

@@ -1,0 +1,89 @@
+/** Carries out the outcomes of a lane's records: keeps their outputs, settles them, or makes dead letters. */
+import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
+import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
+import { countEnded } from "./ended_records.ts";
+import type { NextStep } from "./lane_retries.ts";
+import type { LaneStage } from "./lane_stage.ts";
+import { outputBuffer } from "./output_buffer.ts";
+
+export class BatchOutcomes {
+  readonly #stage: LaneStage;
+  readonly #batch: LaneBatch;
+
+  constructor(stage: LaneStage, batch: LaneBatch) {
+    this.#stage = stage;
+    this.#batch = batch;
+  }
+
+  /** Keeps the records that a service made until they are forwarded. Settles records that end here. */
+  keep({ outputs, split, filtered, dropped, missed = 0 }: MadeRecords): void {
+    const { run } = this.#stage;
+    if (outputs) this.#batch.addOutputs(outputBuffer(run.context, outputs));
+    for (const { slot, more } of split) run.addBranches(slot, more);
+    this.#stage.counters.missed += missed;
+    this.#end(filtered, "filtered");
+    this.#end(dropped, "dropped");
+  }
+
+  /** Settles written records, or passes them to the flusher. */
+  settleWritten(
+    { pendingIn, left, deadLetters = [] }: WrittenRecords,
+    positions: Uint32Array,
+  ): void {
+    const batch = this.#batch;
+    const { run, flusher } = this.#stage;
+    const done = batch.refused === 0 && left === undefined
+      ? positions
+      : batch.positionsWith(positions, RecordStatus.Done);
+    if (deadLetters.length > 0) {
+      const slot = batch.slots[positions[0]!]!;
+      this.#stage.deadLetters.handedBack(slot, deadLetters);
+    }
+    if (pendingIn) return flusher!.add(pendingIn, batch, done);
+    flusher?.wroteDurably();
+    run.settle(batch.slotsOf(done));
+  }
+
+  /** Makes dead letters and drops records after a failure. */
+  giveUp({ deadLetters, dropped }: NextStep): void {
+    const batch = this.#batch;
+    for (const position of deadLetters) {
+      batch.statuses[position] = RecordStatus.Done;
+      this.#stage.deadLetters.add(
+        batch.buffer(position),
+        batch.indexes[position]!,
+        batch.failures.get(position)!,
+        batch.attempts[position]!,
+        batch.firstFailureMs.get(position),
+      );
+    }
+    if (dropped.length > 0) noteMissed(this.#stage, batch.slotsOf(dropped));
+    this.#end(dropped, "dropped");
+  }
+
+  /** Settles records that need no further call. */
+  skip(positions: Uint32Array): void {
+    noteMissed(this.#stage, this.#batch.slotsOf(positions));
+    this.#settle(positions);
+  }
+
+  /** Counts and settles records that end here without reaching a sink. */
+  #end(positions: Uint32Array, how: "filtered" | "dropped"): void {
+    if (positions.length === 0) return;
+    countEnded(this.#stage, this.#batch, positions, how);
+    this.#settle(positions);
+  }
+
+  #settle(positions: Uint32Array): void {
+    this.#batch.setAll(positions, RecordStatus.Done);
+    this.#stage.run.settle(this.#batch.slotsOf(positions));
+  }
+}
+
+/** These records will be settled without arriving, so no dedupe stage may remember their keys. */
+export function noteMissed(
+  { run, settings }: LaneStage,
+  slots: Uint32Array,
+): void {
+  for (const slot of slots) run.context.tracker.watched.missed(slot, settings);
+}

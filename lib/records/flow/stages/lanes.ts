@@ -1,0 +1,183 @@
+/**
+ * The lanes of a stage, and the choice of a lane for each record. The records of a key wait in one lane, so they keep
+ * their order.
+ *
+ * With `parallelism: auto`, each healthy replica gets a lane. Keys belong to buckets, and a lane hands buckets over
+ * only between two of its batches, together with their queued records. Records without a key would all wait in the
+ * lane of their partition. So a transform or a lookup lets any lane take them, and forwards them in their old order.
+ */
+import { autoLanesMax, laneBuckets } from "../../limits.ts";
+import type { CompiledStage } from "../../pipeline/types.ts";
+import type { LaneBatch } from "../calls/lane_batch.ts";
+import type { Replicas } from "../ports.ts";
+import type { RecordBuffer, Records } from "../record_buffer.ts";
+import { byLane, LaneQueue } from "./lane_queue.ts";
+import type { StageScope } from "./stage_scope.ts";
+import { Turns } from "./turns.ts";
+
+export interface DealtLane {
+  readonly queue: LaneQueue;
+  readonly batch: LaneBatch;
+  pump(): void;
+}
+
+/** Where a lane takes its next batch. */
+export interface Supply {
+  readonly queue: LaneQueue;
+  /** Its share of the queued records. */
+  readonly count: number;
+  /** Defined for a queue that the lanes share. */
+  readonly turns?: Turns;
+}
+
+/** The bucket of the records without a key, and the lane number of the shared queue. */
+const keyless = laneBuckets, shared = autoLanesMax;
+
+export class Lanes<Lane extends DealtLane> {
+  /** Empty until the first records arrive, as there may be thousands of idle pipelines. */
+  readonly all: Lane[] = [];
+  /** The queues of all lanes, and the shared one if it is in use. */
+  readonly queues: LaneQueue[] = [];
+  readonly #stage: StageScope;
+  readonly #makeLane: () => Lane;
+  readonly #replicas: () => Replicas | undefined;
+  #shared: Omit<Supply, "count"> | undefined;
+  /** The lane of each bucket. Undefined until an automatic stage has needed a second lane. */
+  #owners: Uint16Array | undefined;
+  /** The number of lanes that should get records, and the lanes that have dealt their buckets for it. */
+  #wanted = 1;
+  readonly #dealt: Set<Lane> = new Set();
+
+  constructor(
+    stage: StageScope,
+    makeLane: () => Lane,
+    replicas: () => Replicas | undefined,
+  ) {
+    this.#stage = stage;
+    this.#makeLane = makeLane;
+    this.#replicas = replicas;
+  }
+
+  /** Queues records, and lets their lanes call. */
+  add(buffer: RecordBuffer, records: Records, sinceMs: number): void {
+    const { hold } = this.#stage.run.context;
+    this.#deal(buffer, records, (queue, part, lane) => {
+      queue.add(buffer, part, sinceMs);
+      for (const each of lane ? [lane] : this.all) hold.pump(each);
+    });
+  }
+
+  /** Queues records before all others. */
+  putBack(buffer: RecordBuffer, indexes: Uint32Array, nowMs: number): void {
+    this.#deal(buffer, indexes, (queue, part) => {
+      queue.putBack(buffer, part as Uint32Array, nowMs);
+    });
+  }
+
+  /** A lane calls this between its batches. Undefined if it has nothing to take. */
+  supplyOf(lane: Lane): Supply | undefined {
+    const { queue } = lane;
+    if (isAutomatic(this.#stage.settings)) {
+      const { healthy } = this.#replicas() ?? { healthy: 1 };
+      // The first batch would go to one replica alone.
+      if (healthy === undefined) return undefined;
+      this.#follow(lane, healthy);
+    }
+    const other = this.all.indexOf(lane) < this.#wanted
+      ? this.#shared
+      : undefined;
+    if (other && other.queue.sinceMs < queue.sinceMs) {
+      const idle = this.all.slice(0, this.#wanted).filter(({ batch }) =>
+        batch.count === 0
+      );
+      const sharers = this.#stage.settings.batch.lingerMs > 0 ? 1 : idle.length;
+      return { ...other, count: Math.ceil(other.queue.count / sharers) };
+    }
+    return queue.count > 0 ? { queue, count: queue.count } : undefined;
+  }
+
+  #follow(lane: Lane, healthy: number): void {
+    const wanted = Math.min(healthy || this.#wanted, autoLanesMax);
+    if (wanted !== this.#wanted) this.#dealt.clear();
+    this.#wanted = wanted;
+    if (wanted === 1 && !this.#owners || this.#dealt.has(lane)) return;
+    this.#dealt.add(lane);
+    this.#open(wanted);
+    const owners = this.#owners ??= new Uint16Array(laneBuckets + 1);
+    const own = this.all.indexOf(lane);
+    for (let bucket = 0; bucket < laneBuckets; bucket++) {
+      if (owners[bucket] === own) owners[bucket] = bucket % wanted;
+    }
+    if (!this.#shared && sharesKeyless(this.#stage.settings)) {
+      const queue = new LaneQueue(this.#stage.settings.batch);
+      this.#shared = { queue, turns: new Turns() };
+      this.queues.push(queue);
+      owners[keyless] = shared;
+    }
+    const moved: [RecordBuffer, Records, number][] = [];
+    lane.queue.clear((buffer, ...rest) => {
+      buffer.retain();
+      moved.push([buffer, ...rest]);
+    });
+    // No lane may take records before all of them have moved.
+    for (const [buffer, records, sinceMs] of moved) {
+      this.#deal(
+        buffer,
+        records,
+        (queue, part) => queue.add(buffer, part, sinceMs),
+      );
+      buffer.release();
+    }
+    for (const other of this.all) other.pump();
+  }
+
+  #deal(
+    buffer: RecordBuffer,
+    records: Records,
+    each: (queue: LaneQueue, records: Records, lane: Lane | undefined) => void,
+  ): void {
+    const { all } = this, owners = this.#owners;
+    this.#open(this.#stage.settings.parallelism);
+    if (all.length === 1) return each(all[0]!.queue, records, all[0]);
+    const sharing = this.#shared;
+    const laneOf = owners
+      ? (i: number) =>
+        owners[
+          sharing && buffer.view.key(i).length === 0
+            ? keyless
+            : buffer.orderHash(i) % laneBuckets
+        ]!
+      : (i: number) => buffer.orderHash(i) % all.length;
+    byLane(
+      buffer,
+      records,
+      owners ? shared + 1 : all.length,
+      laneOf,
+      (at, part) => {
+        const lane = all[at];
+        each((lane ?? sharing!).queue, part, lane);
+      },
+    );
+  }
+
+  #open(count: number): void {
+    while (this.all.length < count) {
+      const lane = this.#makeLane();
+      this.all.push(lane);
+      this.queues.push(lane.queue);
+    }
+  }
+}
+
+/** A mirror needs all its changes in order. */
+export function isAutomatic(
+  { followsReplicas, stopsAtFailure }: CompiledStage,
+): boolean {
+  return followsReplicas === true && !stopsAtFailure;
+}
+
+/** A target must get the records of a partition in order, and so must the replica that a hash chooses. */
+function sharesKeyless({ kind, selector, targetKey }: CompiledStage): boolean {
+  return kind !== "sink" && targetKey?.from !== "stage" &&
+    selector.loadBalance !== "consistent_hash";
+}

@@ -1,0 +1,106 @@
+/** Chooses the instance for the next call of a lane, and cuts the call to the records that this instance takes. */
+import type { LaneBatch } from "../calls/lane_batch.ts";
+import type { ServedKind } from "../ports.ts";
+import { quote } from "../../../base/errors.ts";
+import type { StageSettings } from "../../pipeline/types.ts";
+import type { NextStep } from "./lane_retries.ts";
+import type { CallQueue } from "./call_queue.ts";
+import type { Choice, StageService, Wanted } from "./stage_service.ts";
+
+export interface CallingLane<Kind extends ServedKind> {
+  readonly settings: StageSettings;
+  readonly service: StageService<Kind>;
+  readonly batch: LaneBatch;
+  readonly calls: CallQueue;
+  readonly wake: () => void;
+}
+
+/** With "gone", another instance must take the place of the only one that was allowed. */
+export type NextCall<Kind extends ServedKind> = Choice<Kind> | {
+  readonly kind: "gone";
+};
+
+/** `only` names the one instance that is allowed. Undefined if the calls were grouped, so that the lane must ask again. */
+export function nextCall<Kind extends ServedKind>(
+  lane: CallingLane<Kind>,
+  only: string | undefined,
+): NextCall<Kind> | undefined {
+  const { service, batch, calls } = lane;
+  const { positions, grouped } = calls.next;
+  const groups = isByKey(lane.settings) && !grouped &&
+    groupByKey(lane, positions);
+  if (groups) return void calls.group(groups);
+  const wanted = wantedFor(lane, positions[0]!);
+  const choice = service.choose(wanted, only);
+  if (choice.kind !== "call") {
+    const isGone = only !== undefined && choice.kind !== "busy" &&
+      (choice.kind !== "wait" || service.choose(wanted).kind === "call");
+    return isGone ? { kind: "gone" } : choice;
+  }
+  const { recordsMax = Infinity, accepts } = choice.instance;
+  let count = Math.min(positions.length, recordsMax, service.recordsMax);
+  for (let n = 1; accepts && n < count; n++) {
+    if (!accepts(typeAt(batch, positions[n]!))) count = n;
+  }
+  if (count < positions.length) calls.splitAt(count);
+  return choice;
+}
+
+/** Makes dead letters of the planned records with the type of the next one, which no instance accepts. */
+export function unaccepted<Kind extends ServedKind>(
+  { settings, service, batch, calls }: CallingLane<Kind>,
+): NextStep {
+  const type = typeAt(batch, calls.next.positions[0]!);
+  const failure = {
+    code: "INVALID_ARGUMENT",
+    message: `the service states that it does not accept the record type ${
+      quote(type)
+    }. Lead such records past the stage by a condition, or add the type to the service`,
+  };
+  const dropped = new Uint32Array(0);
+  if (settings.stopsAtFailure) {
+    service.markAtFault(failure);
+    const pause = {
+      ms: settings.retry.maxBackoffMs,
+      until: "service is back",
+    } as const;
+    return { deadLetters: [], dropped, pause };
+  }
+  const positions = calls.takeOut((at) => typeAt(batch, at) === type);
+  for (const position of positions) batch.failures.set(position, failure);
+  const deadLetters = positions.toSorted((a, b) => a - b);
+  return { deadLetters, dropped, pause: undefined };
+}
+
+/** Groups the positions by the instance that consistent hashing chooses. Undefined if a record has no instance now. */
+function groupByKey<Kind extends ServedKind>(
+  lane: CallingLane<Kind>,
+  positions: Uint32Array,
+): readonly (readonly number[])[] | undefined {
+  const groups = new Map<string | undefined, number[]>();
+  for (const position of positions) {
+    const choice = lane.service.choose(wantedFor(lane, position));
+    if (choice.kind !== "call" && choice.kind !== "unaccepted") return;
+    const id = choice.kind === "call" ? choice.instance.id : undefined;
+    const group = groups.get(id);
+    if (group) group.push(position);
+    else groups.set(id, [position]);
+  }
+  return [...groups.values()];
+}
+
+function wantedFor<Kind extends ServedKind>(
+  { settings, batch, wake }: CallingLane<Kind>,
+  position: number,
+): Wanted {
+  const keyHash = isByKey(settings) ? batch.orderHash(position) : 0;
+  return { keyHash, recordType: typeAt(batch, position), wake };
+}
+
+function isByKey({ selector }: StageSettings): boolean {
+  return selector.loadBalance === "consistent_hash";
+}
+
+function typeAt(batch: LaneBatch, position: number): string {
+  return batch.buffer(position).view.recordTypes[batch.indexes[position]!]!;
+}

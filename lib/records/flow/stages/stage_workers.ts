@@ -1,0 +1,97 @@
+/** Makes the parts of a stage that depend on its kind. */
+import { LookupCache } from "../calls/lookup_cache.ts";
+import { LookupCall } from "../calls/lookup_call.ts";
+import { RelayCall } from "../calls/relay_call.ts";
+import { SinkCall } from "../calls/sink_call.ts";
+import type { PlanCall } from "../calls/stage_call.ts";
+import { TransformCall } from "../calls/transform_call.ts";
+import { hashOfNames } from "../lineage.ts";
+import type { ServedKind } from "../ports.ts";
+import { DedupeRun } from "./dedupe_run.ts";
+import { Lane } from "./lane.ts";
+import type { LaneStage } from "./lane_stage.ts";
+import { type FlushedStage, SinkFlusher } from "./sink_flusher.ts";
+import { StageService } from "./stage_service.ts";
+import { withSpans } from "./traced_call.ts";
+
+/** A lane for any kind of service. */
+export type AnyLane =
+  | Lane<"transform">
+  | Lane<"lookup">
+  | Lane<"sink">
+  | Lane<"relay">;
+
+export interface Workers {
+  readonly service?: Pick<
+    StageService<ServedKind>,
+    "trouble" | "replicas" | "lookAgain" | "forgetFailures"
+  >;
+  readonly flusher?: SinkFlusher;
+  readonly dedupe?: DedupeRun;
+  readonly makeLane?: () => AnyLane;
+}
+
+type Stage = LaneStage & FlushedStage;
+
+export function workersOf(stage: Stage): Workers {
+  const { settings, run: { context, pipeline } } = stage;
+  const { views, replays } = context;
+  /** Identifies the stage in lineages. */
+  const hash = hashOfNames(pipeline.id, settings.id);
+  switch (settings.kind) {
+    case "source":
+      return {};
+    case "transform":
+      if (settings.selector.hosted?.kind === "dedupe") {
+        return { dedupe: new DedupeRun(stage, settings.selector.hosted) };
+      }
+      return serve(stage, "transform", (...call) =>
+        new TransformCall(
+          settings,
+          hash,
+          views,
+          ...call,
+          stage.run.context.ports.isClosure?.(settings.selector.serviceName),
+        ));
+    case "lookup": {
+      const { cache: bounds } = settings.lookup;
+      const cache = bounds &&
+        new LookupCache(bounds.entriesMax, bounds.ttlMs);
+      return serve(
+        stage,
+        "lookup",
+        (batch, positions) =>
+          new LookupCall(settings, hash, views, cache, batch, positions),
+      );
+    }
+    case "sink": {
+      const workers = serve(
+        stage,
+        "sink",
+        (...call) => new SinkCall(settings, hash, views, ...call),
+      );
+      const flusher = new SinkFlusher(stage, workers.service);
+      return { ...workers, flusher };
+    }
+    case "relay": {
+      const named = { pipelineId: pipeline.id, stageId: settings.id };
+      return serve(
+        stage,
+        "relay",
+        (...call) => new RelayCall(named, views, replays, ...call),
+      );
+    }
+    default:
+      return settings satisfies never;
+  }
+}
+
+function serve<Kind extends ServedKind>(
+  stage: Stage,
+  kind: Kind,
+  planCall: PlanCall<Kind>,
+) {
+  const service = new StageService(stage, kind);
+  const plan = withSpans(stage, planCall);
+  return { service, makeLane: () => new Lane(stage, service, plan) };
+}

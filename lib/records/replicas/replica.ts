@@ -1,0 +1,203 @@
+/**
+ * One instance of a service, which all stages of a process share. It asks the service for its limits before the first
+ * call on each connection, and again from time to time. Callers that find it full get room in the order of their
+ * arrival, so that no stage starves another.
+ */
+import { systemClock } from "../../base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  type ConveyorError,
+  hasCode,
+  UnansweredError,
+} from "../../base/errors.ts";
+import type { Instance } from "../../metadata/registry/balancer.ts";
+import {
+  type CallBytes,
+  type InstanceConnection,
+  portOf,
+} from "../flow/calls/stage_ports.ts";
+import type { CallLimits, ServiceInstance, StagePorts } from "../flow/ports.ts";
+import {
+  capacityMs,
+  singleLookupsMax,
+  statementMs,
+  statementTimeoutMs,
+} from "./limits.ts";
+import { lookUpEach } from "./single_lookups.ts";
+import {
+  allowsType,
+  lowest,
+  questions,
+  type Role,
+  type Statement,
+} from "./statement.ts";
+
+export interface ReplicaParts extends InstanceConnection {
+  readonly id: string;
+  readonly role: Role;
+  /** What its registration states. */
+  readonly registered?: Statement;
+  readonly weight?: number;
+}
+
+const empty = new Uint8Array(0);
+const asking: CallLimits = {
+  timeoutMs: statementTimeoutMs,
+  records: 0,
+  signal: new AbortController().signal,
+};
+
+export class Replica implements ServiceInstance, Instance {
+  readonly id: string;
+  readonly weight: number;
+  readonly port: StagePorts[Role];
+  calls = 0;
+  readonly #parts: ReplicaParts;
+  readonly #registered: Statement;
+  #stated: Statement = {};
+  /** What the calls of a lookup have shown. It counts more than the statement. */
+  #lacksBatches: boolean | undefined;
+  /** The connection on which the service was asked. Undefined if it must be asked before the next call. */
+  #askedOn: number | undefined;
+  #askAgainMs = 0;
+  #isAsking = false;
+  /** True if a proxy or the service said "unavailable" in place of an answer. */
+  #isUnsure = false;
+  /** Why the service was not reached. The next call fails with it, and is not sent. */
+  #unreached: ConveyorError | undefined;
+  readonly #waiting: Set<() => void> = new Set();
+
+  constructor(parts: ReplicaParts) {
+    this.#parts = parts;
+    this.id = parts.id;
+    this.weight = parts.weight ?? 1;
+    this.#registered = parts.registered ?? {};
+    const connection = { ...parts, call: this.#call };
+    this.port = portOf(parts.role, connection) as StagePorts[Role];
+  }
+
+  get exactlyOnce(): boolean {
+    return this.#registered.exactlyOnce ?? this.#stated.exactlyOnce ?? false;
+  }
+
+  get recordsMax(): number {
+    const singles = this.#isSingle && lowest(singleLookupsMax, this.#callsMax);
+    return lowest(this.#stated.recordsMax, singles || 0);
+  }
+
+  get hasRoom(): boolean {
+    return this.calls < this.#callsMax &&
+      !(this.#isAsking && this.#askedOn === undefined);
+  }
+
+  /** Undefined if the service takes records of all types. */
+  get accepts(): ((recordType: string) => boolean) | undefined {
+    const own = this.#registered, stated = this.#stated;
+    return own.recordTypes?.length || stated.recordTypes?.length
+      ? (type) => allowsType(own, type) && allowsType(stated, type)
+      : undefined;
+  }
+
+  /** True if the limits are known. Otherwise it asks for them, and has no room until the service has answered. */
+  prepare(): boolean {
+    if (this.#unreached || this.#askedOn === this.#parts.incarnation()) {
+      return true;
+    }
+    this.#askedOn = this.#lacksBatches = undefined;
+    if (!this.#isAsking) void this.#ask();
+    return false;
+  }
+
+  /** Calls `wake` once, when there is room for its call. */
+  whenFree(wake: () => void): void {
+    this.#waiting.add(wake);
+  }
+
+  get #callsMax(): number {
+    return lowest(this.#registered.callsMax, this.#stated.callsMax);
+  }
+
+  get #isSingle(): boolean {
+    return this.#lacksBatches ?? this.#stated.lacksBatches ?? false;
+  }
+
+  readonly #call: CallBytes = async (method, request, limits) => {
+    const unreached = this.#unreached;
+    this.#unreached = undefined;
+    if (unreached) throw unreached;
+    try {
+      return this.#parts.role === "lookup"
+        ? await this.#lookUp(method, request, limits)
+        : await this.#send(method, request, limits);
+    } catch (error) {
+      if (this.#isUnsure) this.#askedOn = undefined;
+      throw error;
+    }
+  };
+
+  /** A lookup has one of its two methods, or both. Its statement can be missing, or be wrong by default. */
+  readonly #lookUp: CallBytes = async (method, request, limits) => {
+    const isSingle = this.#isSingle;
+    const by = (single: boolean) =>
+      single
+        ? lookUpEach(this.#send, request, limits)
+        : this.#send(method, request, limits);
+    try {
+      return await by(isSingle);
+    } catch (error) {
+      if (!hasCode(error, Code.Unimplemented)) throw error;
+      this.#lacksBatches = !isSingle;
+      return await by(!isSingle).catch((other) => {
+        if (!hasCode(other, Code.Unimplemented)) throw other;
+        this.#lacksBatches = undefined;
+        throw error;
+      });
+    }
+  };
+
+  /** A lane calls only if there is room. A flush and single lookups wait for it here. */
+  readonly #send: CallBytes = async (method, request, limits) => {
+    if (this.calls < this.#callsMax) this.calls++;
+    else await new Promise((room) => this.whenFree(() => room(this.calls++)));
+    try {
+      return await this.#parts.call(method, request, limits);
+    } finally {
+      this.calls--;
+      const isDue = systemClock.monotonicMs() >= this.#askAgainMs;
+      if (isDue && !this.#isAsking) void this.#ask();
+      this.#wake();
+    }
+  };
+
+  /** A service that gives no statement keeps the last one. */
+  async #ask(): Promise<void> {
+    const { role, call, incarnation } = this.#parts;
+    const { method, read } = questions[role];
+    let validMs = statementMs, isUnsent = false;
+    this.#isAsking = true;
+    this.#isUnsure = false;
+    this.calls++;
+    try {
+      this.#stated = read(await call(method, empty, asking));
+      if (role === "sink" && this.#stated.recordsMax) validMs = capacityMs;
+    } catch (thrown) {
+      const error = asConveyorError(thrown);
+      this.#isUnsure = error.code === Code.Unavailable;
+      isUnsent = error instanceof UnansweredError && error.reason === "unsent";
+      if (isUnsent && this.#askedOn === undefined) this.#unreached = error;
+    }
+    this.#askedOn = isUnsent ? undefined : incarnation();
+    this.#askAgainMs = systemClock.monotonicMs() + validMs;
+    this.#isAsking = false;
+    this.calls--;
+    this.#wake();
+  }
+
+  #wake(): void {
+    for (const wake of [...this.#waiting]) {
+      if (!this.hasRoom) return;
+      if (this.#waiting.delete(wake)) wake();
+    }
+  }
+}

@@ -1,0 +1,127 @@
+/** Finds the replicas for stages with an address. The first call opens an address, and stages with equal ones share it. */
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { systemRandom } from "../../base/random.ts";
+import { failureOf } from "../../records/flow/failure.ts";
+import type {
+  InstanceRequest,
+  Picked,
+  Replicas,
+  ServedKind,
+  ServedStage,
+} from "../../records/flow/ports.ts";
+import type { ServiceSelection } from "../../records/pipeline/types.ts";
+import { Replica } from "../../records/replicas/replica.ts";
+import { ReplicaSet } from "../../records/replicas/replica_set.ts";
+import type { Role } from "../../records/replicas/statement.ts";
+import {
+  AddressedService,
+  type AddressHost,
+  type Link,
+} from "./addressed_service.ts";
+
+/** The replicas of one stage. */
+interface Selected {
+  readonly service: AddressedService;
+  readonly set: ReplicaSet;
+  /** The links from which `set` was made. */
+  links?: readonly Link[] | undefined;
+}
+
+export class AddressDirectory {
+  /** Called when the healthy replicas of an address have changed. */
+  onChange: () => void = () => {};
+  readonly #host: AddressHost;
+  readonly #services: Map<string, AddressedService> = new Map();
+  readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
+  readonly #replicas: WeakMap<Link, Replica> = new WeakMap();
+  #isClosed = false;
+
+  constructor(host: AddressHost) {
+    this.#host = host;
+  }
+
+  pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind> {
+    if (this.#isClosed) return undefined;
+    const { links, set } = this.#find(request);
+    return links ? set.pick(request) : "busy";
+  }
+
+  replicas(stage: ServedStage): Replicas | undefined {
+    if (this.#isClosed) return undefined;
+    const { healthy, absence } = this.#find(stage).service;
+    return { healthy: healthy?.length, absence: absence && failureOf(absence) };
+  }
+
+  /** Idempotent. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#services.values().map((each) => each.close()));
+  }
+
+  #find({ kind, selector }: ServedStage): Selected {
+    // A router relays no stage that calls a service.
+    const role = kind as Role;
+    let selected = this.#selected.get(selector);
+    if (!selected?.service.keep()) {
+      const set = new ReplicaSet(selector, systemRandom);
+      selected = { service: this.#open(role, selector), set };
+      this.#selected.set(selector, selected);
+    }
+    const { healthy } = selected.service;
+    if (healthy && healthy !== selected.links) {
+      selected.links = healthy;
+      selected.set.set(healthy.map((link) => this.#replica(role, link)));
+    }
+    return selected;
+  }
+
+  #open(role: Role, { address }: ServiceSelection): AddressedService {
+    const key = JSON.stringify([
+      role,
+      address!.url,
+      address!.token,
+      address!.tls,
+    ]);
+    const known = this.#services.get(key);
+    if (known?.keep()) return known;
+    const service = new AddressedService(
+      { role, address: address! },
+      this.#host,
+      () => this.onChange(),
+    );
+    this.#services.set(key, service);
+    void service.ended.then(() => {
+      if (this.#services.get(key) === service) this.#services.delete(key);
+    });
+    return service;
+  }
+
+  #replica(role: Role, link: Link): Replica {
+    const { url, pool } = link;
+    const replica = this.#replicas.get(link) ?? new Replica({
+      id: url,
+      role,
+      incarnation: () => pool.incarnation(url),
+      hold: () => {
+        link.uses++;
+        return () => link.uses--;
+      },
+      call: async (method, request, limits) => {
+        link.uses++;
+        try {
+          return await pool.call(url, method, request, limits);
+        } catch (error) {
+          // A refused token says nothing about the records, so they must not become dead letters.
+          if (!hasCode(error, Code.PermissionDenied)) throw error;
+          throw new ConveyorError(Code.Unauthenticated, error.message, {
+            cause: error,
+          });
+        } finally {
+          link.uses--;
+        }
+      },
+    });
+    this.#replicas.set(link, replica);
+    return replica;
+  }
+}

@@ -1,0 +1,54 @@
+/** Asks a replica for its health by grpc.health.v1. A service without that protocol is healthy if it can be reached. */
+import { HealthCheckResponseServingStatus as Status } from "../../../proto/messages/health.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { healthService } from "../../../proto/services.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  quote,
+  UnansweredError,
+} from "../../base/errors.ts";
+import type { ChannelPool } from "../../net/channel_pool.ts";
+import { healthTimeoutMs } from "./limits.ts";
+
+const { check } = healthService.methods;
+const checkBytes = rawMethod(check);
+
+/** "slow" if no answer came in time, as from a service with one thread that is busy. */
+export type Health = "healthy" | "slow" | ConveyorError;
+
+/** `service` is the full name of the gRPC service. A server can report it, or only its own status, or both. */
+export async function healthAt(
+  pool: ChannelPool,
+  url: string,
+  service: string,
+  signal: AbortSignal,
+): Promise<Health> {
+  const limits = { timeoutMs: healthTimeoutMs, signal };
+  try {
+    for (const name of ["", service]) {
+      const request = check.request.encode({ service: name });
+      const answer = await pool.call(url, checkBytes, request, limits).catch(
+        (error) => {
+          if (!hasCode(error, Code.NotFound)) throw error;
+        },
+      );
+      if (
+        answer && check.response.decode(answer).status === Status.NotServing
+      ) {
+        return new ConveyorError(
+          Code.Unavailable,
+          `The health check of ${quote(url)} says NOT_SERVING`,
+        );
+      }
+    }
+  } catch (error) {
+    if (error instanceof UnansweredError && error.reason === "unsent") {
+      return error;
+    }
+    if (hasCode(error, Code.DeadlineExceeded)) return "slow";
+    // A proxy may not pass health checks on. The calls show whether the service works.
+  }
+  return "healthy";
+}

@@ -1,0 +1,362 @@
+/**
+ * Goal: a service needs only an address. Method: services that are written by hand and do not register, a router in
+ * this process, and the commands without a router.
+ */
+import {
+  assert,
+  assertEquals,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { type Pipeline, type PipelineStage, runOnce } from "@conveyor/grpc";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { abortable } from "../../lib/base/abortable.ts";
+import { LookupStatus } from "../../proto/messages/lookup.ts";
+import type { PullRequest, RecordAck } from "../../proto/messages/source.ts";
+import { lookupService, sourceService } from "../../proto/services.ts";
+import { Authority, opensslMissing } from "../fixtures/net/authority.ts";
+import { NameServer } from "../fixtures/net/name_server.ts";
+import { runInProcess } from "../fixtures/process/in_process.ts";
+import { OnceFolder } from "../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { RouterSetup } from "../fixtures/routers/router_setup.ts";
+import { PlainServer, utf8 } from "../fixtures/services/plain_services.ts";
+import { until } from "../fixtures/time/until.ts";
+
+function chain(...stages: Omit<PipelineStage, "id">[]): Pipeline {
+  const ids = stages.map((_, at) => `s${at}`);
+  return {
+    id: "p",
+    enabled: true,
+    stages: stages.map((each, at) => ({ id: ids[at]!, ...each })),
+    edges: [ids.join(" -> ")],
+  };
+}
+
+const texts = (count: number, first = 0) =>
+  Array.from({ length: count }, (_, at) => `t${first + at}`);
+const loud = (all: readonly string[]) => all.map((each) => each.toUpperCase());
+const records = (all: readonly string[]) =>
+  all.map((text) => ({ payload: utf8(text) }));
+
+/** A source of `rows`, numbered from 1, that gives its records an id of its own. */
+class Rows {
+  readonly rows: string[];
+  readonly pulls: PullRequest[] = [];
+  readonly acks: RecordAck[] = [];
+  readonly server: PlainServer;
+
+  /** A stream has at most `page` records. */
+  constructor(
+    rows: string[],
+    {
+      staysOpen = false,
+      page = Infinity,
+      idOf = (_: number): string => "rows",
+    } = {},
+  ) {
+    const { pulls, acks } = this;
+    this.rows = rows;
+    this.server = new PlainServer().add(sourceService, {
+      async *pullRecords(request, { signal }) {
+        pulls.push(request);
+        const first = Number(request.start[0]?.nextSequence ?? 1n);
+        yield {
+          records: rows.slice(first - 1, first - 1 + page).map((text, at) => ({
+            id: {
+              sourceId: idOf(first + at),
+              sequenceNumber: BigInt(first + at),
+            },
+            payload: utf8(text),
+          })),
+        };
+        if (staysOpen) await abortable(new Promise(() => {}), signal);
+      },
+      acknowledge: ({ recordAcks }) => (acks.push(...recordAcks), {}),
+    });
+  }
+}
+
+async function troubleOf(setup: RouterSetup, stageId: string): Promise<string> {
+  const found = await (await setup.admin()).getPipeline("p");
+  return found!.status.stageStatuses[stageId]?.trouble ?? "";
+}
+
+Deno.test("a source, a lookup, a transform and a sink work at their addresses, also after a restart of the router", async () => {
+  await using setup = await RouterSetup.start();
+  const source = new Rows(texts(30)), found: string[] = [];
+  const names = new PlainServer().add(lookupService, {
+    lookup: ({ lookupId }) => ({
+      status: LookupStatus.Found,
+      lookupData: { asked: utf8(lookupId) },
+    }),
+  });
+  const shout = new PlainServer().shouts();
+  const store = new PlainServer().stores({
+    getCapacity: () => ({ exactlyOnce: true }),
+  });
+  store.before = (all) =>
+    found.push(
+      ...all.map(({ id, metadata }) =>
+        `${id!.sourceId} ${metadata.asked} ${id!.idempotencyKey.length > 0}`
+      ),
+    );
+  for (const each of [source.server, names, shout, store]) {
+    setup.own(await each.listen());
+  }
+  await (await setup.admin()).apply(chain(
+    { source: { url: source.server.url } },
+    { lookup: { url: names.url, name: "names", key_fields: ["id"] } },
+    { transform: { url: `http://localhost:${shout.port}` } },
+    { sink: { url: store.url } },
+  ));
+  await until(() => source.acks.length === 30);
+  assertEquals(new Set(found), new Set(["p/s0 names true"]));
+  assertEquals(
+    new Set(source.acks.map(({ recordId }) => recordId!.sourceId)),
+    new Set(["rows"]),
+  );
+  await setup.router.close();
+  source.rows.push(...texts(5, 30));
+  await setup.boot();
+  await until(() => store.texts.length >= 35);
+  assertEquals(store.texts, loud(texts(35)));
+});
+
+Deno.test("each address of a name is a replica, while it is healthy", async () => {
+  using names = new NameServer("127.0.0.1");
+  await using setup = await RouterSetup.start();
+  const store = setup.own(await new PlainServer().stores().listen());
+  const replicas = [
+      setup.own(await new PlainServer().shouts().withHealth().listen()),
+    ],
+    { port } = replicas[0]!;
+  for (const n of [2, 3]) {
+    replicas.push(
+      setup.own(
+        await new PlainServer().shouts().withHealth().listen(
+          `127.0.0.${n}:${port}`,
+        ),
+      ),
+    );
+  }
+  names.others = ["127.0.0.2", "127.0.0.4"];
+  await (await setup.admin()).apply(
+    chain({ source: "numbers" }, {
+      transform: { url: `http://service.test:${port}` },
+    }, { sink: { url: store.url } }),
+  );
+  const source = await setup.source();
+  let sent = 0;
+  /** The replicas that work on the next records, which have no key. */
+  const working = async () => {
+    const before = replicas.map(({ batches }) => batches.length);
+    await source.push(records(texts(30, (sent += 30) - 30)));
+    return replicas.map(({ batches }, at) =>
+      batches.length > before[at]! ? at + 1 : ""
+    ).join("");
+  };
+  assertEquals(await working(), "12");
+  names.others = ["127.0.0.2", "127.0.0.3"];
+  await until(async () => await working() === "123");
+  replicas[1]!.health.set("conveyor.transform.TransformService", false);
+  await until(
+    async () => await working() === "13",
+  );
+  for (const each of replicas) each.health.setAll(false);
+  // The second look from now begins after the change.
+  const { lookups } = names;
+  await until(() => names.lookups >= lookups + 2);
+  const waiting = working();
+  await until(
+    async () => (await troubleOf(setup, "s1")).includes("NOT_SERVING"),
+  );
+  replicas[2]!.health.setAll(true);
+  assertEquals(await waiting, "3");
+  assertEquals(store.texts, loud(texts(sent)));
+});
+
+testOrSkip(
+  opensslMissing,
+  "an address has TLS in both directions, and a token that follows its file",
+  async () => {
+    using names = new NameServer("127.0.0.1");
+    await using setup = await RouterSetup.start();
+    const authority = await Authority.create(setup.dataDir, "ca"),
+      read = Deno.readTextFileSync;
+    const [own, client] = [
+      await authority.issue("service"),
+      await authority.issue("router"),
+    ];
+    const tls = {
+      cert: read(own.certFile),
+      key: read(own.keyFile),
+      clientCa: read(authority.caFile),
+    };
+    const store = setup.own(await new PlainServer({ tls }).stores().listen());
+    store.before = (_, { authorization }) => {
+      if (`${authorization}` !== "Bearer right") {
+        throw new ConveyorError(
+          Code.PermissionDenied,
+          "Wrong token",
+        );
+      }
+    };
+    const tokenFile = `${setup.dataDir}/token`;
+    Deno.writeTextFileSync(tokenFile, "wrong\n");
+    await (await setup.admin()).apply(chain({ source: "numbers" }, {
+      retry: { initial_backoff: "5ms", max_backoff: "20ms" },
+      sink: {
+        url: `https://service.test:${store.port}`,
+        token: `\${file:${tokenFile}}`,
+        tls: {
+          ca: `\${file:${authority.caFile}}`,
+          cert: `\${file:${client.certFile}}`,
+          key: `\${file:${client.keyFile}}`,
+        },
+      },
+    }));
+    const pushed = (await setup.source()).push(records(texts(2)));
+    await until(
+      async () =>
+        (await (await setup.admin()).getPipeline("p"))!.status.stageStatuses.s1!
+          .errors > 20n,
+    );
+    assertStringIncludes(await troubleOf(setup, "s1"), "Wrong token");
+    Deno.writeTextFileSync(tokenFile, "right\n");
+    await pushed;
+    assertEquals(store.texts, texts(2));
+    assert(names.lookups > 0);
+  },
+);
+
+Deno.test("the grants of the router apply to an address, and apply warns of a service that is away", async () => {
+  await using store = await new PlainServer().stores().listen();
+  await using setup = await RouterSetup.start({
+    connectors: { hosts: ["127.0.0.2"], env: [] },
+  });
+  const admin = await setup.admin(), warnings: string[] = [];
+  const apply = (sink: PipelineStage["sink"]) =>
+    admin.apply(chain({ source: "numbers" }, { sink }), {
+      onWarning: (text) => warnings.push(text),
+    });
+  await assertRejects(
+    () => apply({ url: store.url }),
+    ConveyorError,
+    `--connector-hosts=127.0.0.1:${store.port}`,
+  );
+  const url = `http://127.0.0.2:${store.port}`;
+  await assertRejects(
+    () => apply({ url, token: "${env:HOME}" }),
+    ConveyorError,
+    "--connector-env=HOME",
+  );
+  await apply({ url });
+  assertStringIncludes(
+    warnings.join(),
+    `Stage "s1": not checked. Cannot connect to "${url}"`,
+  );
+});
+
+Deno.test("once, run and test call a transform at its address", async () => {
+  await using shout = await new PlainServer().shouts().listen();
+  using folder = new OnceFolder().write("in.jsonl", '{"a":"x"}\n{"a":"y"}\n')
+    .pipeline({
+      in: { connector: { file: { path: "in.jsonl" } } },
+      shout: { transform: { url: shout.url } },
+      out: { connector: { file: { path: "out.jsonl" } } },
+    }).write(
+      "p.test.yaml",
+      "cases: [{ name: shouts, input: [{ json: { a: x } }], sinks: { out: [{ json: { A: X } }] } }]",
+    );
+  await folder.once();
+  assertEquals(folder.lines("out.jsonl"), ['{"A":"X"}', '{"A":"Y"}']);
+  const command = (line: string) =>
+    runInProcess("conveyor", line.split(" "), { cwd: folder.path });
+  assertStringIncludes(
+    (await command("run p.yaml --input in.jsonl")).stdout,
+    '"A":"Y"',
+  );
+  const tested = await command("test p.test.yaml");
+  assertEquals(
+    [tested.code, shout.texts.length],
+    [0, 5],
+    tested.stdout + tested.stderr,
+  );
+});
+
+Deno.test("once reads a source at an address to its end, and goes on from there in the next run", async () => {
+  const source = new Rows(texts(25), { page: 10 }), written: string[] = [];
+  await using server = await source.server.listen();
+  using folder = new OnceFolder();
+  const stages = [{ id: "in", source: { url: server.url, name: "all" } }, {
+    id: "out",
+    sink: ({ text }: { text: string }) => written.push(text),
+  }];
+  const run = async () =>
+    (await runOnce({ id: "p", stages, edges: ["in -> out"] }, {
+      dataDir: `${folder.path}/data`,
+    })).read;
+  assertEquals(await run(), 25);
+  source.rows.push("t25");
+  assertEquals([await run(), await run(), written], [1, 0, texts(26)]);
+  assert(
+    source.pulls.every(({ untilNow, sourceId }) =>
+      untilNow && sourceId === "all"
+    ),
+  );
+});
+
+Deno.test("once ends at a source that keeps its stream open, but replaces no table then", async () => {
+  await using server = await new Rows(['{"n":1}'], { staysOpen: true }).server
+    .listen();
+  const source = { source: { url: server.url } };
+  using appends = new OnceFolder().pipeline({
+    source,
+    out: { connector: { file: { path: "out.jsonl" } } },
+  });
+  using replaces = new OnceFolder().pipeline({
+    source,
+    out: {
+      connector: {
+        sqlite: { path: "out.db", table: "t", create: true, replace: true },
+      },
+    },
+  });
+  const [appended, replaced] = await Promise.all([
+    appends.run("once p.yaml"),
+    replaces.run("once p.yaml --wait 0s"),
+  ]);
+  assertEquals([appended.code, replaced.code, appends.lines("out.jsonl")], [
+    0,
+    69,
+    ['{"n":1}'],
+  ], appended.stderr + replaced.stderr);
+  for (const { stderr } of [appended, replaced]) {
+    assertStringIncludes(stderr, "keeps its stream open");
+  }
+});
+
+Deno.test("once stops at a source with two ids, and at a service of another role", async () => {
+  await using mixed = await new Rows(texts(2), { idOf: (n) => `rows-${n}` })
+    .server.listen();
+  for (
+    const [stages, reason] of [
+      [[{ id: "in", source: { url: mixed.url } }, {
+        id: "out",
+        sink: () => {},
+      }], 'one source_id, found "rows-1" and "rows-2"'],
+      [
+        [{ id: "in", source: [1] }, { id: "out", sink: { url: mixed.url } }],
+        "WriteBatch",
+      ],
+    ] as const
+  ) {
+    const { error, written } = await runOnce({
+      id: "p",
+      stages,
+      edges: ["in -> out"],
+    }, { onWarning: () => {} });
+    assert(written === 0 && error?.includes(reason), error);
+  }
+});

@@ -1,0 +1,130 @@
+import { assert, assertEquals } from "@std/assert";
+import { Code } from "../../../../../lib/base/errors.ts";
+import {
+  batches,
+  retries,
+  straight,
+  through,
+} from "../../../../fixtures/flow/flow_pipelines.ts";
+import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
+import {
+  passesOn,
+  type SeenRecord,
+  writesAll,
+} from "../../../../fixtures/flow/world_services.ts";
+import { order, orders } from "../../../../fixtures/flow/world_source.ts";
+import { testSeed } from "../../../../fixtures/test_seed.ts";
+
+const numberOf = ({ id }: SeenRecord): number => Number(id.sequenceNumber);
+const auto = { autoParallelism: true, ...batches(10, 0) };
+
+/** The time that three replicas take for 300 records, in calls of 100 ms. */
+function callsTaken(kind: "transform" | "sink", keys: number): number {
+  const world = new FlowWorld(), name = kind === "sink" ? "archive" : "enrich";
+  const answer = kind === "sink" ? writesAll : passesOn;
+  for (let n = 0; n < 3; n++) {
+    world.serve(name, (all) => ({ ...answer(all), afterMs: 100 }));
+  }
+  if (kind !== "sink") world.serve("archive", writesAll);
+  world.flow.setPipeline(
+    kind === "sink" ? straight(auto) : through(kind, auto),
+  );
+  const source = world.source(), startMs = world.time.monotonicMs();
+  source.push(
+    orders(1, 300).map((each, at) =>
+      keys ? { ...each, key: Uint8Array.of(at % keys) } : each
+    ),
+  );
+  while (source.acks.length < 300) world.time.pass(1);
+  return Math.floor((world.time.monotonicMs() - startMs) / 100);
+}
+
+Deno.test("parallelism auto uses all replicas, unless a sink needs the order of a partition", () => {
+  assertEquals([callsTaken("transform", 0), callsTaken("sink", 0)], [10, 30]);
+  for (const kind of ["transform", "sink"] as const) {
+    assert(callsTaken(kind, 250) <= 12);
+  }
+});
+
+Deno.test("parallelism auto keeps the order of each key, and of records without one, while replicas come, go and fail", () => {
+  for (let seed = testSeed, last = seed + 40; seed < last; seed++) {
+    const world = new FlowWorld({}, seed),
+      below = (n: number) => Math.floor(world.random() * n);
+    const busyUntil = new Map<number, number>(),
+      isBad = (n: number) => n % 97 === 0,
+      isFiltered = (n: number) => n % 13 === 0;
+    const enrich = (records: readonly SeenRecord[]) => {
+      const afterMs = 1 + below(40), nowMs = world.time.monotonicMs();
+      const keys = new Set(records.flatMap(({ key }) => [...key]));
+      for (const key of keys) {
+        assert(
+          (busyUntil.get(key) ?? 0) <= nowMs,
+          `SEED=${seed}: key ${key} is in two calls`,
+        );
+        busyUntil.set(key, nowMs + afterMs);
+      }
+      if (below(12) === 0) {
+        return {
+          afterMs,
+          error: Code.Unavailable,
+          noAnswer: "unsent" as const,
+        };
+      }
+      if (records.some((each) => isBad(numberOf(each)))) {
+        return { afterMs, error: Code.Internal };
+      }
+      const results = passesOn(records).results!.map((each, at) =>
+        isFiltered(numberOf(records[at]!))
+          ? { originalId: each.originalId, status: 2 }
+          : each
+      );
+      return { afterMs, results };
+    };
+    world.serve("archive", writesAll);
+    world.flow.setPipeline(
+      through("transform", {
+        ...auto,
+        ...batches(1 + below(20), below(2)),
+        ...retries(3, 10),
+      }),
+    );
+    const source = world.source(), keyed = [0, 0.5, 1][seed % 3]!;
+    let count = 0;
+    for (let step = 0; step < 20; step++) {
+      world.stop("enrich");
+      for (let n = below(5) + Number(step === 19); n > 0; n--) {
+        world.serve("enrich", enrich);
+      }
+      world.flow.servicesChanged();
+      source.push(
+        Array.from({ length: 1 + below(60) }, () =>
+          order(
+            ++count,
+            world.random() < keyed ? { key: Uint8Array.of(below(9)) } : {},
+          )),
+      );
+      world.time.pass(below(80));
+    }
+    assert(
+      world.time.runUntil(() => source.acks.length === count),
+      `SEED=${seed}: standstill`,
+    );
+    const arrived = world.callsOf("archive").flatMap(({ records }) => records),
+      dead = new Set(world.deadSequences);
+    const all = Array.from({ length: count }, (_, at) => at + 1),
+      byNumber = (a: number, b: number) => a - b;
+    assertEquals([...dead].sort(byNumber), all.filter(isBad), `SEED=${seed}`);
+    assertEquals(
+      arrived.map(numberOf).sort(byNumber),
+      all.filter((n) => !isBad(n) && !isFiltered(n)),
+      `SEED=${seed}`,
+    );
+    for (const same of Map.groupBy(arrived, ({ key }) => key[0]).values()) {
+      assertEquals(
+        same.map(numberOf),
+        same.map(numberOf).sort(byNumber),
+        `SEED=${seed}`,
+      );
+    }
+  }
+});

@@ -1,0 +1,24 @@
+import { assertEquals } from "@std/assert";
+import { Turns } from "../../../../../lib/records/flow/stages/turns.ts";
+
+Deno.test("Turns lets a lane forward only when all earlier records are finished", () => {
+  const turns = new Turns(), forwarded = new Set<string>();
+  const lane = (name: string) => ({
+    finished: 0,
+    forwardBefore(end: number): boolean {
+      if (this.finished >= end) forwarded.add(`${name}${end}`);
+      return this.finished >= end;
+    },
+    pump: () => turns.pass(),
+  });
+  const [a, b] = [lane("a"), lane("b")];
+  turns.add(a, 2);
+  turns.add(b, 3);
+  turns.add(a, 5);
+  b.finished = 3;
+  turns.pass();
+  assertEquals([...forwarded], []);
+  a.finished = 5;
+  turns.pass();
+  assertEquals([...forwarded], ["a2", "b3", "a5"]);
+});

@@ -1,0 +1,69 @@
+import { assertEquals } from "@std/assert";
+import { generated, logged, planFrom } from "../../../fixtures/flow/plans.ts";
+
+const planWith = (stage: string) =>
+  planFrom({ in: generated, work: stage, out: logged });
+
+Deno.test("an address follows its replicas by default, and a name only with parallelism auto", () => {
+  for (
+    const [stage, ...expected] of [
+      [
+        'transform: { url: "http://a" }',
+        "p/work",
+        true,
+        "least_connections",
+        6,
+      ],
+      [
+        'transform: { url: "http://a", name: b, load_balance: round_robin }, parallelism: 1',
+        "b",
+        undefined,
+        "round_robin",
+        6,
+      ],
+      [
+        'lookup: { url: "http://a", key_fields: [id] }',
+        "p/work",
+        true,
+        "least_connections",
+        6,
+      ],
+      [
+        'lookup_service: { url: "${env:A}" }, lookup: { key_fields: [id] }',
+        "p/work",
+        true,
+        "least_connections",
+        6,
+      ],
+      ["transform: a, parallelism: auto", "a", true, "least_connections", 6],
+      ["transform: a", "a", undefined, "round_robin", 2],
+    ] as const
+  ) {
+    const { faults, pipeline, level } = planWith(stage);
+    assertEquals(faults, []);
+    const { selector, followsReplicas } = pipeline!.stages[1]!;
+    assertEquals([
+      selector.serviceName,
+      followsReplicas,
+      selector.loadBalance,
+      level,
+    ], expected);
+  }
+});
+
+Deno.test("parallelism auto needs replicas, and an address takes no selector", () => {
+  for (
+    const [stage, field] of [
+      ['function: "export default (r) => r", parallelism: auto', "parallelism"],
+      ["transform: a, parallelism: 2, auto_parallelism: true", "parallelism"],
+      [
+        'transform: { url: "http://a" }, service_selector: { group_id: b }',
+        "service_selector",
+      ],
+    ] as const
+  ) {
+    assertEquals(planWith(stage).faults.map((each) => each.field), [
+      `stages[1].${field}`,
+    ]);
+  }
+});
