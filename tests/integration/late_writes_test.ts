@@ -34,8 +34,6 @@ class LateTarget implements AsyncDisposable {
       }
       this.applied.push(n);
       if (n === count) this.#lastApplied.resolve();
-      // If a reused connection is cut, the runtime repeats the request by itself.
-      if (cuts) response.setHeader("connection", "close");
       response.end();
     });
   }
@@ -63,7 +61,7 @@ class LateTarget implements AsyncDisposable {
       stages:
         - { id: read, connector: { generate: { rate: 20, count: ${count}, key: same } } }
         - id: store
-          connector: { http: { url: "${url}" } }
+          connector: { http: { url: "${url}", method: PUT } }
           batch: { max_records: 4, linger: ${linger} }
           retry: { attempt_timeout: ${timeout} }
       edges: [read -> store]`;

@@ -322,6 +322,14 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       ";",
     ],
   ],
+  "integration/late_writes": [
+    [
+      "does not see the cut of a reused connection",
+      "lib/connector/builtin/http/sink.ts",
+      "isReplacing: replaces(method),",
+      "",
+    ],
+  ],
   "connectors/function/writes": [
     [
       "takes a function's 502 for a refusal",

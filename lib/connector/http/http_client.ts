@@ -8,6 +8,7 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { isGivenUp } from "../../base/gateway.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import { withSeenCuts } from "../../base/seen_cuts.ts";
 import { compressed } from "../../formats/compression.ts";
 import type { Compression } from "../../formats/format.ts";
 import { takeTurn } from "../connection/dial_turns.ts";
@@ -41,6 +42,8 @@ export interface HttpRequest {
   /** These two are those of WriteCall. */
   readonly checkLease?: (() => Promise<void>) | undefined;
   readonly lostAnswer?: (() => void) | undefined;
+  /** True if `lostAnswer` must also be called for a request that is repeated after a cut. */
+  readonly isReplacing?: boolean;
 }
 
 const pools = new Shared<HttpPool>();
@@ -124,17 +127,25 @@ export class HttpClient implements Disposable {
     signal?.addEventListener("abort", abort);
     try {
       signal?.throwIfAborted();
-      const { ok, status, headers, body } = await fetch(url, {
-        method: request.method ?? "GET",
-        headers: sent,
-        body: request.body as Uint8Array<ArrayBuffer> | undefined ?? null,
-        redirect: "manual",
-        signal: over.signal,
-        client,
-      });
+      const { method = "GET", isReplacing, lostAnswer = () => {} } = request;
+      const given = request.body as Uint8Array<ArrayBuffer> | undefined;
+      const send = (body: BodyInit | null) =>
+        fetch(url, {
+          method,
+          headers: sent,
+          body,
+          redirect: "manual",
+          signal: over.signal,
+          client,
+        });
+      const { ok, status, headers, body } = await (given && isReplacing
+        ? withSeenCuts(given, send, lostAnswer)
+        : send(given ?? null));
       const bytes = await firstBytes(body, request.answerBytesMax).catch(
         (error) => {
-          if (ok && request.needsOnlyStatus) return new Uint8Array(0);
+          if (ok && request.needsOnlyStatus) {
+            return new Uint8Array(0);
+          }
           throw error;
         },
       );

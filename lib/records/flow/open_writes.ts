@@ -8,6 +8,7 @@ export class OpenWrites {
   readonly #stages: Map<string, { calls: number; wasUsed: boolean }> =
     new Map();
   #cancelLook: (() => void) | undefined;
+  #isClosed = false;
 
   constructor(note: (stages: readonly string[]) => void, scheduler: Scheduler) {
     this.#note = note;
@@ -25,26 +26,30 @@ export class OpenWrites {
     const stage = this.#stages.get(name)!;
     stage.calls++;
     stage.wasUsed = true;
-    return () => void stage.calls--;
+    return () => {
+      stage.calls--;
+      if (this.#isClosed) this.#dropIdle();
+    };
   }
 
-  /** The note stays for the calls that are still open. */
+  /** The note stays for the calls that never end. */
   close(): void {
     this.#cancelLook?.();
-    this.#dropIdle(true);
+    this.#isClosed = true;
+    this.#dropIdle();
   }
 
   #lookLater(): () => void {
     return this.#scheduler.after(openWritesMs, () => {
-      this.#dropIdle(false);
+      this.#dropIdle();
       this.#cancelLook = this.#stages.size > 0 ? this.#lookLater() : undefined;
     });
   }
 
-  #dropIdle(isEnd: boolean): void {
+  #dropIdle(): void {
     const { size } = this.#stages;
     for (const [name, stage] of this.#stages) {
-      const isIdle = stage.calls === 0 && (isEnd || !stage.wasUsed);
+      const isIdle = stage.calls === 0 && (this.#isClosed || !stage.wasUsed);
       if (isIdle) this.#stages.delete(name);
       stage.wasUsed = false;
     }

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { assertEquals } from "@std/assert";
 import {
   hosted,
@@ -22,10 +23,21 @@ const code = (api: string) => `
   export default async (r) => { try { await eval(r.text); } catch {} return r; };`;
 
 Deno.test("a function reports the writes that a server can still apply", async () => {
+  let hasCut = false;
+  const repeats: string[] = [];
   const server = createServer((request, response) => {
     const [, status, text] = request.url!.split("/");
-    if (status === "cut") request.socket.destroy();
-    else if (status !== "silent") {
+    if (status === "keep") response.end();
+    else if (status === "cut") request.socket.destroy();
+    else if (status === "once" && !hasCut) {
+      hasCut = true;
+      request.socket.destroy();
+    } else if (status === "once") {
+      void textOf(request).then((body) => {
+        repeats.push(`${request.headers["content-type"]} ${body}`);
+        response.end();
+      });
+    } else if (status !== "silent") {
       response.writeHead(Number(status), { connection: "close" }).end(text);
     }
   });
@@ -61,6 +73,10 @@ Deno.test("a function reports the writes that a server can still apply", async (
       ['send("PUT", "/503/upstream_reset")', "replaces lost"],
       ['send("PUT", "/503/maintenance")', "replaces"],
       ['send("PUT", "/500")', "replaces"],
+      [
+        'send("PUT", "/keep", { body: "a" }).then(() => send("PUT", "/once", { body: "b" }))',
+        "replaces lost",
+      ],
       [`fetch("http://${closed}", { method: "PUT" })`, "replaces"],
       [`send("PUT", "/silent", ${soon})`, "replaces lost"],
       ['Promise.race([send("PUT", "/silent"), after(50)])', "replaces lost"],
@@ -73,6 +89,7 @@ Deno.test("a function reports the writes that a server can still apply", async (
       ],
       ["Deno.stdout.close()", "replaces lost"],
     ]);
+    assertEquals(repeats, ["text/plain;charset=UTF-8 b"]);
     await check([[`dial(${port})`, "writes"]]);
     await check([[`Deno.connect({ port: ${port} })`, "writes"]]);
   } finally {

@@ -2,6 +2,7 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
+import { replaces } from "../../../base/seen_cuts.ts";
 import { requireValue } from "../../../data/tombstone.ts";
 import { mediaTypes } from "../../../formats/format.ts";
 import { rowWriter, withHead } from "../../../formats/row_writer.ts";
@@ -93,6 +94,7 @@ function poster(client: HttpClient, options: HttpSinkOptions): Post {
       headers,
       body,
       needsOnlyStatus: true,
+      isReplacing: replaces(method),
       ...call,
     });
   };

@@ -9,6 +9,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { isGivenUp } from "../../../base/gateway.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
+import { replaces, withSeenCuts } from "../../../base/seen_cuts.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
 import type { NetworkSetup, Note } from "../../network_protocol.ts";
@@ -158,7 +159,13 @@ export class Requests {
     if (request.signal.aborted) end(false);
     try {
       const signal = AbortSignal.any([request.signal, late.signal]);
-      const response = await realFetch(request, { signal });
+      const response = request.body && replaces(request.method)
+        ? await withSeenCuts(
+          await request.bytes(),
+          (body) => realFetch(request, { signal, body }),
+          () => this.writes.lose(),
+        )
+        : await realFetch(request, { signal });
       if (response.status < 500) end(false);
       // A connection that breaks within the body is an outage too. A source may stream a large body.
       const body = isSource ? undefined : await response.clone().arrayBuffer();

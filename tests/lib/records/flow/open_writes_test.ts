@@ -12,9 +12,11 @@ Deno.test("OpenWrites notes a busy stage once, and keeps at its end only those w
     begin("busy")!();
     time.pass(openWritesMs / 2);
   }
-  begin("hangs");
+  const end = begin("hangs")!;
   time.pass(2 * openWritesMs);
   begin("last")!();
   writes.close();
   assertEquals(notes, ["busy", "busy,hangs", "hangs", "hangs,last", "hangs"]);
+  end();
+  assertEquals(notes.at(-1), "");
 });
