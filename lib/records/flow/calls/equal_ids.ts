@@ -24,6 +24,8 @@ export interface CallIds {
 
 // Shared by all calls. A call does not wait while it uses them.
 const tagged = new RecordRewriter();
+/** By the lowest bits of a partition: the lower half of its last number. */
+const lastNumbers = new Float64Array(64);
 /** A hash table of positions, counted from 1. */
 let table = new Uint32Array(0);
 
@@ -32,7 +34,7 @@ export function callIds(
   positions: Uint32Array,
   equalIds: EqualIds,
 ): CallIds {
-  const isTagged = equalIds !== "in order" &&
+  const isTagged = equalIds !== "in order" && !isRising(batch) &&
     countDistinct(batch, firstPositions(batch.count)) < batch.count;
   const isApart = batch.wasUnclear || isTagged && equalIds === "apart";
   if (!isApart) return { positions, isTagged };
@@ -61,7 +63,22 @@ export function joinTagged(
   join.addAll(tagged);
 }
 
-/** Number of positions before the first one that repeats an id. Every record passes here, so nothing is allocated. */
+/** A quick proof that all ids differ, which most batches pass: the numbers of each partition rise. */
+function isRising({ count, indexes, bufferOf, buffers }: LaneBatch): boolean {
+  const last = lastNumbers.fill(-1);
+  for (let position = 0; position < count;) {
+    const number = bufferOf[position]!;
+    const { sequenceLows, partitions } = buffers[number]!.view.ids;
+    for (; position < count && bufferOf[position] === number; position++) {
+      const i = indexes[position]!, cell = partitions[i]! & 63;
+      if (sequenceLows[i]! <= last[cell]!) return false;
+      last[cell] = sequenceLows[i]!;
+    }
+  }
+  return true;
+}
+
+/** Number of positions before the first one that repeats an id. Nothing is allocated for a record. */
 function countDistinct(batch: LaneBatch, positions: Uint32Array): number {
   const { length } = positions;
   if (length < 2) return length;
