@@ -7,6 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   AckStatus,
+  type RecordId,
   RegistryClient,
   ServiceType,
   Sidecar,
@@ -15,8 +16,12 @@ import {
 import { type Random, seededRandom } from "../../lib/base/random.ts";
 import { cuts, cuttingProxy } from "../fixtures/net/cutting_proxy.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
-import { RouterSetup } from "../fixtures/routers/router_setup.ts";
-import { Consumer } from "../fixtures/services/consumer.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { Consumer, pulledLine } from "../fixtures/services/consumer.ts";
 import {
   OddReplica,
   oneOf,
@@ -28,6 +33,10 @@ import {
   roles,
   type ServiceName,
 } from "../fixtures/services/odd_shop.ts";
+import {
+  startTransform,
+  unchanged,
+} from "../fixtures/services/transform_server.ts";
 import { testSeed } from "../fixtures/test_seed.ts";
 import { until } from "../fixtures/time/until.ts";
 
@@ -212,5 +221,66 @@ for (let seed = testSeed; seed < testSeed + seeds; seed++) {
     await trial.pod("back", "mark", "store");
     const front = await trial.pod("front", "split", "find");
     await trial.run(front, (url, id) => SourceClient.connectToSidecar(url, id));
+  });
+}
+
+for (const isInPod of [false, true]) {
+  const where = isInPod ? "in a pod" : "at a router";
+  Deno.test({
+    name:
+      `a transform ${where} that repeats whole ids gets 1,000 parts in two calls, and its outputs keep no tag`,
+    sanitizeOps: false,
+    sanitizeResources: false,
+    async fn() {
+      await using setup = await RouterSetup.start();
+      const calls: number[] = [], ids: RecordId[] = [];
+      const split = await startTransform({
+        processBatch: ({ inputBatch }) => ({
+          results: inputBatch!.records.map((record) => ({
+            ...unchanged(record),
+            outputRecords: Array(1_000).fill(record),
+          })),
+        }),
+      });
+      const last = await startTransform({
+        processBatch: ({ inputBatch }) => {
+          calls.push(inputBatch!.records.length);
+          return { results: inputBatch!.records.map(unchanged).reverse() };
+        },
+      });
+      const services = Object.entries({ split, last }).map(([name, server]) => (
+        { name, type: "transform" as const, url: setup.own(server).url }
+      ));
+      const { stages, ...rest } = line("split", "last", "out");
+      await (await setup.admin()).createPipeline({
+        ...rest,
+        stages: [...stages.slice(0, -1), pulledLine().stages[1]!],
+      });
+      let source: SourceClient;
+      if (isInPod) {
+        const pod = { sidecarId: "pod", grpcAddr: "127.0.0.1:0", services };
+        const { grpc } = await setup.own(
+          new Sidecar({ ...pod, routers: setup.url }),
+        ).start();
+        source = setup.own(
+          await SourceClient.connectToSidecar(`http://${grpc}`, "numbers"),
+        );
+      } else {
+        for (const { name, url } of services) {
+          await setup.registerTransform(name, url);
+        }
+        source = await setup.source();
+      }
+      const pushed = source.push(numbers(1));
+      await using consumer = await Consumer.connect(setup.url);
+      while (ids.length < 1_000) {
+        const batch = (await consumer.next())!;
+        ids.push(...batch.records.map(({ id }) => id!));
+        await consumer.acknowledge(batch);
+      }
+      await pushed;
+      assertEquals(calls, [1, 999]);
+      assertEquals(ids.filter(({ tag }) => tag !== undefined), []);
+    },
   });
 }

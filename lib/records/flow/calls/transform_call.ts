@@ -4,6 +4,7 @@
  * the original one and share its ack. They are not decoded. A function answers by position instead.
  */
 import { malformedAnswer, readAnswer } from "../../../data/function_answer.ts";
+import { breakersKeptMax } from "../../limits.ts";
 import { callIds, joinTagged, tagOf } from "./equal_ids.ts";
 import type { Failure } from "../failure.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
@@ -47,10 +48,10 @@ const match = new ResultMatch();
 const untagged = new RecordRewriter();
 
 /**
- * Instances that have repeated a tag. Only they get equal ids in one call. Outputs nearly always differ, so any other
- * instance would have to do its work twice.
+ * For each stage, the ids of the instances that have repeated a tag. Only they get equal ids in one call. Outputs nearly
+ * always differ, so any other instance would have to do its work twice.
  */
-const repeatingTags = new WeakSet<ServiceInstance>();
+const repeatingTags = new WeakMap<TransformStage, Set<string>>();
 
 export class TransformCall implements StageCall {
   readonly positions: Uint32Array;
@@ -60,7 +61,7 @@ export class TransformCall implements StageCall {
   readonly #stageHash: number;
   readonly #views: Views["transforms"];
   readonly #batch: LaneBatch;
-  readonly #instance: ServiceInstance;
+  readonly #instanceId: string;
   readonly #isTagged: boolean;
   readonly #filtered: number[] = [];
   readonly #split: SplitRecord[] = [];
@@ -72,7 +73,7 @@ export class TransformCall implements StageCall {
     { transforms }: Views,
     batch: LaneBatch,
     positions: Uint32Array,
-    instance: ServiceInstance,
+    { id }: Pick<ServiceInstance, "id">,
     isClosure = false,
   ) {
     this.#isFunction = isClosure || settings.selector.hosted !== undefined;
@@ -80,8 +81,10 @@ export class TransformCall implements StageCall {
     this.#stageHash = stageHash;
     this.#views = transforms;
     this.#batch = batch;
-    this.#instance = instance;
-    const equalIds = repeatingTags.has(instance) ? "together" : "apart";
+    this.#instanceId = id;
+    const equalIds = repeatingTags.get(settings)?.has(id)
+      ? "together"
+      : "apart";
     const ids = callIds(
       batch,
       positions,
@@ -139,8 +142,11 @@ export class TransformCall implements StageCall {
     const isRepeated = match.positions.subarray(0, count).some((at, result) =>
       at >= 0 && tags[result] === tagOf(at)
     );
-    if (this.#batch.wasUnclear) repeatingTags.delete(this.#instance);
-    else if (isRepeated) repeatingTags.add(this.#instance);
+    const known = repeatingTags.get(this.#settings) ?? new Set();
+    repeatingTags.set(this.#settings, known);
+    if (known.size > breakersKeptMax) known.clear();
+    if (this.#batch.wasUnclear) known.delete(this.#instanceId);
+    else if (isRepeated) known.add(this.#instanceId);
   }
 
   #decodeFunction(answer: Uint8Array): MadeRecords {

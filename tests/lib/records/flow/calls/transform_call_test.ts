@@ -27,7 +27,6 @@ function planned(): { call: TransformCall; batch: LaneBatch } {
   const { batch, all } = batchOf(records);
   const call = new TransformCall(settings, 7, new Views(), batch, all, {
     id: "t",
-    port: { call: () => Promise.reject() },
   });
   return { call, batch };
 }
