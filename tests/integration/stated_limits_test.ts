@@ -307,6 +307,29 @@ Deno.test("a stage calls only services of its role, and says if there is only an
   );
 });
 
+Deno.test("lanes do not crowd at the replica that states its limits first", async () => {
+  await using setup = await RouterSetup.start();
+  const shop = new Shop(setup),
+    store = await shop.store(),
+    called = Promise.withResolvers<void>(),
+    go = Promise.withResolvers<void>();
+  const quick = new PlainServer().shouts(),
+    late = new PlainServer().shouts({
+      getCapabilities: () => called.promise.then(() => ({})),
+    });
+  quick.before = () => (called.resolve(), go.promise);
+  late.before = () => go.resolve();
+  for (const each of [quick, late]) {
+    await shop.serve(each, "model", ServiceType.Transform);
+  }
+  await shop.apply({ transform: "model", parallelism: "auto" });
+  const pushed = shop.push(texts(100));
+  await until(() => quick.most + late.most === 2);
+  go.resolve();
+  await pushed;
+  assertEquals([quick.most, late.most, store.texts.length], [1, 1, 100]);
+});
+
 Deno.test("the status names parallelism while records wait beside an idle replica, and that option helps", async () => {
   await using setup = await RouterSetup.start();
   const shop = new Shop(setup), store = await shop.store();

@@ -52,6 +52,7 @@ export class Replica implements ServiceInstance, Instance {
   readonly id: string;
   readonly weight: number;
   readonly port: StagePorts[Role];
+  /** Without the question for its limits. Lanes would otherwise crowd at the replica that has answered first. */
   calls = 0;
   readonly #parts: ReplicaParts;
   readonly #registered: Statement;
@@ -87,8 +88,7 @@ export class Replica implements ServiceInstance, Instance {
   }
 
   get hasRoom(): boolean {
-    return this.calls < this.#callsMax &&
-      !(this.#isAsking && this.#askedOn === undefined);
+    return this.calls + Number(this.#isAsking) < this.#callsMax;
   }
 
   /** Undefined if the service takes records of all types. */
@@ -99,7 +99,7 @@ export class Replica implements ServiceInstance, Instance {
       : undefined;
   }
 
-  /** True if the limits are known. Otherwise it asks for them, and has no room until the service has answered. */
+  /** True if the limits are known. Otherwise it asks for them, and calls those who wait when it has the answer. */
   prepare(): boolean {
     if (this.#unreached || this.#askedOn === this.#parts.incarnation()) {
       return true;
@@ -158,7 +158,7 @@ export class Replica implements ServiceInstance, Instance {
 
   /** A lane calls only if there is room. A flush and single lookups wait for it here. */
   readonly #send: CallBytes = async (method, request, limits) => {
-    if (this.calls < this.#callsMax) this.calls++;
+    if (this.hasRoom) this.calls++;
     else await new Promise((room) => this.whenFree(() => room(this.calls++)));
     try {
       return await this.#parts.call(method, request, limits);
@@ -177,7 +177,6 @@ export class Replica implements ServiceInstance, Instance {
     let validMs = statementMs, isUnsent = false;
     this.#isAsking = true;
     this.#isUnsure = false;
-    this.calls++;
     try {
       this.#stated = read(await call(method, empty, asking));
       if (role === "sink" && this.#stated.recordsMax) validMs = capacityMs;
@@ -190,7 +189,6 @@ export class Replica implements ServiceInstance, Instance {
     this.#askedOn = isUnsent ? undefined : incarnation();
     this.#askAgainMs = systemClock.monotonicMs() + validMs;
     this.#isAsking = false;
-    this.calls--;
     this.#wake();
   }
 
