@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "cda9ab13be2f9b27d97d95cb4d536df7d0ed9b63a2e5f855ad20c9052b1fb6ca";
+  "261be0d2446f0b65c28b68cb0a3eb919347c33fa8165d3a2bd4aa6afe34a880e";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -2,7 +2,10 @@
 
 import type { Empty, Record, RecordId } from "./common.ts";
 
-/** Finds data for records. Served by the lookup, called by the router. */
+/**
+ * Finds data for records. Served by the lookup, called by the router. It needs
+ * Lookup or BatchLookup. If one of them is missing, the router calls the other.
+ */
 export interface LookupServiceMethods {
   /** Looks up one record. */
   lookup: {
@@ -16,7 +19,10 @@ export interface LookupServiceMethods {
     response: BatchLookupResponse;
     kind: "unary";
   };
-  /** What the lookup can do. */
+  /**
+   * What the lookup can do. Optional. The router asks before its first call on
+   * a connection, and every 30 s while it calls.
+   */
   getCapabilities: {
     request: Empty;
     response: Capabilities;
@@ -119,12 +125,18 @@ export interface BatchStats {
 export interface Capabilities {
   /** Id of the lookup. */
   lookupId: string;
-  /** Kinds of keys that it accepts; empty: all. */
+  /**
+   * Kinds of keys that it accepts, for people to read. The router knows no
+   * kinds of keys.
+   */
   supportedKeyTypes: string[];
-  /** Whether BatchLookup is supported. */
+  /**
+   * Whether BatchLookup is supported. If not, the router calls Lookup for each
+   * record.
+   */
   supportsBatch: boolean;
   /** Largest number of records in one batch; 0: no limit. */
   maxBatchSize: number;
-  /** Typical duration of one lookup in microseconds. */
+  /** Typical duration of one lookup in microseconds, for people to read. */
   avgLatencyUs: bigint;
 }

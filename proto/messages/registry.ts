@@ -97,9 +97,12 @@ export interface ServiceMetadata {
    * routers may share.
    */
   labels: { [key: string]: string };
-  /** Record types that it accepts; empty: all. */
+  /**
+   * Record types that it accepts; empty: all. A record that no instance accepts
+   * becomes a dead letter.
+   */
   recordTypesHandled: string[];
-  /** Largest number of parallel requests; 0: no limit. */
+  /** Largest number of parallel requests from one router; 0: no limit. */
   maxConcurrentRequests: number;
   /** Weight for weighted balancing; 0: same as 1. */
   weight: number;

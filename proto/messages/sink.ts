@@ -4,7 +4,7 @@ import type { Empty, Record, RecordBatch, RecordId } from "./common.ts";
 
 /** Stores records. Served by the sink, called by the router. */
 export interface SinkServiceMethods {
-  /** Writes a batch, and returns one result for each record. */
+  /** Writes a batch, and returns one result for each record. Required. */
   writeBatch: {
     request: WriteBatchRequest;
     response: WriteBatchResponse;
@@ -13,14 +13,18 @@ export interface SinkServiceMethods {
   /**
    * Writes a stream of records. The first message opens the stream. The service
    * answers when it is ready, then with one result for each record and one ack
-   * for each commit.
+   * for each commit. Optional: the router does not call it.
    */
   writeStream: {
     request: WriteStreamRequest;
     response: WriteStreamResponse;
     kind: "bidi";
   };
-  /** What the sink can accept now. */
+  /**
+   * What the sink can accept now. Optional. The router asks before its first
+   * batch on a connection. While it sends batches, it asks each second, or
+   * every 30 s if the sink states no capacity.
+   */
   getCapacity: {
     request: Empty;
     response: CapacityResponse;
@@ -208,7 +212,11 @@ export interface BackpressureNotice {
 
 /** What a sink can accept. */
 export interface CapacityResponse {
-  /** Number of records that it can accept now. */
+  /**
+   * Number of records that it can accept now, which limits the size of a batch;
+   * 0: no limit. A sink that is full answers WriteBatch with
+   * RESOURCE_EXHAUSTED.
+   */
   availableCapacity: bigint;
   /** Records that are accepted but not written yet. */
   currentQueueDepth: bigint;
@@ -222,7 +230,8 @@ export interface CapacityResponse {
   /**
    * Whether the sink drops records whose idempotency_key it already has.
    * Sidecars that discover the service read this field, and then send the keys.
-   * Routers use the capability "exactly_once" instead.
+   * So do routers for a stage with an address. A registered sink has the
+   * capability "exactly_once" instead.
    */
   exactlyOnce: boolean;
 }

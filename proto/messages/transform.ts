@@ -7,7 +7,7 @@ import type { Empty, Record, RecordBatch, RecordId } from "./common.ts";
  * router.
  */
 export interface TransformServiceMethods {
-  /** Transforms a batch, and returns one result for each record. */
+  /** Transforms a batch, and returns one result for each record. Required. */
   processBatch: {
     request: ProcessBatchRequest;
     response: ProcessBatchResponse;
@@ -16,13 +16,17 @@ export interface TransformServiceMethods {
   /**
    * Transforms a stream of records. The first message opens the stream. The
    * service answers when it is ready, then with one result for each record.
+   * Optional: the router does not call it.
    */
   processStream: {
     request: ProcessStreamRequest;
     response: ProcessStreamResponse;
     kind: "bidi";
   };
-  /** What the transform can do. */
+  /**
+   * What the transform can do. Optional. The router asks before its first batch
+   * on a connection, and every 30 s while it sends batches.
+   */
   getCapabilities: {
     request: Empty;
     response: Capabilities;
@@ -165,12 +169,18 @@ export interface StreamCompleted {
 export interface Capabilities {
   /** Id of the transform. */
   transformId: string;
-  /** Record types that it accepts; empty: all. */
+  /**
+   * Record types that it accepts; empty: all. A record that no replica accepts
+   * becomes a dead letter.
+   */
   supportedRecordTypes: string[];
   /** Whether ProcessStream is supported. */
   supportsStreaming: boolean;
   /** Largest number of records in one batch; 0: no limit. */
   maxBatchSize: number;
-  /** Largest number of batches in flight; 0: no limit. */
+  /**
+   * Largest number of batches in flight from one router or sidecar; 0: no
+   * limit.
+   */
   maxConcurrentBatches: number;
 }

@@ -116,7 +116,7 @@ export interface TransformHandlers {
 
 /** Options of `serveTransform`. */
 export interface TransformOptions extends ConnectorOptions {
-  /** Record types that it accepts, for its capabilities. @default all */
+  /** Record types that it accepts. The router makes dead letters of other records. @default all */
   readonly recordTypes?: readonly string[];
 }
 
