@@ -105,7 +105,9 @@ Deno.test("once and peek warn of a column without types, and the line of the war
     /Warning: Column "day"/,
   );
   const [dayFirst] = offersOf(warnings[1]!.replace(/ stage=.*/, ""));
-  assertEquals((await load(dayFirst)).warnings, []);
+  assertEquals((await load(dayFirst)).warnings, [
+    'Column got another type, because of "types" stage=p/store table=t column=n type=REAL was=TEXT',
+  ]);
   assertEquals(rowsIn(folder, "n, day"), [
     "9.9,'2024-02-01'",
     "NULL,'2024-02-03'",
