@@ -383,6 +383,9 @@ export const handoverMutants: readonly Mutant[] = [
   ...bugs.map((bug) => mutantOf(bug, "handover/handover")),
   ...unitBugs.map((bug) => mutantOf(bug)),
   ...Object.entries(ruleBugs).flatMap(([job, bugs]) =>
-    bugs.map((bug) => mutantOf(bug, job))
+    bugs.map((bug) => ({
+      ...mutantOf(bug, job),
+      name: `late writes ${bug[0]}`,
+    }))
   ),
 ];
