@@ -93,7 +93,10 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
     await apply("open-get", steps(), calling("open-get", "GET"));
     await apply("open-put", steps(), calling("open-put", "PUT"));
     await apply("open-sink", steps(), http("open-sink"));
-    const ids = ["open-pushed", "open-get", "open-put", "open-sink"];
+    await apply("open-keyless", steps(""), http("open-keyless"));
+    const ids = ["pushed", "get", "put", "sink", "keyless"].map((id) =>
+      `open-${id}`
+    );
     await until(() => ids.every((id) => applied.has(id)));
     await router.restart(
       "SIGKILL",
@@ -106,7 +109,7 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
       ["open-put", "open-sink"].every((id) => ending(id) === "3,late,3")
     );
     assertEquals(ending("open-get"), "3,late");
-    assertEquals(ids.map((id) => warnings(id).length), [1, 0, 0, 0]);
+    assertEquals(ids.map((id) => warnings(id).length), [1, 0, 0, 0, 1]);
     assert(
       !router.process.lines.some((line) =>
         line.includes("records again") &&

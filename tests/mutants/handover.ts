@@ -352,6 +352,12 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
   ],
   "integration/unknown_outcomes": [
     [
+      "forgets a PUT without a key that was open at a crash",
+      "lib/records/flow/stages/unwatched_writes.ts",
+      "fence && !mayPut",
+      "fence",
+    ],
+    [
       "repeats the GET of a function after a crash",
       "lib/records/flow/acks/watch.ts",
       'stage.writer.effect() !== "reads"',
@@ -386,6 +392,7 @@ export const handoverMutants: readonly Mutant[] = [
     bugs.map((bug) => ({
       ...mutantOf(bug, job),
       name: `late writes ${bug[0]}`,
+      ...job === "integration/late_writes" && { filter: "on-late-write" },
     }))
   ),
 ];

@@ -20,11 +20,16 @@ export function beginUnwatched(
   const { pipeline, context: { openWrites, tracker } } = stage.run;
   if (first === undefined || openWrites === undefined) return undefined;
   const [{ view, slots }, i] = first;
-  if (tracker.senderOf(slots[i]!).fence) return undefined;
-  return openWrites.began(`${pipeline.id}/${stage.settings.id}`, () => {
+  const { fence } = tracker.senderOf(slots[i]!), { settings } = stage;
+  const mayPut = settings.selector.hosted !== undefined &&
+    (settings.targetKey!.needsKey || settings.kind === "transform");
+  if (fence && !mayPut) return undefined;
+  return openWrites.began(`${pipeline.id}/${settings.id}`, () => {
     const writer = writerOf(stage);
-    return writer !== undefined && writer.effect() !== "reads" &&
-      keyReader(writer)(view, i) !== undefined;
+    if (writer === undefined || writer.effect() === "reads") return false;
+    return keyReader(writer)(view, i) === undefined
+      ? mayPut && writer.effect() === "replaces"
+      : !fence;
   });
 }
 
