@@ -102,12 +102,9 @@ export async function startRecords(
   const { nodeId, dial, guard } = options;
   const { replicated, store: { identity } } = node;
   const { state, metadata } = replicated;
-  const targets = await openTargets(
-    options,
-    node,
-    started,
-    () => pulls,
-  );
+  // The targets work while their files are still opened, and so before there are pulls.
+  const later: { pulls?: PullSupervisor } = {};
+  const targets = await openTargets(options, node, started, () => later.pulls);
   const { channels, directory, letters, keys, placement } = targets;
   const producers = new DistantProducers(node, channels, dial);
   const spans = exporterOf("router", nodeId);
@@ -136,7 +133,7 @@ export async function startRecords(
   started.add(new TroubleLog(flow, systemScheduler));
   if (!options.local) started.add(logOpenGaps(state, time));
   started.add(flow);
-  const pulls: PullSupervisor = started.add(
+  const pulls: PullSupervisor = later.pulls = started.add(
     new PullSupervisor({
       ...time,
       ...node,
@@ -241,7 +238,7 @@ async function openTargets(
   { nodeId, dataDir, dial, grants, local, bounds }: ResolvedRouterOptions,
   node: StartedNode,
   started: StartedParts,
-  pulls: () => PullSupervisor,
+  pulls: () => PullSupervisor | undefined,
 ) {
   const { replicated, store: { identity } } = node;
   const channels = started.add(
@@ -269,7 +266,7 @@ async function openTargets(
     readSecrets: (written: Readonly<Record<string, string>>) =>
       functionSecrets(written, grants),
     workers,
-    leaseLeftMs: (id: string) => pulls().leaseLeftMs(id),
+    leaseLeftMs: (id: string) => pulls()?.leaseLeftMs(id) ?? 0,
     peers: local ? undefined : peers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
@@ -281,7 +278,7 @@ async function openTargets(
       storedSinksBehind(replicated.state, stage),
   };
   const { messageBytesMax } = dial;
-  const pullsChanged = (): void => pulls().changed();
+  const pullsChanged = (): void => pulls()?.changed();
   const keys = started.add(
     new DedupeFiles(dataDir, replicated.state, () => peers.members.length || 1),
   );
