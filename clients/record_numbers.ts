@@ -90,7 +90,7 @@ export class RecordNumbers {
     records: Batch,
   ): Promise<{ outcomes: Promise<readonly RecordOutcome[]> }> {
     const unknown = partitionsOf(records).filter((it) => !this.#asked.has(it));
-    for (const partition of unknown) await this.#ask(partition);
+    for (const partition of unknown) await this.#ask(partition, true);
     const numbered = records.map((record) => {
       const partition = record.id?.partition ?? 0;
       const sequenceNumber = (this.#last.get(partition) ?? 0n) + 1n;
@@ -115,21 +115,25 @@ export class RecordNumbers {
       if (status !== AckStatus.Duplicate) continue;
       const { partition = 0, sequenceNumber } = id;
       if (!ownFrom.has(partition)) {
-        ownFrom.set(partition, await this.#ask(partition));
+        ownFrom.set(partition, await this.#ask(partition, false));
       }
       if (sequenceNumber! < (ownFrom.get(partition) ?? Infinity)) {
         doubtful.push(at);
+        this.#asked.delete(partition);
       }
     }
     return doubtful;
   }
 
-  /** Learns which numbers are used, and resolves with CreditResponse.own_from. Waits for a router. */
-  async #ask(partition: number): Promise<bigint | undefined> {
+  /**
+   * Learns which numbers are used, and resolves with CreditResponse.own_from. Waits for a router. With
+   * `resumes` it reads the offset too. The router then takes settled records above the offset as new.
+   */
+  async #ask(partition: number, resumes: boolean): Promise<bigint | undefined> {
     const { signal, notice } = this.#client;
     for (let attempts = 1;; attempts++) {
       try {
-        return await this.#askOnce(partition);
+        return await this.#askOnce(partition, resumes);
       } catch (thrown) {
         signal.throwIfAborted();
         const error = asConveyorError(thrown);
@@ -140,23 +144,28 @@ export class RecordNumbers {
     }
   }
 
-  async #askOnce(partition: number): Promise<bigint | undefined> {
+  async #askOnce(
+    partition: number,
+    resumes: boolean,
+  ): Promise<bigint | undefined> {
     const { transport, sourceId, producerId, signal } = this.#client;
-    const { message: { offsets, holds } } = await transport.unary(
-      getSourceOffset,
-      { sourceId, partition },
-      { signal },
-    );
+    if (resumes) {
+      const { message: { offsets, holds } } = await transport.unary(
+        getSourceOffset,
+        { sourceId, partition },
+        { signal },
+      );
+      this.#use(partition, (offsets[partition] ?? 0n) - 1n);
+      this.#use(partition, holds[partition]?.last ?? 0n);
+    }
     // This adds the records in flight. A router of an earlier version leaves both fields out.
     const { message: { lastNumber, ownFrom } } = await transport.unary(
       requestCredits,
       { sourceId, producerId, numberedPartition: partition },
       { signal },
     );
-    this.#use(partition, (offsets[partition] ?? 0n) - 1n);
-    this.#use(partition, holds[partition]?.last ?? 0n);
     this.#use(partition, lastNumber ?? 0n);
-    this.#asked.add(partition);
+    if (resumes) this.#asked.add(partition);
     return ownFrom;
   }
 

@@ -87,7 +87,7 @@ export class StreamQuota {
 
 /** The reason for the rejection of a record that is `too large`. */
 export function neverPasses({ bytes }: StreamSummary): string {
-  return `Cannot push a record of about ${bytes} bytes: each stream is reset at it, ` +
+  return `The record of about ${bytes} bytes cannot pass: each stream is reset at it, ` +
     "while smaller messages pass. Raise the limit for a request's body in the proxy before the " +
     "router: in nginx, set client_max_body_size 0";
 }

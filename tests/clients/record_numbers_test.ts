@@ -6,6 +6,7 @@ import {
   type RecordOutcome,
   SourceClient,
 } from "@conveyor/grpc";
+import { RouterChannel } from "../../clients/router_channel.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import {
   line,
@@ -83,13 +84,24 @@ Deno.test("SourceClient.push() neither repeats nor loses a record without a numb
     if (stored.push(numberOf(record)) === 1) proxy.hold();
   });
   await (await setup.admin()).createPipeline(line("store"));
-  await using away = await SourceClient.connect(proxy.url, "numbers");
+  const channel = await RouterChannel.connect(proxy.url);
+  let resumes = 0;
+  await using away = new SourceClient({
+    unary: (method, ...call) => {
+      if (method.path.endsWith("/GetSourceOffset")) resumes++;
+      return channel.unary(method, ...call);
+    },
+    stream: (...call) => channel.stream(...call),
+    close: () => channel.close(),
+  }, "numbers");
   const other = await setup.source();
   const unacked = away.push(plain(1, 1));
   await until(async () => (await other.resumePositions()).get(0) === 2n);
   proxy.cut();
   proxy.release();
   assertEquals(shown(await unacked), "Duplicate 1");
+  // After that question, the router would write the copies of settled records again.
+  assertEquals(resumes, 1);
 
   // While the first client is away, another one uses its next number.
   proxy.cut();
