@@ -123,6 +123,16 @@ function withAddress(
   return stage;
 }
 
+/** The path of a field as a pipeline's form has it: an address stands under the role of its stage. */
+export function writtenPath(path: string, pipeline: unknown): string {
+  return path.replace(/(?<=^stages\[(\d+)\]\.)address/, (long, at) => {
+    const stage = Object(pipeline).stages?.[at];
+    if (!isMapping(stage) || stage.address) return long;
+    return Object.keys(stageTypes).find((name) => isMapping(stage[name])) ??
+      "lookup";
+  });
+}
+
 /** A text in place of a list is its only item. */
 function withList(
   form: Readonly<Record<string, unknown>>,

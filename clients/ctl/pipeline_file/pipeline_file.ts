@@ -34,6 +34,7 @@ import { configCodec } from "../../../proto/shared_codecs.ts";
 import type { Pipeline } from "../../forms/pipeline.ts";
 import { optionsText } from "../../forms/short_forms.ts";
 import { writeForm } from "../../forms/write_form.ts";
+import { writtenPath } from "../../forms/short_forms.ts";
 import { FormNodes } from "./form_nodes.ts";
 import { readForm } from "./read_form.ts";
 import type { RequireGrant } from "./setting_references.ts";
@@ -295,7 +296,11 @@ function readPipeline(
   const what = typeof id === "string" && id !== ""
     ? `pipeline "${id}"`
     : "a pipeline";
-  const refusal: FilePipeline["refusal"] = (faults) => {
+  const refusal: FilePipeline["refusal"] = (found) => {
+    const faults = found.map((each) => ({
+      ...each,
+      field: writtenPath(each.field, form),
+    }));
     const told = faults.map(({ field, description }) =>
       `\n  ${placeOf(field)}${`${field} ${description}`.trimStart()}`
     );
