@@ -8,7 +8,14 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { type Pipeline, type PipelineStage, runOnce } from "@conveyor/grpc";
+import {
+  AdminClient,
+  CheckpointClient,
+  type Pipeline,
+  type PipelineStage,
+  runOnce,
+} from "@conveyor/grpc";
+import { serveSource } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { abortable } from "../../lib/base/abortable.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";
@@ -20,6 +27,7 @@ import { runInProcess } from "../fixtures/process/in_process.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { RouterSetup } from "../fixtures/routers/router_setup.ts";
+import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
 import { PlainServer, utf8 } from "../fixtures/services/plain_services.ts";
 import { until } from "../fixtures/time/until.ts";
 
@@ -251,6 +259,11 @@ Deno.test("the grants of the router apply to an address, and apply warns of a se
     ConveyorError,
     "--connector-env=HOME",
   );
+  await assertRejects(
+    () => apply({ url, token: "plain" }),
+    ConveyorError,
+    "stages[1].sink.token must have",
+  );
   await apply({ url });
   assertStringIncludes(
     warnings.join(),
@@ -359,4 +372,88 @@ Deno.test("once stops at a source with two ids, and at a service of another role
     }, { onWarning: () => {} });
     assert(written === 0 && error?.includes(reason), error);
   }
+});
+
+Deno.test("a source that replaces another at its stage is read whole after the advised reset", async () => {
+  await using setup = await RouterSetup.start();
+  const store = setup.own(await new PlainServer().stores().listen());
+  const [old, next] = [new Rows(texts(3)), new Rows(texts(2, 3))],
+    warnings: string[] = [];
+  const apply = async ({ server }: Rows) =>
+    (await setup.admin()).apply(
+      chain({ source: { url: setup.own(await server.listen()).url } }, {
+        sink: { url: store.url },
+      }),
+      { onWarning: (text) => warnings.push(text) },
+    );
+  await apply(old);
+  await until(() => old.acks.length === 3);
+  await apply(next);
+  const [, advised] = /conveyor (offsets reset.*)/.exec(warnings.join())!;
+  const { code, stderr } = await runInProcess("conveyor", [
+    ...advised!.split(" "),
+    "--router",
+    setup.url,
+  ], {});
+  assertEquals(code, 0, stderr);
+  await until(() => store.texts.length === 5);
+  assertEquals(store.texts, texts(5));
+});
+
+Deno.test("three routers share the partitions of a source at an address, and pull an undivided one once", async () => {
+  const pulls: string[] = [];
+  await using source = await serveSource(
+    async function* ({ sourceId, positions, partitions, signal }) {
+      pulls.push(`${sourceId} ${[...partitions]}`);
+      for (const partition of partitions.size > 0 ? partitions : [0, 1, 2, 3]) {
+        for (let n = positions.get(partition) ?? 1n; n <= 5n; n++) {
+          yield {
+            id: { sourceId, partition, sequenceNumber: n },
+            payload: utf8(`${sourceId} ${partition} ${n}`),
+          };
+        }
+      }
+      await abortable(new Promise(() => {}), signal).catch(() => {});
+    },
+    { address: "127.0.0.1:0", signals: false },
+  );
+  await using store = await new PlainServer().stores().listen();
+  await using cluster = await RoutersInProcess.start();
+  await using admin = await AdminClient.connect(cluster.urls);
+  await using checkpoints = await CheckpointClient.connect(cluster.urls);
+  for (const [id, partitions] of [["shared", 4], ["whole", 0]] as const) {
+    await admin.apply({
+      ...chain({ source: { url: `http://${source.address}`, partitions } }, {
+        sink: { url: store.url },
+      }),
+      id,
+    });
+    await until(async () =>
+      [...(await checkpoints.resumePositions(`${id}/s0`)).values()].join() ===
+        "6,6,6,6"
+    );
+  }
+  assertEquals([store.texts.length, new Set(store.texts).size], [40, 40]);
+  assertEquals(
+    new Set(pulls),
+    new Set(["whole/s0 ", ...[0, 1, 2, 3].map((at) => `shared/s0 ${at}`)]),
+  );
+});
+
+Deno.test("a router pulls the stage of another router by its address", async () => {
+  await using store = await new PlainServer().stores().listen();
+  await using first = await RouterSetup.start();
+  await using second = await RouterSetup.start();
+  const pulled = {
+    stage_type: "sink",
+    service_selector: { labels: { "conveyor/delivery": "pull" } },
+  } as const;
+  await (await first.admin()).apply(chain({ source: "numbers" }, pulled));
+  await (await second.admin()).apply(
+    chain({ source: { url: first.url, name: "p/s1" } }, {
+      sink: { url: store.url },
+    }),
+  );
+  await (await first.source()).push(records(texts(20)));
+  assertEquals(store.texts, texts(20));
 });

@@ -9,10 +9,12 @@ import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
 import { recordMutants } from "./records.ts";
+import { replicaMutants } from "./replicas.ts";
 
 export const mutants: readonly Mutant[] = [
   ...raftMutants,
   ...recordMutants,
+  ...replicaMutants,
   ...handoverMutants,
   ...leakMutants,
   ...connectorMutants,
