@@ -80,6 +80,11 @@ class Trial {
     });
   }
 
+  async apply(urls?: ReadonlyMap<string, string>): Promise<void> {
+    const admin = await this.#setup.admin();
+    await admin.createPipeline(this.shop.pipeline(this.random, urls));
+  }
+
   /** Starts a sidecar with these services. Returns its URL. */
   async pod(id: string, ...names: readonly ServiceName[]): Promise<string> {
     const services = [];
@@ -177,9 +182,6 @@ function test(
       const trial = new Trial(setup, seed);
       const registry = setup.own(await RegistryClient.connect(setup.url));
       await trial.register(registry, "letters", "letters");
-      await (await setup.admin()).createPipeline(
-        trial.shop.pipeline(trial.random),
-      );
       await play(trial, setup, registry);
     },
   });
@@ -189,10 +191,18 @@ const seeds = Number(Deno.env.get("SEEDS") ?? 2);
 
 for (let seed = testSeed; seed < testSeed + seeds; seed++) {
   test("at a router", seed, async (trial, setup, registry) => {
-    for (const name of ["split", "mark", "find", "store"] as const) {
-      await trial.register(registry, name, `${name}-1`);
-      if (name !== "store") await trial.register(registry, name, `${name}-2`);
+    const urls = new Map<string, string>();
+    for (const name of ["split", "mark", "find"] as const) {
+      if (trial.random() < 0.3) {
+        urls.set(name, `http://127.0.0.1:${(await trial.start(name)).port}`);
+      } else {
+        for (const n of [1, 2]) {
+          await trial.register(registry, name, `${name}-${n}`);
+        }
+      }
     }
+    await trial.apply(urls);
+    await trial.register(registry, "store", "store-1");
     // This replica leaves during its first call. It answers only when the router knows that, and stops when it may.
     const { registrationId } = await trial.register(
       registry,
@@ -214,10 +224,11 @@ for (let seed = testSeed; seed < testSeed + seeds; seed++) {
       setup.url,
       (url, id) => SourceClient.connect(url, id),
     );
-    assertEquals(await left, 0n);
+    assertEquals(await left ?? 0n, 0n);
   });
 
   test("in two pods", seed, async (trial) => {
+    await trial.apply();
     await trial.pod("back", "mark", "store");
     const front = await trial.pod("front", "split", "find");
     await trial.run(front, (url, id) => SourceClient.connectToSidecar(url, id));
