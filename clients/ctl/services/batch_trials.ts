@@ -41,6 +41,9 @@ import {
 /** Above 32 bits, above the integers of a double, and above a signed 64-bit integer. */
 const largeNumbers = [2n ** 32n + 11n, 2n ** 53n + 13n, 2n ** 63n + 15n];
 
+/** More than the id and the other fields of a sample take. */
+const envelopeBytes = 200;
+
 interface Batches {
   readonly send: (records: Record[]) => Promise<Result[] | ConveyorError>;
   /** The stated size of a batch, or 0. Absent for a service that takes single records. */
@@ -197,7 +200,7 @@ function numbersFrom(first: number, count: number): bigint[] {
 function fitting(records: readonly Record[]): Record[] {
   let bytes = 0;
   return records.filter(({ payload }, at) =>
-    (bytes += payload.length) <= checkBatchBytesMax || at === 0
+    (bytes += payload.length + envelopeBytes) <= checkBatchBytesMax || at === 0
   );
 }
 

@@ -4,21 +4,35 @@ import { Code, ConveyorError, hasCode } from "../../../lib/base/errors.ts";
 import { Channel } from "../../../lib/net/channel.ts";
 import { tlsFailed } from "../../../lib/net/tls/refusal_reasons.ts";
 import { HealthCheckResponseServingStatus as Serving } from "../../../proto/messages/health.ts";
-import { adminService, healthService } from "../../../proto/services.ts";
+import {
+  adminService,
+  healthService,
+  lookupService,
+  sinkService,
+  sourceService,
+  transformService,
+} from "../../../proto/services.ts";
 import { operatorConnectTimeoutMs } from "../../limits.ts";
 import type { Call } from "../command.ts";
 import { tryLookup, trySink, tryTransform } from "./batch_trials.ts";
-import { failedCall, type Finding, isWrong, ok, wrong } from "./finding.ts";
+import {
+  failureText,
+  type Finding,
+  isWrong,
+  ok,
+  unchecked,
+  wrong,
+} from "./finding.ts";
 import { trySource } from "./source_trial.ts";
-import { ask, isMissing, readSamples, stated, type Trial } from "./trial.ts";
+import { ask, readSamples, stated, type Trial } from "./trial.ts";
 
-const trials = {
-  transform: tryTransform,
-  lookup: tryLookup,
-  sink: trySink,
-  source: trySource,
-};
-type Role = keyof typeof trials;
+const roles = {
+  transform: [transformService, tryTransform],
+  lookup: [lookupService, tryLookup],
+  sink: [sinkService, trySink],
+  source: [sourceService, trySource],
+} as const;
+type Role = keyof typeof roles;
 /** "service" is for findings about the whole server. */
 type Row = Finding & { readonly role: Role | "service" };
 
@@ -38,13 +52,13 @@ export async function checkService(call: Call): Promise<void> {
   }
   const count = (verdict: Finding["verdict"]): number =>
     rows.filter((row) => row.verdict === verdict).length;
-  const roles = [...new Set(rows.map(({ role }) => role))]
+  const found = [...new Set(rows.map(({ role }) => role))]
     .filter((role) => role !== "service");
   show({
     forms: {
       url,
       passed: count("wrong") === 0,
-      roles,
+      roles: found,
       findings: rows.map((row) => ({ ...row })),
     },
     table: () => [
@@ -64,37 +78,47 @@ export async function checkService(call: Call): Promise<void> {
 
 async function tryService(trial: Trial): Promise<Row[]> {
   const named = trial.flags.text("role") as Role | undefined;
-  const health = await ask(trial, healthService.methods.check, {});
-  const rows = [ofService(healthFinding(health))];
-  // Each further call would fail in the same way.
-  if (health instanceof ConveyorError && rows.some(isWrong)) return rows;
+  const health = await tryHealth(trial, "");
   // A router serves PullRecords too.
   if (!named && await stated(trial, adminService.methods.listPipelines)) {
     const text = "This is a router. Give the address of the service.";
     return [ofService(wrong("role", text))];
   }
-  const roles = named ? [named] : Object.keys(trials) as Role[];
-  for (const role of roles) {
-    rows.push(...(await trials[role](trial)).map((it) => ({ role, ...it })));
+  const rows: Row[] = [];
+  for (const role of named ? [named] : Object.keys(roles) as Role[]) {
+    const [{ name }, tryRole] = roles[role];
+    const found = await tryRole(trial);
+    const own = found.length > 0 && await tryHealth(trial, name);
+    if (own && isWrong(own) && !isWrong(health)) found.push(own);
+    rows.push(...found.map((each) => ({ role, ...each })));
   }
-  if (rows.length > 1) return rows;
-  const text = named
-    ? `It is no ${named}. Without --role, this command finds its roles.`
-    : "It has no ProcessBatch, BatchLookup, Lookup, WriteBatch or PullRecords. " +
-      "Check the port, and that the server adds its service.";
-  return [...rows, ofService(wrong("role", text))];
+  if (rows.length === 0) {
+    const text = named
+      ? `It is no ${named}. Without --role, this command finds its roles.`
+      : "It has no ProcessBatch, BatchLookup, Lookup, WriteBatch or PullRecords. " +
+        "Check the port, and that the server adds its service.";
+    return [health, wrong("role", text)].map(ofService);
+  }
+  // A proxy or a check of tokens refuses the calls of all roles alike.
+  const isShut = rows.length > 1 &&
+    rows.every(({ message }) => message === rows[0]!.message);
+  return isShut
+    ? [ofService(wrong("calls", rows[0]!.message))]
+    : [ofService(health), ...rows];
 }
 
-function healthFinding(answer: { status: Serving } | ConveyorError): Finding {
-  if (isMissing(answer) || hasCode(answer, Code.NotFound)) {
+/** Only NOT_SERVING stops the router, because a proxy may not pass health checks on. */
+async function tryHealth(trial: Trial, service: string): Promise<Finding> {
+  const answer = await ask(trial, healthService.methods.check, { service });
+  if (hasCode(answer, Code.Unimplemented, Code.NotFound)) {
     return ok("health", "It has no health check, and needs none.");
   }
-  if (answer instanceof ConveyorError) return failedCall("health", answer, "");
-  if (answer.status === Serving.Serving) return ok("health", "It is SERVING.");
-  const status = answer.status === Serving.NotServing
-    ? "NOT_SERVING"
-    : "UNKNOWN";
-  return wrong("health", `It is ${status}, so the router sends it nothing.`);
+  if (answer instanceof ConveyorError) {
+    return unchecked("health", failureText(answer));
+  }
+  return answer.status === Serving.NotServing
+    ? wrong("health", "It is NOT_SERVING, so the router sends it nothing.")
+    : ok("health", "Its health check lets the router call it.");
 }
 
 /** A server with TLS only closes a plain connection, so this tries TLS. It sends no call and no token. */

@@ -1,6 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
 /** What `check-service` found out, and what a failed call says about a service. */
-import { Code, type ConveyorError } from "../../../lib/base/errors.ts";
+import {
+  Code,
+  type ConveyorError,
+  UnansweredError,
+} from "../../../lib/base/errors.ts";
 
 export interface Finding {
   readonly check: string;
@@ -63,7 +67,7 @@ export function failedCall(
     case Code.ResourceExhausted:
       return unchecked(check, `${text} Try again when it has room.`);
   }
-  const isMalformed = error.code === Code.Internal &&
+  const isMalformed = error instanceof UnansweredError ||
     /^Cannot read the answer|serialize response/.test(error.message);
   return advice === undefined || isMalformed
     ? wrong(check, text)

@@ -186,6 +186,13 @@ const mistakes: readonly (readonly [said: string, Service])[] = [
     (it) =>
       transform(kept)(it).add(healthService, { check: () => ({ status: 2 }) }),
   ],
+  [
+    "NOT_SERVING",
+    (it) =>
+      transform(kept)(it).add(healthService, {
+        check: ({ service }) => ({ status: service ? 2 : 1 }),
+      }),
+  ],
   ["Check the port", (it) => it.add(healthService, {})],
   [
     "This is a router",
@@ -228,6 +235,10 @@ const oddities: { readonly [name: string]: Service } = {
       batchLookup: ({ records }) => ({
         results: records.map(({ id }) => ({ originalId: id!, status: 2 })),
       }),
+    }),
+  "health checks that fail": (it) =>
+    transform(kept)(it).add(healthService, {
+      check: () => Promise.reject(new Error()),
     }),
   "a filter": transform(({ id }) => ({ originalId: id!, status: Filtered })),
   "one record a call": transform(kept, { states: 1, takes: 1 }),
@@ -331,8 +342,8 @@ Deno.test("check-service sends the samples of a file, with the flags of push", (
 Deno.test("check-service never sends the token of the routers", async () => {
   const seen = new Set<unknown>();
   const guarded: Service = (server) =>
-    server.add(healthService, {
-      check(_, { metadata }) {
+    server.add(transformService, {
+      processBatch(_, { metadata }) {
         seen.add(metadata.authorization?.[0]);
         throw new ConveyorError(Code.Unauthenticated, "who are you?");
       },

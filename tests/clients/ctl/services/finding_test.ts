@@ -1,6 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { failedCall } from "../../../../clients/ctl/services/finding.ts";
-import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../../../lib/base/errors.ts";
 
 Deno.test("failedCall() excuses only a failure that the sample or the load can cause", () => {
   const verdict = (code: Code, message = "") =>
@@ -21,6 +25,8 @@ Deno.test("failedCall() excuses only a failure that the sample or the load can c
     verdict(Code.Internal, "Failed to serialize response!"),
     "wrong",
   );
+  const page = new UnansweredError("proxy", Code.Unknown, "HTTP status 500");
+  assertEquals(failedCall("results", page, "Try.").verdict, "wrong");
 });
 
 Deno.test("failedCall() names the status as gRPC does", () => {
