@@ -26,7 +26,6 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
-import { runBesideStubs, stubsMissing } from "../fixtures/services/python.ts";
 
 Deno.test("the settings in the manual exist", async () => {
   const yaml = await blockUnder("docs/operations.md", "Settings", "yaml");
@@ -144,38 +143,6 @@ Deno.test("the stage and the edges in the manual are valid parts of a pipeline",
   const shown = await (await setup.admin()).getPipeline("shown");
   assertEquals(shown?.config.edges.length, 2);
   await Deno.remove(folder, { recursive: true });
-});
-
-const missing = stubsMissing();
-Deno.test({
-  name: "the transform in Python changes records" +
-    (missing ? ` (skipped: ${missing})` : ""),
-  ignore: missing !== undefined,
-  fn: async () => {
-    await using setup = await RouterSetup.start();
-    const script =
-      (await blockUnder("docs/services.md", "In another language", "python"))
-        .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
-    await using shout = await runBesideStubs(script);
-    await shout.stdout.cancel();
-    const written: string[] = [];
-    await using _wall = await serveSink(
-      ({ payload }) => void written.push(new TextDecoder().decode(payload)),
-      {
-        address: "127.0.0.1:0",
-        signals: false,
-        register: {
-          router: setup.url,
-          service: { serviceId: "wall-1", name: "wall" },
-        },
-      },
-    );
-    await (await setup.admin()).createPipeline(line("shout", "wall"));
-    await (await setup.source()).push([{
-      payload: new TextEncoder().encode("hello"),
-    }]);
-    assertEquals(written, ["HELLO"]);
-  },
 });
 
 /** Runs the commands of an operator in their own folder. Returns their output. */

@@ -12,6 +12,7 @@ import {
 import { builtins } from "../../lib/connector/builtin/connectors.ts";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
+import { serveTransform } from "../../lib/connector/connector.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { pageFiles } from "../../lib/router/dashboard/page_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
@@ -55,6 +56,16 @@ testOrSkip(
         await user.output(
           `${runtimes.node20} ${conveyor} proto api
           grep -q 'import "conveyor/common.proto"' api/conveyor/sink.proto`,
+        );
+      });
+      await t.step("the command checks a service", async () => {
+        const options = { address: "127.0.0.1:0", signals: false };
+        await using service = await serveTransform((it) => it, options);
+        assertStringIncludes(
+          await user.output(
+            `${runtimes.node20} ${conveyor} check-service ${service.address}`,
+          ),
+          "0 wrong, 0 unchecked",
         );
       });
       await t.step("a bad cache does not change a run", () =>

@@ -1,11 +1,129 @@
 /** Goal: services in Python need only the generated stubs. Method: the manual's services and commands. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { DatabaseSync } from "node:sqlite";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { serveSink } from "../../../lib/connector/connector.ts";
 import { python } from "../../connectors/servers/grpc_python.ts";
-import { root } from "../../fixtures/manual/manual_blocks.ts";
+import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
+import { checkService } from "../../fixtures/services/checked.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
+import { weatherSteps } from "./weather_steps.ts";
 
 const test = testOrSkip.bind(null, python.missing);
+
+/** A block of the manual, with another port for its service. */
+async function block(
+  heading: string,
+  language: string,
+  port: number,
+): Promise<string> {
+  const text = await blockUnder("docs/languages.md", heading, language);
+  return text.replaceAll("50061", `${port}`);
+}
+
+test("the manual's transform has 15 lines, runs on the README's file, and passes the check", async () => {
+  using project = new LanguageProject(python);
+  const port = freePort();
+  const script = await block("A transform in Python", "python", port);
+  assert(script.trimEnd().split("\n").length <= 15);
+  project.write("wet.py", script);
+  const printed = await project.shell.output(
+    `exec 2>&1; trap 'kill $(jobs -p)' EXIT
+    ${await block("A transform in Python", "sh", port)}
+    ${await block("Check a service", "sh", port)}`,
+  );
+  const [counts] = /\d+ read.*refused/.exec(printed)!;
+  assertStringIncludes(
+    Deno.readTextFileSync(`${root}docs/languages.md`),
+    counts,
+  );
+  assertStringIncludes(printed, "0 wrong, 0 unchecked");
+  using database = new DatabaseSync(`${project.folder}/weather.db`);
+  const [found] = database.prepare(
+    "select count(*), min(precipitation), max(precipitation) from rain",
+  ).all();
+  assertEquals(Object.values(found!), [623, 0.3, 55.9]);
+});
+
+test("the manual's transform registers with a router", async () => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const registers = (await block("Register a service", "python", port))
+    .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
+  const script = await block("A transform in Python", "python", port);
+  project.write("wet.py", script.replace(/.*\n$/, registers));
+  await using _wet = await project.start("python wet.py", port);
+  const written: string[] = [];
+  await using _wall = await serveSink(
+    ({ payload }) => void written.push(new TextDecoder().decode(payload)),
+    {
+      address: "127.0.0.1:0",
+      signals: false,
+      register: {
+        router: setup.url,
+        service: { serviceId: "wall-1", name: "wall" },
+      },
+    },
+  );
+  await (await setup.admin()).createPipeline(line("wet", "wall"));
+  await (await setup.source()).push([0, 2].map((mm) => ({
+    payload: new TextEncoder().encode(`{"precipitation":${mm}}`),
+  })));
+  assertEquals(written, ['{"precipitation":2}']);
+});
+
+test("the four services in Python", async (t) => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  await weatherSteps(t, project);
+});
+
+const mistakes = [
+  [
+    "transform",
+    "Results are missing",
+    "response.results.append(result)",
+    "if result.output_records: $&",
+  ],
+  [
+    "transform",
+    "lost the field cells",
+    "    record.payload =",
+    '    record.ClearField("cells")\n$&',
+  ],
+  ["lookup", "is unspecified", ", status=pb.LOOKUP_STATUS_NOT_FOUND", ""],
+  ["sink", "without Flush", "WRITE_STATUS_SUCCESS", "WRITE_STATUS_PENDING"],
+  ["source", "ignores the start positions", "number < start", "False"],
+] as const;
+
+test("check-service names five mistakes that are planted in them", async () => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  const day = (precipitation: number) =>
+    `${JSON.stringify({ precipitation, temp_max: 1, weather: "sun" })}\n`;
+  project.write("days.jsonl", [0, 1, 2].map(day).join(""));
+  for (const [role, said, right, mistake] of mistakes) {
+    const port = freePort(),
+      file = role === "sink" ? "wet.jsonl" : "days.jsonl";
+    project.write(
+      "planted.py",
+      project.read(`${role}.py`).replace(right, mistake),
+    );
+    await using _service = await project.start(
+      `python planted.py 127.0.0.1:${port} ${file}`,
+      port,
+    );
+    const { code, wrong } = await checkService(
+      `127.0.0.1:${port} --allow-writes -f ${project.folder}/days.jsonl`,
+    );
+    assertEquals([code, wrong.length], [1, 1], said);
+    assertStringIncludes(wrong[0]!, said);
+  }
+});
 
 test("the stubs share a process with libraries that have their own common.proto, health or status", async () => {
   using project = new LanguageProject(python);

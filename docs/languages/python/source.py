@@ -1,0 +1,40 @@
+"""Serves the lines of a file. The number of a line is its sequence number.
+
+python source.py 127.0.0.1:50060 days.jsonl
+"""
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+from conveyor import common_pb2 as common, source_pb2_grpc as rpc
+
+
+class Source(rpc.SourceServiceServicer):
+    def __init__(self, path):
+        self.path = path
+
+    def PullRecords(self, request, context):
+        # The router stores the position, and says where to go on.
+        start = next((at.next_sequence for at in request.start if at.partition == 0), 1)
+        size = min(request.max_batch_records or 100, 100)
+        batch = common.RecordBatch()
+        with open(self.path, "rb") as lines:
+            for number, line in enumerate(lines, 1):
+                if number < start:
+                    continue
+                batch.records.add(
+                    id=common.RecordId(source_id=request.source_id, sequence_number=number),
+                    payload=line.rstrip(b"\r\n"),
+                )
+                if len(batch.records) == size:
+                    yield batch
+                    batch = common.RecordBatch()
+        if batch.records:
+            yield batch
+
+
+server = grpc.server(ThreadPoolExecutor())
+rpc.add_SourceServiceServicer_to_server(Source(sys.argv[2]), server)
+server.add_insecure_port(sys.argv[1])
+server.start()
+server.wait_for_termination()

@@ -1,0 +1,40 @@
+/**
+ * Goal: services in Java need only the generated stubs. Method: the manual's services and commands. With the
+ * argument "long", Maven compiles the router's own API too.
+ */
+import { assertStringIncludes } from "@std/assert";
+import { java } from "../../connectors/servers/grpc_java.ts";
+import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { LanguageProject } from "../../fixtures/services/language_project.ts";
+import { weatherSteps } from "./weather_steps.ts";
+
+testOrSkip(java.missing, "the four services in Java", async (t) => {
+  using project = new LanguageProject(java);
+  if (Deno.args.includes("long")) {
+    project.write(
+      "pom.xml",
+      project.read("pom.xml").replace(/<includes>.*<\/includes>/s, ""),
+    );
+  }
+  const commands = await blockUnder("docs/languages.md", "Java");
+  await project.shell.output(commands.replace(java.command("transform"), "#"));
+  await weatherSteps(t, project);
+});
+
+testOrSkip(
+  java.missing,
+  "protoc makes a class for each message and each service",
+  async () => {
+    using project = new LanguageProject(java);
+    await project.generateStubs("api");
+    assertStringIncludes(
+      project.read("conveyor/common/Record.java"),
+      "class Record ",
+    );
+    assertStringIncludes(
+      project.read("conveyor/sink/SinkServiceGrpc.java"),
+      "ImplBase",
+    );
+  },
+);
