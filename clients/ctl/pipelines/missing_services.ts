@@ -60,10 +60,14 @@ export async function noteMissingServices(
     ({ name, type }) => `${ServiceType[type]!.toLowerCase()} ${quote(name)}`,
   );
   for (const [service, selections] of missing) {
+    const { name } = selections[0]!;
+    const asAddress = /^https?:\/\//.test(name)
+      ? `. To call that address, write { url: ${quote(name)} }`
+      : "";
     note(
       `Warning: no ${service} is registered. Records wait at ${
         listed(selections.map(({ place }) => place))
-      } until one is, or a sidecar has it`,
+      } until one is, or a sidecar has it${asAddress}`,
     );
   }
 }
