@@ -37,6 +37,7 @@ func (s source) PullRecords(request *pb.PullRequest, stream pb.SourceService_Pul
 	defer file.Close()
 	batch := &commonpb.RecordBatch{}
 	lines := bufio.NewScanner(file)
+	lines.Buffer(nil, 64<<20) // the largest message
 	for number := uint64(1); lines.Scan(); number++ {
 		if number < start {
 			continue
