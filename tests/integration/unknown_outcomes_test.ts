@@ -40,12 +40,14 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
     `function: { hosts: ["${api.host}"], code: "export default async (r) => (await fetch('${api.url}/${id}?' + r.text, { method: '${method}' }), r)" }`;
   const pipeline = (id: string, source: string, stage: string) => {
     const end = stage.startsWith("function");
+    // The API is only allowed to be this late. After a crash, that time includes the start of the source.
+    const seconds = id.startsWith("open") ? 12 : 3;
     return `
       id: ${id}
       enabled: true
       stages:
         - { id: in, ${source} }
-        - { id: send, ${stage}, retry: { attempt_timeout: 3s, initial_backoff: 10ms } }
+        - { id: send, ${stage}, retry: { attempt_timeout: ${seconds}s, initial_backoff: 10ms } }
         ${end ? "- { id: out, connector: log }" : ""}
       edges: [in -> send${end ? " -> out" : ""}]`;
   };
