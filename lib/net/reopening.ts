@@ -5,10 +5,10 @@
  */
 import { type Clock, systemClock } from "../base/clock.ts";
 import { Code, type ConveyorError, UnansweredError } from "../base/errors.ts";
+import { requiredObject, timeOption } from "../base/options.ts";
 import { pause } from "../base/pause.ts";
 import { type Random, systemRandom } from "../base/random.ts";
 import { backoffMs, isTransient, resolveRetryPolicy } from "../base/retry.ts";
-import { requireCallOptions } from "./call_options.ts";
 import { streamFailuresUnsaid, streamWorkedMs } from "./limits.ts";
 import type { CallOptions } from "./transport.ts";
 
@@ -94,7 +94,9 @@ export async function* reopened<O>(
   options: CallOptions = {},
   ended = (): EndedStream => ({ progressed: false, answered: true }),
 ): AsyncGenerator<O, void, void> {
-  const { timeoutMs, signal } = requireCallOptions(options);
+  // The call checks the other options. That check loads grpc-js, which `once` must not need.
+  const { timeoutMs, signal } = requiredObject("options", options);
+  timeOption("timeoutMs", timeoutMs, 1);
   const endMs = systemClock.monotonicMs() + (timeoutMs ?? Infinity);
   const call = (): CallOptions =>
     timeoutMs === undefined ? options : {

@@ -175,9 +175,12 @@ export function errorFromStatus(
   const message = `Cannot call "${path}": ${text}`;
   const metadata = metadataFromGrpc(status.metadata);
   if (reason !== undefined) {
-    const code = reason === "lost" || isReset || isPage || isLate
-      ? Code.Unavailable
-      : knownCode(status.code);
+    // This process resets a stream too, if the server sends more than it may.
+    const isOverLimit = knownCode(status.code) === Code.ResourceExhausted;
+    const code =
+      reason === "lost" || isReset && !isOverLimit || isPage || isLate
+        ? Code.Unavailable
+        : knownCode(status.code);
     return new UnansweredError(reason, code, message, { metadata, httpStatus });
   }
   const trailer = metadata[detailsKey]?.[0];
