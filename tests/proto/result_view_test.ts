@@ -10,6 +10,10 @@ class ErrorView extends ResultView {
   readonly responseTags: number[] = [];
   protected override readonly resultsTag: number = 0x12;
 
+  protected override ownOutcome(): string {
+    return "";
+  }
+
   protected override clear(i: number): void {
     this.cleared.push(i);
   }
