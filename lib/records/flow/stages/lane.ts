@@ -98,6 +98,10 @@ export class Lane<Kind extends ServedKind> {
     return this.#state === State.Calling;
   }
 
+  get holder(): string | undefined {
+    return this.#stage.flusher?.holderOf(this.batch);
+  }
+
   /** Makes the next call if possible. */
   pump(): void {
     // A call can end at once and lead back here. The loop then makes the next one.
@@ -187,7 +191,11 @@ export class Lane<Kind extends ServedKind> {
     const { positions: planned } = this.#calls.next;
     let fences = tracker.fencesOf(this.batch.slots, planned);
     if (fences.some(isClosed)) return this.#stage.withdraw();
-    const choice = nextCall(this.#calling, this.#retries?.instanceId);
+    const choice = nextCall(
+      this.#calling,
+      this.#retries?.instanceId,
+      this.holder,
+    );
     if (choice?.kind !== "call") return choice && this.#waitFor(choice);
     const { instance } = choice, { positions } = this.#calls.next;
     if (positions !== planned) {

@@ -18,6 +18,8 @@ import { Turns } from "./turns.ts";
 export interface DealtLane {
   readonly queue: LaneQueue;
   readonly batch: LaneBatch;
+  /** The instance at which it has records that are not flushed yet. */
+  readonly holder: string | undefined;
   pump(): void;
 }
 
@@ -81,7 +83,11 @@ export class Lanes<Lane extends DealtLane> {
       const { healthy } = this.#replicas() ?? { healthy: 1 };
       // The first batch would go to one replica alone.
       if (healthy === undefined) return undefined;
-      this.#follow(lane, healthy);
+      if (this.#mustDeal(lane, healthy)) {
+        // The next lane of a key would overtake its pending records.
+        if (lane.holder) return undefined;
+        this.#handOver(lane);
+      }
     }
     const other = this.all.indexOf(lane) < this.#wanted
       ? this.#shared
@@ -96,11 +102,15 @@ export class Lanes<Lane extends DealtLane> {
     return queue.count > 0 ? { queue, count: queue.count } : undefined;
   }
 
-  #follow(lane: Lane, healthy: number): void {
+  #mustDeal(lane: Lane, healthy: number): boolean {
     const wanted = Math.min(healthy || this.#wanted, autoLanesMax);
     if (wanted !== this.#wanted) this.#dealt.clear();
     this.#wanted = wanted;
-    if (wanted === 1 && !this.#owners || this.#dealt.has(lane)) return;
+    return (wanted > 1 || this.#owners !== undefined) && !this.#dealt.has(lane);
+  }
+
+  #handOver(lane: Lane): void {
+    const wanted = this.#wanted;
     this.#dealt.add(lane);
     this.#open(wanted);
     const owners = this.#owners ??= new Uint16Array(laneBuckets + 1);

@@ -2,6 +2,7 @@
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { ServedKind } from "../ports.ts";
 import { quote } from "../../../base/errors.ts";
+import { busyPauseMs } from "../../limits.ts";
 import type { StageSettings } from "../../pipeline/types.ts";
 import type { NextStep } from "./lane_retries.ts";
 import type { CallQueue } from "./call_queue.ts";
@@ -20,10 +21,14 @@ export type NextCall<Kind extends ServedKind> = Choice<Kind> | {
   readonly kind: "gone";
 };
 
-/** `only` names the one instance that is allowed. Undefined if the calls were grouped, so that the lane must ask again. */
+/**
+ * `only` names the one instance that is allowed, and `holder` the one that has pending records of the lane. Undefined
+ * if the calls were grouped, so that the lane must ask again.
+ */
 export function nextCall<Kind extends ServedKind>(
   lane: CallingLane<Kind>,
   only: string | undefined,
+  holder: string | undefined,
 ): NextCall<Kind> | undefined {
   const { service, batch, calls } = lane;
   const { positions, grouped } = calls.next;
@@ -31,11 +36,16 @@ export function nextCall<Kind extends ServedKind>(
     groupByKey(lane, positions);
   if (groups) return void calls.group(groups);
   const wanted = wantedFor(lane, positions[0]!);
-  const choice = service.choose(wanted, only);
+  let choice = service.choose(wanted, only);
   if (choice.kind !== "call") {
     const isGone = only !== undefined && choice.kind !== "busy" &&
       (choice.kind !== "wait" || service.choose(wanted).kind === "call");
     return isGone ? { kind: "gone" } : choice;
+  }
+  // Another instance could store the newer records of a key first.
+  if (holder && holder !== choice.instance.id && !isByKey(lane.settings)) {
+    choice = service.choose(wanted, holder);
+    if (choice.kind !== "call") return { kind: "busy", ms: busyPauseMs };
   }
   const { recordsMax = Infinity, accepts } = choice.instance;
   let count = Math.min(positions.length, recordsMax, service.recordsMax);

@@ -31,6 +31,8 @@ interface Pending {
 interface Group {
   readonly sink: PendingSink;
   readonly pending: Pending[];
+  /** The batches of the lanes that wrote them. */
+  readonly writers: Set<LaneBatch>;
   /** Pending records count as open calls, because the sink has not stored them yet. */
   readonly ends: ((how: CallEnd) => void)[];
 }
@@ -86,9 +88,10 @@ export class SinkFlusher {
     const key = `${sink.incarnation} ${sink.instance.id}`;
     let group = this.#groups.get(key);
     if (group === undefined) {
-      group = { sink, pending: [], ends: [] };
+      group = { sink, pending: [], writers: new Set(), ends: [] };
       this.#groups.set(key, group);
     }
+    group.writers.add(batch);
     const fences = this.#stage.run.context.tracker.fencesOf(
       batch.slots,
       positions,
@@ -119,6 +122,13 @@ export class SinkFlusher {
     this.#count += length;
     if (this.#count >= pendingRecordsMax) this.#flush();
     else this.#wait();
+  }
+
+  /** The instance at which the lane with this batch has pending records. */
+  holderOf(batch: LaneBatch): string | undefined {
+    if (this.#count === 0) return undefined;
+    return [...this.#groups.values(), ...this.#flushing]
+      .find(({ writers }) => writers.has(batch))?.sink.instance.id;
   }
 
   /** Notes that the sink made records durable without a flush. */

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
+import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import {
   batches,
   retries,
@@ -126,5 +127,39 @@ Deno.test("parallelism auto keeps the order of each key, and of records without 
         `SEED=${seed}`,
       );
     }
+  }
+});
+
+Deno.test("replicas of a sink that answer pending store each key in order, also while their number grows", () => {
+  for (const settings of [auto, batches(10, 0)]) {
+    const world = new FlowWorld(), stored: SeenRecord[] = [];
+    const addReplica = () => {
+      const pending: SeenRecord[] = [];
+      world.serve("archive", (records) => {
+        pending.push(...records);
+        return { status: WriteStatus.Pending, afterMs: 10 };
+      }, { onFlush: () => stored.push(...pending.splice(0)) });
+      world.flow.servicesChanged();
+    };
+    world.flow.setPipeline(straight(settings));
+    const source = world.source();
+    for (let step = 0; step < 30; step++) {
+      if (step % 10 === 0) addReplica();
+      source.push(
+        Array.from(
+          { length: 20 },
+          (_, at) => order(20 * step + at + 1, { key: Uint8Array.of(at) }),
+        ),
+      );
+      world.time.pass(35);
+    }
+    assert(world.time.runUntil(() => source.acks.length === 600));
+    assertEquals(stored.length, 600);
+    for (const same of Map.groupBy(stored, ({ key }) => key[0]).values()) {
+      const numbers = same.map(numberOf);
+      assertEquals(numbers, numbers.toSorted((a, b) => a - b));
+    }
+    const used = new Set(world.callsOf("archive").map((each) => each.instance));
+    if (settings === auto) assertEquals(used.size, 3);
   }
 });
