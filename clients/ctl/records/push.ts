@@ -10,7 +10,7 @@ import {
 import { runInDeno } from "../../../lib/cli/deno_launcher.ts";
 import { hostedName } from "../../../lib/metadata/state/pipeline_outline.ts";
 import { sourceIdLabel } from "../../../lib/metadata/state/pull_shares.ts";
-import type { ConnectorConfig } from "../../../proto/messages/router.ts";
+import type { Stage } from "../../../proto/messages/router.ts";
 import { AckStatus } from "../../../proto/messages/source.ts";
 import { pushChunksInFlightMax } from "../../limits.ts";
 import type { Call } from "../command.ts";
@@ -27,7 +27,7 @@ export async function push(call: Call): Promise<void> {
   const id = { partition: partitionOf(flags) };
   const path = flags.text("file") ?? "-";
   if (await needsDeno(path, flags)) process.exit(await runInDeno());
-  const connector = await connectorOf(session, words[0]!);
+  const { connector, address } = await stageOf(session, words[0]!) ?? {};
   const input = readRecords(
     path,
     flags,
@@ -36,7 +36,7 @@ export async function push(call: Call): Promise<void> {
   );
   if (
     id.partition === undefined &&
-    (connector || await hasService(session, words[0]!))
+    (connector || address || await hasService(session, words[0]!))
   ) {
     throw new ConveyorError(
       Code.FailedPrecondition,
@@ -134,17 +134,17 @@ async function hasService(
   return ids.includes(sourceId);
 }
 
-/** The connector that has this source id, as far as the caller may know. */
-async function connectorOf(
+/** The stage that has this source id, as far as the caller may know. */
+async function stageOf(
   session: Session,
   sourceId: string,
-): Promise<ConnectorConfig | undefined> {
+): Promise<Stage | undefined> {
   if (!sourceId.includes("/")) return undefined;
   await using admin = await session.admin();
   const pipelines = await admin.listPipelines(true).catch(noneIfDenied);
   return pipelines.flatMap(({ id, stages }) =>
     stages.filter((stage) => hostedName(id, stage.id) === sourceId)
-  )[0]?.connector;
+  )[0];
 }
 
 function noneIfDenied(error: unknown): readonly never[] {
