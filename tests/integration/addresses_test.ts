@@ -18,6 +18,8 @@ import {
 import { serveSource } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { abortable } from "../../lib/base/abortable.ts";
+import { pause } from "../../lib/base/pause.ts";
+import { quietStreamMs } from "../../lib/router/addresses/limits.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";
 import type { PullRequest, RecordAck } from "../../proto/messages/source.ts";
 import { lookupService, sourceService } from "../../proto/services.ts";
@@ -61,6 +63,7 @@ class Rows {
       staysOpen = false,
       page = Infinity,
       idOf = (_: number): string => "rows",
+      numberOf = BigInt as (n: number) => bigint,
     } = {},
   ) {
     const { pulls, acks } = this;
@@ -73,7 +76,7 @@ class Rows {
           records: rows.slice(first - 1, first - 1 + page).map((text, at) => ({
             id: {
               sourceId: idOf(first + at),
-              sequenceNumber: BigInt(first + at),
+              sequenceNumber: numberOf(first + at),
             },
             payload: utf8(text),
           })),
@@ -336,10 +339,28 @@ Deno.test("once ends at a source that keeps its stream open, but replaces no tab
       },
     },
   });
-  const [appended, replaced] = await Promise.all([
+  // This source ignores positions, and is slow to get past its first row.
+  await using slow = await new PlainServer().add(sourceService, {
+    async *pullRecords(_, { signal }) {
+      for (const sequenceNumber of [1n, 2n]) {
+        yield { records: [{ id: { sourceId: "rows", sequenceNumber } }] };
+        if (sequenceNumber === 1n) await pause(quietStreamMs + 300, signal);
+      }
+    },
+  }).listen();
+  const [appended, replaced, whole] = await Promise.all([
     appends.run("once p.yaml"),
     replaces.run("once p.yaml --wait 0s"),
+    runOnce({
+      id: "p",
+      stages: [{ id: "in", source: { url: slow.url } }, {
+        id: "out",
+        sink: () => {},
+      }],
+      edges: ["in -> out"],
+    }),
   ]);
+  assertEquals(whole.written, 2);
   assertEquals([appended.code, replaced.code, appends.lines("out.jsonl")], [
     0,
     69,
@@ -350,11 +371,17 @@ Deno.test("once ends at a source that keeps its stream open, but replaces no tab
   }
 });
 
-Deno.test("once stops at a source with two ids, and at a service of another role", async () => {
+Deno.test("once stops at a source with two ids or without numbers, and at a service of another role", async () => {
   await using mixed = await new Rows(texts(2), { idOf: (n) => `rows-${n}` })
+    .server.listen();
+  await using unnumbered = await new Rows(texts(2), { numberOf: () => 0n })
     .server.listen();
   for (
     const [stages, reason] of [
+      [[{ id: "in", source: { url: unnumbered.url } }, {
+        id: "out",
+        sink: () => {},
+      }], "sequence_number must rise"],
       [[{ id: "in", source: { url: mixed.url } }, {
         id: "out",
         sink: () => {},
@@ -388,6 +415,12 @@ Deno.test("a source that replaces another at its stage is read whole after the a
     );
   await apply(old);
   await until(() => old.acks.length === 3);
+  // A pushed record would take the number of the source's next one.
+  const push = ["push", "p/s0", "--router", setup.url];
+  assertStringIncludes(
+    (await runInProcess("conveyor", push, {})).stderr,
+    "numbers its own records",
+  );
   await apply(next);
   const [, advised] = /conveyor (offsets reset.*)/.exec(warnings.join())!;
   const { code, stderr } = await runInProcess("conveyor", [

@@ -20,6 +20,31 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a lane leaves the replica that has its pending records",
+  job: lanes,
+  edits: [{
+    file: "lib/records/flow/stages/next_call.ts",
+    from: "choice = service.choose(wanted, holder);",
+    to: "",
+  }],
+}, {
+  name: "a lane hands over keys that have pending records",
+  job: lanes,
+  edits: [{
+    file: `${lanes}.ts`,
+    from: "if (lane.holder) return undefined;",
+    to: "",
+  }],
+}, {
+  name: "once gives a source that repeats records only a moment",
+  job: "integration/addresses",
+  filter: "keeps its stream open",
+  edits: [{
+    file: "lib/router/local/address_to_end.ts",
+    from: "if (this.#attempt?.settled) return cut.abort();",
+    to: "cut.abort();",
+  }],
+}, {
   name: "once ends at the first end of a source's stream",
   job: "integration/addresses",
   filter: "to its end",

@@ -8,6 +8,6 @@ export const firstLookMs = 200;
 export const addressIdleMs = 60_000;
 /** Addresses of one name that get calls. */
 export const replicasMax = 256;
-/** `once` ends a stream that stays open after this time without a batch, and before its first batch. */
+/** `once` ends a stream that stays open after this time without a batch: if it has brought new records, and if not. */
 export const quietStreamMs = 1_000;
 export const emptyStreamMs = 5_000;

@@ -2,6 +2,7 @@
  * The calls of one pull to a source that has an address. A stream and its acks go to one replica. The records count
  * under the id of their stage, so this class renames them if the source gives them another one.
  */
+import type { RecordIds } from "../../../proto/record_ids.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { sourceService } from "../../../proto/services.ts";
 import { batchCodec } from "../../../proto/shared_codecs.ts";
@@ -30,6 +31,8 @@ export class SourceChannel implements PullChannels {
   #link: Link | undefined;
   /** The source id in the records of the present stream. */
   #own: string | undefined;
+  /** The partitions in which the present stream has had the number 0. */
+  readonly #zeros: Set<number> = new Set();
 
   constructor(
     service: () => AddressedService,
@@ -52,6 +55,7 @@ export class SourceChannel implements PullChannels {
       sourceId: this.#names.asked,
     });
     this.#own = undefined;
+    this.#zeros.clear();
     link.uses++;
     try {
       for await (
@@ -108,7 +112,8 @@ export class SourceChannel implements PullChannels {
   /** The numbers of two sources would look like repeats of each other, so a stream must have one. */
   #renamed(bytes: Uint8Array): Uint8Array {
     const { sourceId } = this.#names;
-    const { ids: { sourceIds }, count } = view.reset(bytes).addBatch();
+    const { ids, count } = view.reset(bytes).addBatch(), { sourceIds } = ids;
+    this.#requireNumbers(ids, count);
     for (let i = 0; i < count; i++) {
       if (sourceIds[i] === (this.#own ??= sourceIds[i]!)) continue;
       throw new ConveyorError(
@@ -126,5 +131,20 @@ export class SourceChannel implements PullChannels {
       if (id) id.sourceId = sourceId;
     }
     return batchCodec.encode(batch);
+  }
+
+  /** Records without a number all have 0, and would count as repeats of the first one. */
+  #requireNumbers(ids: RecordIds, count: number): void {
+    for (let i = 0; i < count; i++) {
+      if (ids.sequenceLows[i] !== 0 || ids.sequenceHighs[i] !== 0) continue;
+      const partition = ids.partitions[i]!;
+      if (this.#zeros.has(partition)) {
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          `id.sequence_number must rise with each record, found 0 twice in partition ${partition}`,
+        );
+      }
+      this.#zeros.add(partition);
+    }
   }
 }

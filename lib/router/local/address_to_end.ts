@@ -137,7 +137,12 @@ export class AddressToEnd {
         if (view.reset(batch).addBatch().count === 0) continue;
         cancel();
         yield batch;
-        cancel = systemScheduler.after(quietStreamMs, () => cut.abort());
+        cancel = systemScheduler.after(quietStreamMs, () => {
+          // Only a stream with new records is followed by another one.
+          if (this.#attempt?.settled) return cut.abort();
+          const restMs = emptyStreamMs - quietStreamMs;
+          cancel = systemScheduler.after(restMs, () => cut.abort());
+        });
       }
     } catch (error) {
       if (!cut.signal.aborted) throw error;
