@@ -13,3 +13,17 @@ Deno.test("requireSupport() refuses a router that would ignore the secrets of a 
     "the router must be updated",
   );
 });
+
+Deno.test("requireSupport() refuses a router that would store an address or auto lanes without knowing them", async () => {
+  const router = (level: number) => () =>
+    Promise.resolve({ found: false, hostsStages: true, level });
+  const address = { url: "http://clean:50051" };
+  for (const stage of [{ address }, { autoParallelism: true }]) {
+    await requireSupport({ stages: [stage] }, router(6));
+    await assertRejects(
+      () => requireSupport({ stages: [stage] }, router(5)),
+      Error,
+      "the router must be updated",
+    );
+  }
+});
