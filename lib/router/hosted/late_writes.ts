@@ -50,6 +50,7 @@ export function targetKeyOf(
     const note = noteIn(state, { pipelineId, stageId }, targetKeyName);
     return notedParts(note, selector.hosted.options);
   }
+  if (selector.address) return undefined;
   const { serviceName: name, groupId } = selector;
   const services = state.select({ name, groupId, includeUnhealthy: true });
   const dropRepeats = services.length > 0 &&

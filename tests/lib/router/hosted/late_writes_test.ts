@@ -149,6 +149,9 @@ Deno.test("each router knows the key that a driver has noted, and that services 
     identity: { ...identity, capabilities: ["exactly_once"] },
   });
   assertEquals(keys(), [["json.id"], []]);
+  const other = 'sink: { url: "http://other:50051", name: store }';
+  const [, addressed] = stagesOf(planFrom({ in: generated, out: other }));
+  assertEquals(targetKeyOf(replicated.state, "p", addressed!), undefined);
 });
 
 Deno.test("a place has a cursor only if the source can go back to it", async () => {
