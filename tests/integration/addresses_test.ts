@@ -323,6 +323,22 @@ Deno.test("once reads a source at an address to its end, and goes on from there 
   );
 });
 
+Deno.test("a sink that is too busy to say that it drops repeats still gets a key with each record", async () => {
+  await using source = await new Rows(texts(3)).server.listen();
+  await using store = await new PlainServer().stores({
+    getCapacity: () => {
+      throw new ConveyorError(Code.ResourceExhausted, "Too many calls");
+    },
+  }).listen();
+  const keys = new Set<string>();
+  store.before = (all) =>
+    all.forEach(({ id }) => keys.add(id!.idempotencyKey.join()));
+  await runOnce(
+    chain({ source: { url: source.url } }, { sink: { url: store.url } }),
+  );
+  assertEquals(keys.size, 3);
+});
+
 Deno.test("once ends at a source that keeps its stream open, but replaces no table then", async () => {
   await using server = await new Rows(['{"n":1}'], { staysOpen: true }).server
     .listen();

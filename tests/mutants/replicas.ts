@@ -45,6 +45,15 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "cut.abort();",
   }],
 }, {
+  name: "a sink that has not answered GetCapacity gets no keys",
+  job: "integration/addresses",
+  filter: "too busy",
+  edits: [{
+    file: "lib/records/flow/calls/sink_call.ts",
+    from: "(exactlyOnce || mayNeedKeys)",
+    to: "exactlyOnce",
+  }],
+}, {
   name: "once ends at the first end of a source's stream",
   job: "integration/addresses",
   filter: "to its end",

@@ -85,6 +85,8 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly port: StagePorts[Kind];
   /** True if the sink drops records with an idempotency_key that it has seen. Each record then carries one. */
   readonly exactlyOnce?: boolean;
+  /** True while a sink has not said whether it does so. Its records carry keys too, as it would drop empty ones. */
+  readonly mayNeedKeys?: boolean;
   /** True for a sink in this process, whose results are in the order of the records. */
   readonly answersInOrder?: boolean;
   /** Largest number of records in a call, if the service has stated one. */

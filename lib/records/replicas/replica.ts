@@ -82,6 +82,11 @@ export class Replica implements ServiceInstance, Instance {
     return this.#registered.exactlyOnce ?? this.#stated.exactlyOnce ?? false;
   }
 
+  get mayNeedKeys(): boolean {
+    return (this.#registered.exactlyOnce ?? this.#stated.exactlyOnce) ===
+      undefined;
+  }
+
   get recordsMax(): number {
     const singles = this.#isSingle && lowest(singleLookupsMax, this.#callsMax);
     return lowest(this.#stated.recordsMax, singles || 0);
@@ -183,6 +188,9 @@ export class Replica implements ServiceInstance, Instance {
     } catch (thrown) {
       const error = asConveyorError(thrown);
       this.#isUnsure = error.code === Code.Unavailable;
+      if (error.code === Code.Unimplemented) {
+        this.#stated = { exactlyOnce: false, ...this.#stated };
+      }
       isUnsent = error instanceof UnansweredError && error.reason === "unsent";
       if (isUnsent && this.#askedOn === undefined) this.#unreached = error;
     }

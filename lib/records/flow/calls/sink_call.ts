@@ -68,8 +68,8 @@ export class SinkCall implements StageCall {
 
   encode(batchId: string): Uint8Array {
     const { retry, selector: { serviceName } } = this.#settings;
-    const { exactlyOnce = false } = this.#sink.instance;
-    this.#join(exactlyOnce && !this.#hasRightKeys());
+    const { exactlyOnce = false, mayNeedKeys = false } = this.#sink.instance;
+    this.#join((exactlyOnce || mayNeedKeys) && !this.#hasRightKeys());
     const request = join.writeRequest(serviceName, batchId, {
       requireAck: true,
       timeoutMs: retry.attemptTimeoutMs,
