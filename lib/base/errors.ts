@@ -118,6 +118,11 @@ export class UnansweredError extends ConveyorError {
   }
 }
 
+/** True if a proxy has refused a request for its size. */
+export function isTooLargeForProxy(error: unknown): error is UnansweredError {
+  return error instanceof UnansweredError && error.httpStatus === 413;
+}
+
 /** An InvalidArgument with the field, its rule, and the value found. */
 export function invalidArgument(
   field: string,

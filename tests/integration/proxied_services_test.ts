@@ -177,6 +177,27 @@ test("a sink behind nginx gets large batches in parts, also across its restart",
   );
 });
 
+test("a stage finds nginx's limit with one refused batch, and stays below it", async () => {
+  await using router = await EmbeddedRouter.start();
+  const stored: bigint[] = [];
+  await using sink = await serveSink(
+    ({ id }) => void stored.push(id!.sequenceNumber),
+    { address: "127.0.0.1:0" },
+  );
+  await using nginx = await before(sink.address);
+  await router.apply(
+    pipeline.replace("sink: store", `sink: { url: "${nginx.url}" }`),
+  );
+  using warned = warnings();
+  await using source = await SourceClient.connect(router.url, "shop");
+  const payload = new Uint8Array(3_000);
+  await source.push(
+    upTo(2_000).map((sequenceNumber) => ({ id: { sequenceNumber }, payload })),
+  );
+  assertEquals(stored, upTo(2_000));
+  assertEquals([await nginx.errors("too large"), [...warned]], [1, []]);
+});
+
 test("the streams of a transform's client and a sink's client carry more than nginx allows one", async () => {
   const address = "127.0.0.1:0";
   /** The producer fills one buffer again and again. */

@@ -4,7 +4,7 @@
  * request can be split, and a single record that is too large can never be sent. The same holds for
  * HTTP 413 from a proxy.
  */
-import { Code, ConveyorError, UnansweredError } from "../../base/errors.ts";
+import { Code, ConveyorError, isTooLargeForProxy } from "../../base/errors.ts";
 
 /**
  * The texts of this error: first that of this package, then those of grpc-js and the C core, Go,
@@ -29,7 +29,7 @@ export function asOversized(
   error: unknown,
   sizes?: readonly number[],
 ): unknown {
-  if (error instanceof UnansweredError && error.httpStatus === 413) {
+  if (isTooLargeForProxy(error)) {
     return new ConveyorError(Code.OutOfRange, error.message, { cause: error });
   }
   if (

@@ -106,6 +106,11 @@ export class LaneBatch {
     return this.buffers[this.bufferOf[position]!]!;
   }
 
+  bytesAt(position: number): number {
+    const { starts, ends } = this.buffer(position).view;
+    return ends[this.indexes[position]!]! - starts[this.indexes[position]!]!;
+  }
+
   /** The buffer and the index of each record from this position on that the stage has not finished. */
   *unfinished(from = 0): Iterable<readonly [RecordBuffer, number]> {
     for (let position = from; position < this.count; position++) {

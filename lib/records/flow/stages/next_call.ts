@@ -52,6 +52,11 @@ export function nextCall<Kind extends ServedKind>(
   for (let n = 1; accepts && n < count; n++) {
     if (!accepts(typeAt(batch, positions[n]!))) count = n;
   }
+  const { bytesMax } = service;
+  for (let n = 0, bytes = 0; bytesMax < Infinity && n < count; n++) {
+    bytes += batch.bytesAt(positions[n]!);
+    if (bytes > bytesMax) count = n || 1;
+  }
   if (count < positions.length) calls.splitAt(count);
   return choice;
 }

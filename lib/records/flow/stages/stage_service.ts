@@ -18,6 +18,7 @@ import { backoffMs } from "../../../base/retry.ts";
 import {
   asConveyorError,
   type ConveyorError,
+  isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
 import {
@@ -62,6 +63,7 @@ export class StageService<Kind extends ServedKind> {
   #failures = 0;
   #trouble: Failure | undefined;
   #recordsMax = Infinity;
+  #bytesMax = Infinity;
   /** The limit before calls failed. It is restored if a record was the cause and not the size. */
   #recordsMaxBefore: number | undefined;
   /** Dead letters without proof since the last success. */
@@ -96,6 +98,11 @@ export class StageService<Kind extends ServedKind> {
   /** Largest number of records that an instance can process in time. */
   get recordsMax(): number {
     return this.#recordsMax;
+  }
+
+  /** Bytes of records in one call that a proxy before the service lets pass. */
+  get bytesMax(): number {
+    return this.#bytesMax;
   }
 
   /** Chooses an instance. `only` names the one instance that is allowed. */
@@ -194,7 +201,7 @@ export class StageService<Kind extends ServedKind> {
     const lastPass = this.#passes.get(id);
     const startMs = clock.monotonicMs();
     const call: EndedCall<Kind> = { instance, startMs, lastPass };
-    const number = calls.begin(id);
+    const number = calls.begin(id), bytes = request.length;
     fencedCall(this.#stage, instance, request, {
       records,
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
@@ -209,6 +216,7 @@ export class StageService<Kind extends ServedKind> {
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
+      if (records > 1 && isTooLargeForProxy(error.cause)) this.#shrink(bytes);
       failed(error, call, mayBeOthers);
     });
   }
@@ -313,6 +321,15 @@ export class StageService<Kind extends ServedKind> {
         backoffMs(this.#stage.settings.retry, this.#outages, random);
     }
     return this.#outageUntilMs - nowMs;
+  }
+
+  /**
+   * Keeps later calls below a size that a proxy has refused. With half of it, a full batch would need a third
+   * call. The lower bound keeps a broken proxy from slowing the stage for good.
+   */
+  #shrink(refused: number): void {
+    const least = this.#stage.settings.batch.bytesMax / 64;
+    this.#bytesMax = Math.max(least, Math.min(this.#bytesMax, refused * 2 / 3));
   }
 
   /** Allows larger calls if twice as many records would take at most half of the timeout. */
