@@ -141,8 +141,9 @@ Deno.test("a sink that drains gets the flush for its pending records", async () 
   assertEquals((await pushed)[0]!.error, "");
 });
 
-for (const ends of [false, true]) {
-  Deno.test(`a source ${ends ? "at its end " : ""}gets its last acks before \`finished\``, async () => {
+for (const kind of ["that goes on", "at its end", "at an address"]) {
+  const ends = kind !== "that goes on", hasUrl = kind === "at an address";
+  Deno.test(`a source ${kind} gets its last acks before \`finished\``, async () => {
     await using router = await EmbeddedRouter.start();
     const work = new SlowWork();
     await using _sink = await serveSink(
@@ -155,8 +156,11 @@ for (const ends of [false, true]) {
         if (!ends) await new Promise((end) => signal.onabort = end);
       },
       acknowledge: () => void work.events.push("acked"),
-    }, registered(router.url, "shop"));
-    await router.apply(pipeline("sink"));
+    }, hasUrl ? { address: "127.0.0.1:0" } : registered(router.url, "shop"));
+    const selector = hasUrl ? `{ url: "http://${source.address}" }` : "shop";
+    await router.apply(
+      pipeline("sink").replace("source: shop", `source: ${selector}`),
+    );
     await work.has("begins");
     void source.close();
     await lasts(600);

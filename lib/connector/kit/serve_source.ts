@@ -133,7 +133,7 @@ export async function serveSource(
         source,
         leaving: leaving.signal,
         draining,
-        isRegistered: register !== undefined,
+        expectsAcks: register !== undefined || source.acknowledge !== undefined,
         messageBytesMax: options.messageBytesMax ?? messageBytesMax,
       }),
       {

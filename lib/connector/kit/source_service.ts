@@ -48,8 +48,8 @@ interface SourceParts extends Pick<ResolvedConnectorOptions, "id" | "report"> {
   /** Aborts when the service stops. Each pull then reads no more, and waits in `draining` for its acks. */
   readonly leaving: AbortSignal;
   readonly draining: RunningWork;
-  /** True if routers pull, which ack each record, also after the end of its pull. */
-  readonly isRegistered: boolean;
+  /** True if acks are expected for each record, also after the end of its pull. */
+  readonly expectsAcks: boolean;
 }
 
 export function sourceHandlers(
@@ -78,7 +78,7 @@ export function sourceHandlers(
 }
 
 async function* pullBatches(
-  { source, report, messageBytesMax, leaving, draining, isRegistered }:
+  { source, report, messageBytesMax, leaving, draining, expectsAcks }:
     SourceParts,
   pulls: Map<string, Set<PullWindow>>,
   request: PullRequest,
@@ -165,7 +165,7 @@ async function* pullBatches(
       );
     }
     if (leaving.aborted) await window.drain();
-    else awaitsAcks = isRegistered;
+    else awaitsAcks = expectsAcks;
   } finally {
     window.end(awaitsAcks);
   }
