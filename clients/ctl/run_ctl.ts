@@ -6,7 +6,7 @@ import { denoVersion, type StandardStream } from "../../lib/base/platform.ts";
 import { subcommandHelp } from "../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../lib/cli/subcommands.ts";
 import type { Call, Command } from "./command.ts";
-import { globalFlags } from "./global_flags.ts";
+import { globalFlags, serviceFlags } from "./global_flags.ts";
 import { load } from "./load.ts";
 import {
   type Findings,
@@ -35,12 +35,12 @@ export async function runCtl(
   try {
     const line = readCommandLine(commands, globalFlags, args);
     switch (line.kind) {
-      case "help":
-        print(
-          "stdout",
-          subcommandHelp(program, commands, globalFlags, line.about),
-        );
+      case "help": {
+        const isService = line.about.every((it) => it.name === "check-service");
+        const flags = isService ? serviceFlags : globalFlags;
+        print("stdout", subcommandHelp(program, commands, flags, line.about));
         break;
+      }
       case "version":
         print("stdout", `${manifest.name} ${manifest.version}\n`);
         break;

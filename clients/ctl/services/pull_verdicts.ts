@@ -14,7 +14,7 @@ export function judgePull(
   const ids = records.flatMap(({ id }) => id?.sourceId ? [id] : []);
   if (ids.length < records.length) {
     const text =
-      "A record has no id.source_id, so the router skips it. Copy source_id from the request.";
+      "A record has no id.source_id, so a router skips it if the source has registered. Copy source_id from the request.";
     return [wrong("ids", text)];
   }
   const name = isNamed ? asked : ids[0]!.sourceId;
@@ -35,13 +35,13 @@ export function judgePull(
         foreign &&
         `A record names the source ${quote(foreign.sourceId)} in place of ${
           quote(name)
-        }, so the router skips it. Copy source_id from the request.`,
+        }. A router can skip it, or end the pull. Copy source_id from the request.`,
       ],
       name === asked
         ? "Each record names the source of the request."
         : `Its records name the source ${
           quote(name)
-        }: the stage needs that as its "name".`,
+        }. If it registers, it must have that name.`,
     ),
     ...verdicts("numbers", fall.slice(0, 1), "The sequence numbers rise."),
   ];

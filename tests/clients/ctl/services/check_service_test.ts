@@ -34,6 +34,7 @@ import {
 } from "../../../../proto/services.ts";
 import { freePort } from "../../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
+import { runInProcess } from "../../../fixtures/process/in_process.ts";
 import { checkService } from "../../../fixtures/services/checked.ts";
 
 type Service = (server: RpcServer) => RpcServer;
@@ -359,6 +360,8 @@ Deno.test("check-service never sends the token of the routers", async () => {
   await checked(guarded, "--bearer-token flag", env);
   await checked(guarded, "", { ...env, CONVEYOR_SERVICE_BEARER_TOKEN: "own" });
   assertEquals([...seen], [undefined, "Bearer flag", "Bearer own"]);
+  const help = await runInProcess("conveyor", ["help", "check-service"], {});
+  assertStringIncludes(help.stdout, "[CONVEYOR_SERVICE_BEARER_TOKEN]");
 });
 
 Deno.test("check-service names a wrong port, and a wrong use of TLS", async () => {
