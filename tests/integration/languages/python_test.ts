@@ -4,11 +4,13 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { serveSink } from "../../../lib/connector/connector.ts";
 import { python } from "../../connectors/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
+import { Nginx, nginxMissing } from "../../fixtures/net/nginx.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
 import { checkService } from "../../fixtures/services/checked.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
+import { registered } from "../../fixtures/services/registered.ts";
 import { weatherSteps } from "./weather_steps.ts";
 
 const test = testOrSkip.bind(null, python.missing);
@@ -75,6 +77,36 @@ test("the manual's transform registers with a router", async () => {
   })));
   assertEquals(written, ['{"precipitation":2}']);
 });
+
+testOrSkip(
+  python.missing ?? nginxMissing(),
+  "the manual's push passes nginx with more than its 1 MiB",
+  async () => {
+    using project = new LanguageProject(python);
+    await project.generateStubs(".");
+    await using setup = await RouterSetup.start();
+    await using nginx = await Nginx.start(
+      `location / { grpc_pass ${setup.url.replace("http", "grpc")}; }`,
+    );
+    const written: number[] = [];
+    await using _wall = await serveSink(
+      ({ payload }) => void written.push(+new TextDecoder().decode(payload)),
+      registered(setup.url, "wall"),
+    );
+    await (await setup.admin()).createPipeline(line("wall"));
+    const script = await block("Push records", "python", 0);
+    project.write(
+      "push.py",
+      `${script.replace("127.0.0.1:50051", new URL(nginx.url).host)}
+from conveyor.common_pb2 import Record
+for first in range(1, 901, 300):
+    push([Record(id=dict(source_id="numbers", sequence_number=n), payload=b"%2000d" % n)
+        for n in range(first, first + 300)])`,
+    );
+    await project.shell.output("python push.py");
+    assertEquals(written, Array.from({ length: 900 }, (_, at) => at + 1));
+  },
+);
 
 test("the four services in Python", async (t) => {
   using project = new LanguageProject(python);
