@@ -1,15 +1,19 @@
 /** Registers sidecars with a router, and receives the stages that they must run. */
+import { isDeepStrictEqual } from "node:util";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type {
-  HeartbeatResponse,
-  PipelineAssignmentEvent,
-  RegisterSidecarRequest,
-  RegisterSidecarResponse,
-  SidecarHeartbeatRequest,
+import {
+  EventType,
+  type HeartbeatResponse,
+  type PipelineAssignment,
+  type PipelineAssignmentEvent,
+  type RegisterSidecarRequest,
+  type RegisterSidecarResponse,
+  type SidecarHeartbeatRequest,
 } from "../proto/messages/sidecar.ts";
 import { sidecarService } from "../proto/services.ts";
 import { Client } from "./client.ts";
@@ -98,7 +102,8 @@ export class CoordinatorClient extends Client {
    * Yields the present assignments of a sidecar, then each change. Ends with `Aborted` if the
    * caller reads too slowly, and with `Unavailable` if the router is lost: call it again then. If a
    * registration is given, the stream ends when that no longer holds the id: with
-   * `FailedPrecondition` if another one does, and with `NotFound` if none does.
+   * `FailedPrecondition` if another one does, and with `NotFound` if none does. After a reset by a
+   * proxy, it goes on with what has changed meanwhile.
    */
   watchAssignments(
     sidecarId: string,
@@ -106,11 +111,20 @@ export class CoordinatorClient extends Client {
   ): AsyncIterable<PipelineAssignmentEvent> {
     requiredString("sidecarId", sidecarId);
     const { registrationId = "" } = options;
-    return this.transport.stream(
-      methods.watchPipelineAssignments,
-      onlyItem({ sidecarId, registrationId }),
-      options,
-    );
+    const known = new Map<string, PipelineAssignment>();
+    return reopened((call) =>
+      newsIn(
+        this.transport.stream(
+          methods.watchPipelineAssignments,
+          onlyItem({
+            sidecarId,
+            registrationId,
+            knownPipelineIds: [...known.keys()],
+          }),
+          call(),
+        ),
+        known,
+      ), options);
   }
 
   /**
@@ -128,5 +142,25 @@ export class CoordinatorClient extends Client {
       registrationId: requiredString("registrationId", registrationId),
       drain,
     }, options);
+  }
+}
+
+/** Each stream begins with all present assignments. This leaves out the `known` ones, and updates `known`. */
+async function* newsIn(
+  events: AsyncIterable<PipelineAssignmentEvent>,
+  known: Map<string, PipelineAssignment>,
+): AsyncGenerator<PipelineAssignmentEvent, void, void> {
+  const unseen = new Map(known);
+  for await (const event of events) {
+    const { eventType, assignment } = event, id = assignment?.pipelineId ?? "";
+    const before = unseen.get(id);
+    unseen.delete(id);
+    if (eventType === EventType.Revoked) known.delete(id);
+    else known.set(id, assignment!);
+    if (!before) yield event;
+    else if (!known.has(id)) yield { eventType, assignment: before };
+    else if (!isDeepStrictEqual(before, assignment)) {
+      yield { eventType: EventType.Updated, assignment };
+    }
   }
 }

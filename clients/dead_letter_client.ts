@@ -1,6 +1,7 @@
 /** Lists, replays and discards dead letters. */
 import { requiredString } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
@@ -72,14 +73,26 @@ export class DeadLetterClient extends Client {
 
   /**
    * The dead letters that `filter` selects, oldest first. If a record is too large for a message,
-   * its entry has only the id and `omittedBytes`. A replay sends it whole.
+   * its entry has only the id and `omittedBytes`. A replay sends it whole. After a reset by a proxy,
+   * the list goes on behind its last entry.
    */
   list(
     filter: MessageInit<DeadLetterFilter> = {},
     { pageSize = 0, pageToken = "", ...call }: ListLettersOptions = {},
   ): AsyncIterable<DeadLetter> {
-    const request = onlyItem({ filter, pageSize, pageToken });
-    return this.transport.stream(methods.list, request, call);
+    const { transport } = this, request = { filter, pageSize, pageToken };
+    let progressed = false;
+    async function* rest(call: () => CallOptions): AsyncGenerator<DeadLetter> {
+      progressed = false;
+      const letters = transport.stream(methods.list, onlyItem(request), call());
+      for await (const letter of letters) {
+        request.pageToken = letter.deadLetterId;
+        progressed = true;
+        yield letter;
+        if (pageSize > 0 && --request.pageSize === 0) return;
+      }
+    }
+    return reopened(rest, call, () => ({ progressed, answered: false }));
   }
 
   /** One dead letter, with the record as it entered the stage that failed. */

@@ -157,3 +157,5 @@ export const warningsPeriodMs = 60_000;
 export const streamWorkedMs = 500;
 /** Streams that fail in a row before that is reported. A restart of the peer usually ends earlier. */
 export const streamFailuresUnsaid = 4;
+/** Longest silence of a stream that must not be reset, because its work would end. */
+export const streamSilenceMs = 5_000;

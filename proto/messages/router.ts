@@ -92,7 +92,8 @@ export interface SourceAdminMethods {
   };
   /**
    * Compares every row of a pipeline's mirrors with its source. It ends when
-   * the caller goes away.
+   * the caller goes away. During a long step, empty responses keep a proxy from
+   * resetting the stream, as in Cutover.
    */
   verify: {
     request: VerifyRequest;

@@ -307,6 +307,12 @@ export interface WatchAssignmentsRequest {
    * Empty: any registration.
    */
   registrationId: string;
+  /**
+   * Pipelines that an earlier watch has reported as assigned. The watch begins
+   * by revoking those that the sidecar has lost since. These events have only
+   * the pipeline's id.
+   */
+  knownPipelineIds: string[];
 }
 
 /** A change of an assignment. */

@@ -16,8 +16,9 @@ export interface SourceRouterMethods {
    * producer must not send more records than it has credit for. If the stream
    * breaks, open another one and send the records without an ack again, in
    * order. If the producer ends its requests, the stream ends after the last
-   * ack: so it can stay below a proxy's limit of bytes. An empty batch is acked
-   * at once.
+   * ack. A proxy can limit the bytes of a whole stream, as nginx does at 1 MiB,
+   * and its reset loses the pending acks. So end each stream below that limit.
+   * An empty batch is acked at once.
    */
   pushRecords: {
     request: PushRequest;

@@ -5,13 +5,15 @@
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
+import { AdminClient } from "../../clients/admin_client.ts";
+import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { RegistryClient } from "../../clients/registry_client.ts";
 import { SinkClient } from "../../clients/sink_client.ts";
 import { SourceClient } from "../../clients/source_client.ts";
 import { TailClient } from "../../clients/tail_client.ts";
 import { TransformClient } from "../../clients/transform_client.ts";
-import { ConveyorError } from "../../lib/base/errors.ts";
+import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
 import { onWarning } from "../../lib/base/log.ts";
 import {
   type ConnectorOptions,
@@ -19,11 +21,15 @@ import {
   serveSource,
   serveTransform,
 } from "../../lib/connector/connector.ts";
+import type { Transport } from "../../lib/net/transport.ts";
+import type { ListDeadLettersRequest } from "../../proto/messages/dead_letters.ts";
 import { EventType } from "../../proto/messages/registry.ts";
+import { EventType as AssignmentEvent } from "../../proto/messages/sidecar.ts";
 import { Nginx, nginxMissing } from "../fixtures/net/nginx.ts";
 import { freePort, freePorts } from "../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
+import { line } from "../fixtures/routers/router_setup.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { recordOf } from "../fixtures/services/transform_server.ts";
 import { until } from "../fixtures/time/until.ts";
@@ -106,6 +112,62 @@ test("heartbeats, a watch and a tail outlast the idle timeouts of nginx", async 
     until(async () => await source.push([{}]) && isTailed),
   ]);
   assertEquals([...warned], []);
+});
+
+test("a watch of assignments goes on with what has changed during a reset", async () => {
+  await using router = await EmbeddedRouter.start();
+  await using nginx = await before(router.url, "grpc_read_timeout 300ms;");
+  await using direct = await CoordinatorClient.connect(router.url);
+  await direct.register({
+    sidecarId: "s",
+    sidecarEndpoint: "http://127.0.0.1:1",
+    heartbeatInterval: { seconds: 60n },
+    localServices: ["numbers", "store"].map((serviceName) => ({
+      serviceName,
+      localEndpoint: "http://127.0.0.1:1",
+    })),
+  });
+  await using admin = await AdminClient.connect(router.url);
+  const named = (id: string) => ({ ...line("store"), id });
+  for (const id of ["a", "b", "c"]) await admin.createPipeline(named(id));
+  const assigned = async () =>
+    (await direct.heartbeat({ sidecarId: "s" })).versions;
+  await until(async () => "c" in await assigned());
+  await using coordinator = await CoordinatorClient.connect(nginx.url);
+  const watch = coordinator.watchAssignments("s")[Symbol.asyncIterator]();
+  const events = (length: number) =>
+    Array.fromAsync({ length }, async () => {
+      const { eventType, assignment } = (await watch.next()).value;
+      const { pipelineId, stages } = assignment;
+      return `${AssignmentEvent[eventType]} ${pipelineId} ${stages.length}`;
+    });
+  await events(3);
+  // Nobody reads the watch, so it is not open during the changes.
+  await timeouts(nginx, await nginx.errors("timed out") + 1);
+  await admin.disablePipeline("b");
+  await admin.updatePipeline("c", { ...named("c"), description: "new" });
+  await admin.createPipeline(named("d"));
+  await until(async () => "d" in await assigned());
+  assertEquals(await events(3), ["Revoked b 2", "Updated c 2", "Assigned d 2"]);
+  await watch.return!();
+});
+
+Deno.test("a list of dead letters goes on behind its last entry after each reset", async () => {
+  const ids = ["a", "b", "c", "d", "e", "f", "g", "h"];
+  const letters = new DeadLetterClient({
+    async *stream(_: unknown, requests: AsyncIterable<ListDeadLettersRequest>) {
+      for await (const { pageToken } of requests) {
+        const rest = ids.filter((id) => id > pageToken);
+        yield* rest.slice(0, 3).map((deadLetterId) => ({ deadLetterId }));
+        if (rest.length <= 3) return;
+        throw new UnansweredError("proxy", Code.Unavailable, "reset");
+      }
+    },
+  } as unknown as Transport);
+  const listed = (options = {}) =>
+    Array.fromAsync(letters.list({}, options), (it) => it.deadLetterId);
+  assertEquals(await listed(), ids);
+  assertEquals(await listed({ pageSize: 3, pageToken: "a" }), ids.slice(1, 4));
 });
 
 test("the pull of an idle source behind nginx is opened again", async () => {

@@ -10,6 +10,7 @@ import type {
 import { invalidArgument } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { neverIdle } from "../../net/rpc/never_idle.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
@@ -56,7 +57,7 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     { signal }: CallContext,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
     const plan = await this.#planOf(request.pipelineId, signal);
-    yield* this.#hosted.verify(plan, request, signal);
+    yield* neverIdle(this.#hosted.verify(plan, request, signal));
   }
 
   async *cutover(
@@ -95,7 +96,7 @@ export class SourceAdminHandler implements SourceAdminHandlers {
       gap: waiting?.gaps.summary,
       setEnabled,
     };
-    yield* this.#hosted.cutover(plan, request, known, signal);
+    yield* neverIdle(this.#hosted.cutover(plan, request, known, signal));
   }
 
   async #planOf(pipelineId: string, signal: AbortSignal): Promise<Plan> {
