@@ -120,7 +120,11 @@ export class CoordinatorClient extends Client {
           onlyItem({
             sidecarId,
             registrationId,
-            knownPipelineIds: [...known.keys()],
+            known: {
+              versions: Object.fromEntries(
+                [...known.keys()].map((id) => [id, 0n]),
+              ),
+            },
           }),
           call(),
         ),

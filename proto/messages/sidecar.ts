@@ -308,11 +308,11 @@ export interface WatchAssignmentsRequest {
    */
   registrationId: string;
   /**
-   * Pipelines that an earlier watch has reported as assigned. The watch begins
-   * by revoking those that the sidecar has lost since. These events have only
-   * the pipeline's id.
+   * The assignments that an earlier watch has reported; only the keys of
+   * versions count. The watch begins by revoking those that the sidecar has
+   * lost since. These events have only a pipeline_id.
    */
-  knownPipelineIds: string[];
+  known?: KnownAssignments | undefined;
 }
 
 /** A change of an assignment. */

@@ -174,7 +174,7 @@ export class SidecarCoordinatorImpl {
     given: MessageInit<WatchAssignmentsRequest>,
     { signal }: CallContext = ownCall,
   ): AsyncGenerator<MessageInit<PipelineAssignmentEvent>, void, void> {
-    const { sidecarId, registrationId, knownPipelineIds } = filled(
+    const { sidecarId, registrationId, known } = filled(
       methods.watchPipelineAssignments,
       given,
     );
@@ -185,8 +185,9 @@ export class SidecarCoordinatorImpl {
     // Without an await, so that no change is missed between the two.
     const index = metadata.appliedIndex;
     const held = state.assignments.of(sidecarId);
-    const heldIds = new Set(held.map((each) => each.assignment.pipelineId));
-    for (const pipelineId of new Set(knownPipelineIds).difference(heldIds)) {
+    const lost = new Set(Object.keys(known?.versions ?? {}));
+    for (const { assignment } of held) lost.delete(assignment.pipelineId);
+    for (const pipelineId of lost) {
       yield { eventType: EventType.Revoked, assignment: { pipelineId } };
     }
     for (const { assignment } of held) {
