@@ -47,9 +47,18 @@ export function fieldsOf(
         : form;
       const stage = withList(withList(auto, "replaces_by"), "replacesBy");
       const { lookup, ...rest } = stage;
-      return typeof lookup === "string"
-        ? { ...rest, lookup_service: lookup }
-        : withAddress(stage);
+      if (typeof lookup === "string") {
+        return { ...rest, lookup_service: lookup };
+      }
+      const long = withAddress(stage);
+      const twin = long !== stage &&
+        ["address", "stage_type", "stageType"].find((name) => name in stage);
+      return twin
+        ? faults.addDescription(
+          `${path}.${twin}`,
+          "must not be set beside a url in the short form",
+        )
+        : long;
     }
     case "ConnectorConfig":
       return connectorFields(form, path, faults);

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { generated, logged, planFrom } from "../../../fixtures/flow/plans.ts";
 
 const planWith = (stage: string) =>
@@ -65,5 +65,15 @@ Deno.test("parallelism auto needs replicas, and an address takes no selector", (
     assertEquals(planWith(stage).faults.map((each) => each.field), [
       `stages[1].${field}`,
     ]);
+  }
+});
+
+Deno.test("the short form of an address takes no long form beside it", () => {
+  for (const twin of ['address: { url: "http://b" }', "stage_type: sink"]) {
+    assertThrows(
+      () => planWith(`transform: { url: "http://a" }, ${twin}`),
+      Error,
+      "cannot read",
+    );
   }
 });
