@@ -1,14 +1,16 @@
 /**
  * Goal: on a single router, each kind of stage and source gets a repair or a warning for a late write, and a GET gets
  * neither.
- * Method: an API keeps one request of each pipeline, and applies it behind the last one.
+ * Method: an API keeps one request of each pipeline, and applies it behind the last one. No timeout ends by itself:
+ * the test sets the router's clock ahead when the records are settled.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { SourceClient } from "@conveyor/grpc";
+import { CheckpointClient, SourceClient } from "@conveyor/grpc";
 import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
-import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
 
+const skippingClock = import.meta.resolve("../fixtures/time/skipping_clock.ts");
 const steps = (more = ", key: a") =>
   `connector: { generate: { rate: 20, count: 3, template: "{{n}}"${more} } }`;
 
@@ -33,21 +35,21 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
     return new Response(null, { status: 502 });
   });
   using _ = { [Symbol.dispose]: ended.resolve };
-  await using router = await HostedRouter.start();
+  await using router = await HostedRouter.start({
+    deno: [...onLoopback, `--preload=${skippingClock}`],
+  });
   const http = (id: string, method = "PUT") =>
     `connector: { http: { url: "${api.url}/${id}", method: ${method} } }`;
   const calling = (id: string, method: string) =>
-    `function: { hosts: ["${api.host}"], code: "export default async (r) => (await fetch('${api.url}/${id}?' + r.text, { method: '${method}' }), r)" }`;
+    `function: { timeout: 10m, hosts: ["${api.host}"], code: "export default async (r) => (await fetch('${api.url}/${id}?' + r.text, { method: '${method}' }), r)" }`;
   const pipeline = (id: string, source: string, stage: string) => {
     const end = stage.startsWith("function");
-    // The API is only allowed to be this late. After a crash, that time includes the start of the source.
-    const seconds = id.startsWith("open") ? 12 : 3;
     return `
       id: ${id}
       enabled: true
       stages:
         - { id: in, ${source} }
-        - { id: send, ${stage}, retry: { attempt_timeout: ${seconds}s, initial_backoff: 10ms } }
+        - { id: send, ${stage}, retry: { attempt_timeout: 1h, initial_backoff: 10ms } }
         ${end ? "- { id: out, connector: log }" : ""}
       edges: [in -> send${end ? " -> out" : ""}]`;
   };
@@ -62,6 +64,17 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
       line.includes("after newer") && line.includes(`pipeline=${id} `)
     );
 
+  /** A cursor is stored only after the doubts about its records. */
+  const endWaits = async (...ids: string[]) => {
+    await using client = await CheckpointClient.connect(router.url);
+    for (const id of ids) {
+      await until(async () =>
+        (await client.cursorsInWords(`${id}/in`)).get(0) === "after record 3"
+      );
+    }
+    router.process.signal("SIGUSR2");
+  };
+
   await step("after a 502", async () => {
     await apply("get", steps(), calling("get", "GET"));
     await apply("post", steps(""), http("post", "POST"));
@@ -73,6 +86,7 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
       `${http("advised")}, replaces_by: source_id`,
     );
     await apply("put", steps(), calling("put", "PUT"));
+    await endWaits("get", "post", "keyless", "advised", "put");
     await until(() =>
       ["put", "advised"].every((id) => ending(id) === "3,late,3")
     );
@@ -107,6 +121,7 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
         return Promise.all([source.close(), pushed]);
       },
     );
+    await endWaits(...ids.slice(1));
     await until(() =>
       ["open-put", "open-sink"].every((id) => ending(id) === "3,late,3")
     );
