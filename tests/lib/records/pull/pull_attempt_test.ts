@@ -1,6 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { Fence } from "../../../../lib/records/flow/acks/fence.ts";
+import { Watch } from "../../../../lib/records/flow/acks/watch.ts";
 import { PullAttempt } from "../../../../lib/records/pull/pull_attempt.ts";
 import type { PullPorts } from "../../../../lib/records/pull/source_pull.ts";
+import type { Tenure } from "../../../../lib/records/pull/tenure.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import {
   type AckRequest,
@@ -34,6 +37,7 @@ async function pull(
   world: FlowWorld,
   batches: readonly (readonly Fields[])[],
   onRequest?: (request: PullRequest) => void,
+  fenceOf?: (acks: ReadonlyMap<number, string>) => Fence,
 ): Promise<Map<number, string>> {
   world.serve("archive", writesAll);
   world.flow.setPipeline(straight());
@@ -67,6 +71,7 @@ async function pull(
       url: "",
       consumerId: "router",
       inFlightMax: 100,
+      ...fenceOf && { tenure: { fence: fenceOf(acks) } as Tenure },
       renumbers: onRequest !== undefined,
       waitsAtLargeRecord: onRequest !== undefined,
     },
@@ -155,5 +160,26 @@ Deno.test("PullAttempt starts a source with cursors above all known numbers, eve
     await pull(world, batches, ({ start }) => starts.push(start));
   }
   assertEquals(starts, [[], [{ partition: 0, nextSequence: 8n }]]);
+  await world.flow.close();
+});
+
+Deno.test("PullAttempt acks a record only when the cluster has the doubt under which it has settled", async () => {
+  const world = new FlowWorld(), watch = new Watch("a/1", { bytes: 0 });
+  watch.giveUp();
+  let early: number | undefined;
+  const acks = await pull(world, [[order(1)]], undefined, (acks) => {
+    const store = () => {
+      early = acks.size;
+      watch.storedRevision = watch.revision;
+      fence.watchesChanged();
+    };
+    const fence = new Fence({ id: "a", leftMs: () => Infinity }, {
+      watchFor: () => watch,
+      acksWait: () => world.time.after(5_000, store),
+    });
+    fence.watches.add(watch);
+    return fence;
+  });
+  assertEquals([early, [...acks]], [0, [[1, "Accepted"]]]);
   await world.flow.close();
 });
