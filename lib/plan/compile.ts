@@ -19,12 +19,8 @@ import {
   withStages,
 } from "../records/pipeline/pipeline.ts";
 import { targetsOf } from "../records/pipeline/route.ts";
-import { replacesNothing } from "../records/pipeline/stage_settings.ts";
-import type {
-  CompiledStage,
-  StageRoutes,
-  TargetKey,
-} from "../records/pipeline/types.ts";
+import { assumedKey, guessedKey } from "../records/pipeline/assumed_key.ts";
+import type { CompiledStage, StageRoutes } from "../records/pipeline/types.ts";
 import { connectorBatch } from "./batch_checks.ts";
 import { commitStages, mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
@@ -43,7 +39,9 @@ export function compileWithFacts(
   const pipeline = withStages(result.pipeline, (stage) => {
     const { selector } = stage, { hosted } = selector;
     const planned = stages[stage.index]!, { facts } = planned;
-    const targetKey = targetKeyOf(stage, planned);
+    // A mirror orders its rows by their versions.
+    const targetKey = !isMirror(planned.options) &&
+      assumedKey(stage, planned.config, facts);
     return {
       ...stage,
       ...hosted?.kind === "function" && untyped.has(stage.index) &&
@@ -124,26 +122,6 @@ function withCommitsFor(
     condition: getsCommits(target) ? condition : allOf([isNoCommit, condition]),
   }));
   return { kind: "edges", edges };
-}
-
-/** For an unknown target, the router assumes that the record's key identifies a row. */
-const guessedKey: TargetKey = { parts: ["key"], from: "guess" };
-
-/** A mirror orders its rows by their versions, and consumers that pull drop repeats. */
-function targetKeyOf(
-  stage: CompiledStage,
-  { config, options, facts: { replacesBy, needsKey } }: PlannedStage,
-): TargetKey | undefined {
-  const { hosted } = stage.selector, { replacesBy: parts = [] } = config;
-  if (isMirror(options) || parts.includes(replacesNothing)) return undefined;
-  if (parts.length > 0) return { parts, from: "stage" };
-  const writes = hosted?.kind === "function"
-    ? hosted.network !== undefined && stage.kind === "transform"
-    : stage.kind === "sink" && stage.delivery !== "pull";
-  if (!writes || replacesBy?.length === 0) return undefined;
-  if (replacesBy) return { parts: replacesBy, from: "connector" };
-  // Nothing is known about the target of a service.
-  return { ...guessedKey, needsKey: needsKey ?? hosted === undefined };
 }
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */

@@ -28,7 +28,7 @@ import type { Role } from "../records/replicas/statement.ts";
 import { CallsInFlight } from "./calls_in_flight.ts";
 
 /** Capability of a sink that drops records whose idempotency_key it already has. */
-export const exactlyOnce = "exactly_once";
+const exactlyOnce = "exactly_once";
 
 /** Service id of a stage whose records consumers pull. */
 const pulledId = "consumers";
@@ -166,7 +166,8 @@ export class StateDirectory implements ServiceDirectory {
     if (address) return this.#addresses?.replicas(stage);
     if (hosted || stage.pulled || this.#inProcess?.has(serviceName)) return;
     const { set, absence } = this.#find(stage);
-    return { healthy: set.healthy.length, absence };
+    const { healthy, dropsRepeats } = set;
+    return { healthy: healthy.length, absence, dropsRepeats };
   }
 
   source(sourceId: string): RegisteredSource | undefined {

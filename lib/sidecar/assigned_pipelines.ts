@@ -16,7 +16,12 @@ import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
 import type { Flow } from "../records/flow/flow.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { compilePipeline } from "../records/pipeline/pipeline.ts";
+import { assumedKey } from "../records/pipeline/assumed_key.ts";
+import {
+  compilePipeline,
+  type PipelineResult,
+  withStages,
+} from "../records/pipeline/pipeline.ts";
 import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
 import { disabledPipelinesKeptMax } from "./limits.ts";
 import type { RoutingTable } from "./routing_table.ts";
@@ -114,7 +119,7 @@ export class AssignedPipelines {
     const { pipelineId, pipelineVersion: version, stages } = assignment;
     const compiled = runnablePipeline(
       pipelineId,
-      () => compilePipeline(configIn(assignment), true),
+      () => compileWithKeys(configIn(assignment)),
     );
     if (compiled === undefined) return this.revoke(pipelineId, true);
     this.#cancelTimeout(pipelineId);
@@ -208,4 +213,15 @@ function configIn({ config }: PipelineAssignment): PipelineConfig {
     Code.FailedPrecondition,
     "its assignment has no configuration; check that all routers run this package",
   );
+}
+
+/** With the keys of their targets, stages warn of a write that has got no answer. */
+function compileWithKeys(config: PipelineConfig): PipelineResult {
+  const result = compilePipeline(config, true);
+  if (result.kind === "invalid") return result;
+  const pipeline = withStages(result.pipeline, (stage) => ({
+    ...stage,
+    targetKey: assumedKey(stage, config.stages[stage.index]!),
+  }));
+  return { kind: "valid", pipeline };
 }

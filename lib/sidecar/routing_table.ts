@@ -158,7 +158,8 @@ export class RoutingTable implements ServiceDirectory {
 
   replicas(stage: ServedStage): Replicas | undefined {
     const set = this.#localSet(stage);
-    return set && { healthy: set.healthy.length };
+    return set &&
+      { healthy: set.healthy.length, dropsRepeats: set.dropsRepeats };
   }
 
   /** A source is known only by its own name, as pods do not see the registry. */

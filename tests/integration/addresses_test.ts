@@ -301,6 +301,23 @@ Deno.test("once, run and test call a transform at its address", async () => {
   );
 });
 
+Deno.test("a write without an answer is reported, unless the sink at the address drops repeats", async () => {
+  for (const exactlyOnce of [true, false]) {
+    await using store = await new PlainServer()
+      .stores({ getCapacity: () => ({ exactlyOnce }) }).listen();
+    store.failOnce(Code.DeadlineExceeded);
+    using folder = new OnceFolder().pipeline({
+      in: { connector: { generate: { count: 1, key: "a" } } },
+      out: { sink: { url: store.url }, retry: { initial_backoff: "1ms" } },
+    });
+    const said = JSON.stringify((await folder.once()).warnings);
+    assertEquals(
+      [store.texts.length, said.includes("Write got no answer")],
+      [1, !exactlyOnce],
+    );
+  }
+});
+
 Deno.test("once reads a source at an address to its end, and goes on from there in the next run", async () => {
   const source = new Rows(texts(25), { page: 10 }), written: string[] = [];
   await using server = await source.server.listen();

@@ -7,6 +7,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AckStatus, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
+import { Code } from "../../lib/base/errors.ts";
+import { onWarning } from "../../lib/base/log.ts";
 import { pause } from "../../lib/base/pause.ts";
 import { RpcServer } from "../../lib/net/rpc/server.ts";
 import { discover } from "../../lib/sidecar/discovery.ts";
@@ -26,6 +28,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { Consumer, pulledLine } from "../fixtures/services/consumer.ts";
+import { PlainServer, utf8 } from "../fixtures/services/plain_services.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const local = { address: "127.0.0.1:0", signals: false };
@@ -78,6 +81,30 @@ for (const found of [false, true]) {
     assert(!all.some((each) => each.has("")), "a record came without a key");
   });
 }
+
+test("a sidecar reports a write without an answer, unless its sink drops repeats", async () => {
+  await using setup = await RouterSetup.start();
+  await (await setup.admin()).createPipeline(line("store"));
+  for (const exactlyOnce of [true, false]) {
+    await using store = await new PlainServer().stores().listen();
+    store.failOnce(Code.DeadlineExceeded);
+    await using sidecar = new Sidecar({
+      sidecarId: `pod-${exactlyOnce}`,
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      services: [{ name: "store", type: "sink", url: store.url, exactlyOnce }],
+    });
+    const url = `http://${(await sidecar.start()).grpc}`;
+    await using source = await SourceClient.connectToSidecar(url, "numbers");
+    let told = 0;
+    const stop = onWarning((text) => told += +/^Write got no/.test(text));
+    await source.push([{
+      ...numbers(1, exactlyOnce ? 1 : 2)[0]!,
+      key: utf8("a"),
+    }]).finally(stop);
+    assertEquals([store.texts.length, told], [1, exactlyOnce ? 0 : 1]);
+  }
+});
 
 test("consumers pull the output of a pod from a router, and the source gets its acks when they acknowledge", async () => {
   await using setup = await RouterSetup.start();

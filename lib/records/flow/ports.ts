@@ -84,7 +84,7 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly id: string;
   readonly port: StagePorts[Kind];
   /** True if the sink drops records with an idempotency_key that it has seen. Each record then carries one. */
-  readonly exactlyOnce?: boolean;
+  readonly exactlyOnce?: boolean | undefined;
   /** True while a sink has not said whether it does so. Its records carry keys too, as it would drop empty ones. */
   readonly mayNeedKeys?: boolean;
   /** True for a sink in this process, whose results are in the order of the records. */
@@ -135,6 +135,8 @@ export interface Replicas {
   readonly healthy: number | undefined;
   /** Why none is healthy, if the directory knows more than that none is registered. */
   readonly absence?: Failure | undefined;
+  /** True if all are sinks with `exactly_once`, so that a late write does no harm. */
+  readonly dropsRepeats?: boolean;
 }
 
 /** A registered source service. */

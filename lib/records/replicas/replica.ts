@@ -63,6 +63,7 @@ export class Replica implements ServiceInstance, Instance {
   #askedOn: number | undefined;
   #askAgainMs = 0;
   #isAsking = false;
+  #wasReached = false;
   /** True if a proxy or the service said "unavailable" in place of an answer. */
   #isUnsure = false;
   /** Why the service was not reached. The next call fails with it, and is not sent. */
@@ -78,8 +79,10 @@ export class Replica implements ServiceInstance, Instance {
     this.port = portOf(parts.role, connection) as StagePorts[Role];
   }
 
-  get exactlyOnce(): boolean {
-    return this.#registered.exactlyOnce ?? this.#stated.exactlyOnce ?? false;
+  /** Undefined while it has said nothing, and so has got no write. */
+  get exactlyOnce(): boolean | undefined {
+    return this.#registered.exactlyOnce ?? this.#stated.exactlyOnce ??
+      (this.#wasReached ? false : undefined);
   }
 
   get mayNeedKeys(): boolean {
@@ -194,6 +197,7 @@ export class Replica implements ServiceInstance, Instance {
       isUnsent = error instanceof UnansweredError && error.reason === "unsent";
       if (isUnsent && this.#askedOn === undefined) this.#unreached = error;
     }
+    this.#wasReached ||= !isUnsent;
     this.#askedOn = isUnsent ? undefined : incarnation();
     this.#askAgainMs = systemClock.monotonicMs() + validMs;
     this.#isAsking = false;

@@ -18,6 +18,7 @@ export class ReplicaSet {
   readonly #random: Random;
   #healthy: readonly Replica[] = [];
   #all: readonly Replica[] = [];
+  #droppedRepeats = false;
 
   constructor({ loadBalance }: ServiceSelection, random: Random) {
     this.#balancer = new Balancer(strategies[loadBalance]);
@@ -29,8 +30,15 @@ export class ReplicaSet {
     return this.#healthy;
   }
 
+  /** A replica is often gone just when its write has got no answer, so the last word counts until another speaks. */
+  get dropsRepeats(): boolean {
+    const said = this.#all.flatMap(({ exactlyOnce }) => exactlyOnce ?? []);
+    return said.length > 0 ? said.every(Boolean) : this.#droppedRepeats;
+  }
+
   /** `all` has the unhealthy replicas too. A record waits for such a replica if no other one accepts its type. */
   set(healthy: readonly Replica[], all: readonly Replica[] = healthy): void {
+    this.#droppedRepeats = this.dropsRepeats;
     this.#balancer.set(this.#healthy = healthy);
     this.#all = all;
   }

@@ -48,8 +48,12 @@ export class AddressDirectory {
 
   replicas(stage: ServedStage): Replicas | undefined {
     if (this.#isClosed) return undefined;
-    const { healthy, absence } = this.#find(stage).service;
-    return { healthy: healthy?.length, absence: absence && failureOf(absence) };
+    const { service: { healthy, absence }, set } = this.#find(stage);
+    return {
+      healthy: healthy?.length,
+      absence: absence && failureOf(absence),
+      dropsRepeats: set.dropsRepeats,
+    };
   }
 
   /** Idempotent. */

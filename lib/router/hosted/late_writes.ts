@@ -14,7 +14,6 @@ import { warnOfLateWrite } from "../../records/pull/repairs.ts";
 import type { Place } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
 import type { OnLateWrite } from "../router_options.ts";
-import { exactlyOnce } from "../service_directory.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { noteIn } from "./gap_checkpoints.ts";
 
@@ -39,23 +38,15 @@ export function lateWritesOf(parts: LateWriteParts): LateWrites {
   };
 }
 
-/** The parts by which a target replaces records, if its connector has found out or its services drop repeats. */
+/** The parts by which a target replaces records, if its connector has found out. */
 export function targetKeyOf(
   state: State,
   pipelineId: string,
-  { id: stageId, selector }: CompiledStage,
+  { id: stageId, selector: { hosted } }: CompiledStage,
 ): readonly string[] | undefined {
-  if (selector.hosted) {
-    if (selector.hosted.kind !== "connector") return undefined;
-    const note = noteIn(state, { pipelineId, stageId }, targetKeyName);
-    return notedParts(note, selector.hosted.options);
-  }
-  if (selector.address) return undefined;
-  const { serviceName: name, groupId } = selector;
-  const services = state.select({ name, groupId, includeUnhealthy: true });
-  const dropRepeats = services.length > 0 &&
-    services.every((it) => it.identity.capabilities.includes(exactlyOnce));
-  return dropRepeats ? [] : undefined;
+  if (hosted?.kind !== "connector") return undefined;
+  const note = noteIn(state, { pipelineId, stageId }, targetKeyName);
+  return notedParts(note, hosted.options);
 }
 
 function placeOf(state: State, { sourceId, partition }: Share): Place {

@@ -223,6 +223,30 @@ Deno.test("StateDirectory.pick() reports whether a sink drops duplicates", async
   assertEquals(flags.sort(), ["once true", "plain false"]);
 });
 
+Deno.test("StateDirectory.replicas() asks only the sinks of a name whether they drop repeats, and remembers those that left", async () => {
+  await using register = new Register();
+  const stage = request({}, { kind: "sink" });
+  const drops = () => register.directory.replicas(stage)?.dropsRepeats;
+  const add = (
+    id: string,
+    serviceType: ServiceType,
+    ...capabilities: string[]
+  ) => {
+    const identity = {
+      serviceId: id,
+      name: "enrich",
+      serviceType,
+      capabilities,
+    };
+    register.add(id, { identity });
+    return drops();
+  };
+  assertEquals(add("t", ServiceType.Transform), false);
+  assertEquals(add("a", ServiceType.Sink, "exactly_once"), true);
+  register.remove("a");
+  assertEquals([drops(), add("b", ServiceType.Sink)], [true, false]);
+});
+
 Deno.test("StateDirectory.source() finds a registered source by its id", async () => {
   await using register = new Register();
   register.add("shop-1", {

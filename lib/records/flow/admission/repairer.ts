@@ -11,6 +11,7 @@ import {
   type WriterBehind,
   writersBehind,
 } from "../pipelines/repair_routes.ts";
+import { writerOf } from "../stages/target_keys.ts";
 import { StageEntry } from "./stage_entry.ts";
 
 export class Repairer {
@@ -54,8 +55,9 @@ export class Repairer {
   repair(fence: Fence, { writer, kept }: WatchedStage): Promise<boolean> {
     const context = this.#context, run = this.#pipelines.get(writer.pipelineId);
     if (!run?.isOpen) return Promise.resolve(run === undefined);
+    // The watch has not seen the newer records of a stage that has ceased to be a writer.
     const stage = run.stages.find(({ settings }) =>
-      settings.id === writer.stageId && settings.targetKey
+      settings.id === writer.stageId && writerOf({ run, settings })
     );
     if (stage === undefined) return Promise.resolve(true);
     const batch = new WireWriter();

@@ -23,15 +23,20 @@ export function writerOf(
     "run" | "settings"
   >,
 ): Writer | undefined {
-  const { id: stageId, targetKey, retry } = settings;
+  const { id: stageId, kind, selector, targetKey, retry } = settings;
   if (targetKey === undefined) return undefined;
+  const dropsRepeats = targetKey.from === "guess" && kind === "sink" &&
+    context.ports.services.replicas?.(
+      { kind, pipelineId: pipeline.id, stageId, selector, pulled: false },
+    )?.dropsRepeats;
+  if (dropsRepeats) return undefined;
   const found = targetKey.from === "stage"
     ? undefined
     : context.ports.targetKeyOf?.(pipeline.id, settings);
   const keyParts = found ?? targetKey.parts;
   const isKnown = found !== undefined || targetKey.from !== "guess";
   const assumed = !isKnown && targetKey.needsKey ? "replaces" : "writes";
-  const isObserved = !isKnown && settings.kind === "transform";
+  const isObserved = !isKnown && kind === "transform";
   return keyParts.length === 0 ? undefined : {
     name: `${pipeline.id}/${stageId}`,
     pipelineId: pipeline.id,

@@ -15,7 +15,6 @@ import { replicatedCursors } from "../../../../lib/router/hosted/replicated_curs
 import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts";
 import { ReplicatedMemory } from "../../../../lib/router/hosted/replicated_memory.ts";
 import type { OnLateWrite } from "../../../../lib/router/on_late_write.ts";
-import { ServiceType } from "../../../../proto/messages/common.ts";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
 import {
   buffer,
@@ -24,7 +23,6 @@ import {
   planFrom,
   postgres,
 } from "../../../fixtures/flow/plans.ts";
-import { register } from "../../../fixtures/state/services.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const topic = 'connector: { kafka: { brokers: ["127.0.0.1:1"], topic: out } }';
@@ -59,7 +57,7 @@ async function stored(plan: Plan, onLateWrite: OnLateWrite = "reread") {
     onLateWrite,
   });
   const close = () => cluster[Symbol.asyncDispose]();
-  return { node, replicated, lateWrites, [Symbol.asyncDispose]: close };
+  return { replicated, lateWrites, [Symbol.asyncDispose]: close };
 }
 
 Deno.test("a stage has a key at its target only if a late write can replace a record there", () => {
@@ -121,13 +119,13 @@ Deno.test("replaces_by needs level 5, a stage that writes, and parts of a record
   ) assertMatch(JSON.stringify(plan.faults), expected);
 });
 
-Deno.test("each router knows the key that a driver has noted, and that services drop repeats", async () => {
+Deno.test("each router knows the key that a driver has noted", async () => {
   const plan = planFrom(
     { in: generated, a: topic, b: "sink: store" },
     "in -> a, in -> b",
   );
   await using cluster = await stored(plan);
-  const { replicated, node } = cluster;
+  const { replicated } = cluster;
   const keys = () =>
     stagesOf(plan).slice(1).map((it) => targetKeyOf(replicated.state, "p", it));
   assertEquals(keys(), [undefined, undefined]);
@@ -140,18 +138,7 @@ Deno.test("each router knows the key that a driver has noted, and that services 
   const { hosted } = stagesOf(plan)[1]!.selector;
   assert(hosted?.kind === "connector");
   await new TargetKeyNote(memory, log, hosted.options).note(["json.id"]);
-  const identity = {
-    serviceId: "store",
-    name: "store",
-    serviceType: ServiceType.Sink,
-  };
-  await register(node, "store", {
-    identity: { ...identity, capabilities: ["exactly_once"] },
-  });
-  assertEquals(keys(), [["json.id"], []]);
-  const other = 'sink: { url: "http://other:50051", name: store }';
-  const [, addressed] = stagesOf(planFrom({ in: generated, out: other }));
-  assertEquals(targetKeyOf(replicated.state, "p", addressed!), undefined);
+  assertEquals(keys(), [["json.id"], undefined]);
 });
 
 Deno.test("a place has a cursor only if the source can go back to it", async () => {
