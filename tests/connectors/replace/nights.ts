@@ -31,6 +31,7 @@ const stories: Record<string, string> = {
   code: "007 text |  text NULL | 8 text |  text NULL | 9 text | 10 text",
   gone: "0.5 real | - real NULL | - real | 1 real | - real NULL | 2 real",
   late: " null |  null | 0.5 real | 1 real | 2 real | 3 real",
+  idle: "1 int |  int NULL |  real types |  real | 2 real | 3 real",
   clause:
     "4.8 real | 4.9 real | 4.10 text types | 4.11 text | 4.12 real types | 5 real",
   rain: "broken text | 9.9 text | 1 real types | 2 real | 3 real | 4 int types",
@@ -41,8 +42,8 @@ const stories: Record<string, string> = {
 const edits = [
   undefined,
   undefined,
-  { clause: "text", rain: "double" },
-  { clause: "text", rain: "double" },
+  { clause: "text", rain: "double", idle: "double" },
+  { clause: "text", rain: "double", idle: "double" },
   { fee: "auto", clause: "auto" },
   { fee: "auto", clause: "auto", rain: "integer" },
 ];

@@ -5,9 +5,10 @@ import { factsOf } from "../../../lib/formats/parquet/file_facts.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
+import { postgresMissing } from "../servers/postgres.ts";
 import { mysqlDatabase } from "./mysql.ts";
 import { nightlyTable, runNights } from "./nights.ts";
-import { databases } from "./postgres.ts";
+import { databases, startPostgres } from "./postgres.ts";
 
 for (const { name, missing, start } of databases) {
   testOrSkip(missing, `nightly types in ${name}`, async () => {
@@ -19,6 +20,31 @@ for (const { name, missing, start } of databases) {
     ]);
   });
 }
+
+testOrSkip(
+  postgresMissing,
+  "a wide table in PostgreSQL keeps its integers",
+  async () => {
+    await using db = await startPostgres();
+    const row = (cell: (n: number) => unknown) =>
+      Array.from({ length: 400 }, (_, n) => cell(n)).join();
+    const target = nightlyTable(db);
+    using folder = new OnceFolder().pipeline({
+      read: { connector: { file: { path: "in.csv" } } },
+      out: { connector: { postgres: { ...target.options, replace: true } } },
+    });
+    // In the second night, most columns have no type in the draft when the others get theirs.
+    for (const filled of [400, 10]) {
+      folder.write(
+        "in.csv",
+        `${row((n) => `c${n}`)}\n${row((n) => n < filled ? n : "")}\n`,
+      );
+      await folder.once();
+      const types = (await target.types()).map((each) => each.split(" ")[1]);
+      assertEquals([...new Set(types)], ["bigint"], `${filled} values`);
+    }
+  },
+);
 
 for (const flavor of flavors) {
   testOrSkip(mysqlMissing(flavor), `nightly types in ${flavor}`, async () => {

@@ -3,6 +3,7 @@ import { type DataType, unknownType } from "../../../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../../../table/postgres_types.ts";
 import { noteIn, noteOf } from "../../../../table/usual_type.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import type { FormerTypes } from "../../../sql/replace/former_types.ts";
 import {
   booleanWords,
   floatScale,
@@ -21,10 +22,12 @@ export function columnType(type: DataType): DataType {
 /**
  * A row must fit one page, and a `bigint` takes up to 15 bytes of it with its padding. So if a table with
  * columns of the types `stored` is very wide, its new integers get `numeric`, where a small one takes 5.
+ * A draft's column that the table has as `bigint` is not new.
  */
 export function withinRow(
   change: TableChange,
   stored: readonly string[],
+  formerTypes?: FormerTypes,
 ): TableChange {
   const all = [...stored, ...change.added.map(({ type }) => nameOfType(type))];
   const bytes = all.reduce(
@@ -32,10 +35,12 @@ export function withinRow(
     0,
   );
   if (bytes <= postgresRowBytesMax) return change;
-  const compact = <T extends ChosenType>(column: T): T =>
-    column.type.kind === "long"
+  const compact = <T extends ChosenType & { name: string }>(column: T): T => {
+    const { usual, type } = formerTypes?.get(column.name) ?? {};
+    return column.type.kind === "long" && (usual ?? type)?.kind !== "long"
       ? { ...column, type: { kind: "bigDecimal" } }
       : column;
+  };
   return {
     ...change,
     added: change.added.map(compact),

@@ -4,6 +4,7 @@ import { quote } from "../../../../base/errors.ts";
 import { nameOfType } from "../../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
+import type { TableOptions } from "../../../sql/options.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import {
   FixedColumn,
@@ -84,7 +85,7 @@ export async function requireCreate(
 
 async function makeChange(
   client: Sql,
-  options: SinkOptions,
+  options: SinkOptions & TableOptions,
   wanted: TableChange,
 ): Promise<TableChange | undefined> {
   using sql = await client.reserve();
@@ -110,7 +111,11 @@ async function makeChange(
     const stored = catalog?.columns.map(({ name, type }) =>
       newTypes.get(name) ?? type
     ) ?? [];
-    const change = withinRow({ ...wanted, widened }, stored);
+    const change = withinRow(
+      { ...wanted, widened },
+      stored,
+      options.formerTypes,
+    );
     // The server ends a long rewrite even if the sink no longer waits.
     await sql.unsafe([
       ...newSchema ? [`create schema ${identifier(newSchema)}`] : [],
