@@ -1,6 +1,7 @@
 /**
  * If a reused connection is cut, the runtime sends its request again and says nothing, although the server can still
- * apply the first one. It does not do that for a Blob. That costs a little time, so only PUT and PATCH get one.
+ * apply the first one. It does not do that for a Blob. That costs a little time, so only PUT and PATCH get one,
+ * and the requests of a stage with `replaces_by`.
  */
 import { messageOf } from "./errors.ts";
 

@@ -257,13 +257,13 @@ export interface WriteCall extends Pick<StageContext, "pulse"> {
   readonly timeoutMs: number;
   readonly deadlineMs: number;
   /**
-   * Defined if another router can take the records over. Rejects with Unavailable if the lease of this router has
-   * ended. The host awaits it before `write`. A driver awaits it after each of its own waits, just before it sends
-   * or commits records.
+   * Defined if another router can take the records over. Rejects with Unavailable if this router's lease has ended.
+   * The host awaits it before `write`, and a driver after each of its own waits, just before it sends or commits.
    */
   readonly checkLease?: (() => Promise<void>) | undefined;
   /** A driver calls it if it gives up a request that the server may still apply, as after a cut connection. */
   readonly lostAnswer?: (() => void) | undefined;
+  readonly hasReplacesBy?: boolean;
 }
 
 /** The records from index `from` to before `to` were not written. */

@@ -44,8 +44,17 @@ export function compileWithFacts(
       assumedKey(stage, planned.config, facts);
     return {
       ...stage,
-      ...hosted?.kind === "function" && untyped.has(stage.index) &&
-        { selector: { ...selector, hosted: { ...hosted, lacksTypes: true } } },
+      ...hosted?.kind === "function" && {
+        selector: {
+          ...selector,
+          hosted: {
+            ...hosted,
+            ...untyped.has(stage.index) && { lacksTypes: true },
+            ...hosted.network && targetKey && targetKey.from === "stage" &&
+              { network: { ...hosted.network, isReplacing: true } },
+          },
+        },
+      },
       ...targetKey && { targetKey },
       ...facts.keysFrom && { keysByContent: true },
       ...facts.overwrites && { overwrites: true },

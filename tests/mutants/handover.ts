@@ -322,12 +322,20 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       ";",
     ],
   ],
+  "integration/sidecar_services": [
+    [
+      "says nothing of a sidecar's write without an answer",
+      "lib/sidecar/assigned_pipelines.ts",
+      "assumedKey(stage, config.stages[stage.index]!)",
+      "undefined",
+    ],
+  ],
   "integration/late_writes": [
     [
       "does not see the cut of a reused connection",
       "lib/connector/builtin/http/sink.ts",
-      "isReplacing: replaces(method),",
-      "",
+      "call.hasReplacesBy || replaces(method)",
+      "false",
     ],
   ],
   "connectors/function/writes": [

@@ -370,7 +370,8 @@ export class DriverHost implements DriverCalls {
 function callOf(request: WriteRequest, signal: AbortSignal): WriteCall {
   const timeoutMs = Math.ceil(request.timeoutMs * writeTimeoutShare);
   const deadlineMs = systemClock.monotonicMs() + timeoutMs;
-  return { signal, timeoutMs, deadlineMs };
+  const { hasReplacesBy = false } = request;
+  return { signal, timeoutMs, deadlineMs, hasReplacesBy };
 }
 
 function stopped(): ConveyorError {

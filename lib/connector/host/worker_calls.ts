@@ -89,6 +89,7 @@ export interface WriteRequest {
   readonly timeoutMs: number;
   /** The lease of the router, if another router can take the records over. */
   readonly leaseId?: string | undefined;
+  readonly hasReplacesBy?: boolean;
 }
 
 export interface LagRequest {

@@ -149,6 +149,8 @@ export interface FunctionSettings {
 }
 
 export interface NetworkSettings {
+  /** True if the stage has `replaces_by`, so that a POST can replace too. */
+  readonly isReplacing?: boolean;
   /** Each is `host:port`, with the host as a URL has it. */
   readonly hosts: readonly string[];
   readonly concurrency: number;

@@ -43,6 +43,7 @@ export class HostedSink {
         bytes,
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
         leaseId: limits.lease?.id,
+        hasReplacesBy: limits.hasReplacesBy ?? false,
       };
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);

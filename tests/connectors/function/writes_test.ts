@@ -3,12 +3,13 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text as textOf } from "node:stream/consumers";
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import {
   hosted,
   noLimits,
   processBatch,
 } from "../../fixtures/drivers/function_calls.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 
 /** Each payload is code. The function catches all of its errors. */
@@ -92,6 +93,42 @@ Deno.test("a function reports the writes that a server can still apply", async (
     assertEquals(repeats, ["text/plain;charset=UTF-8 b"]);
     await check([[`dial(${port})`, "writes"]]);
     await check([[`Deno.connect({ port: ${port} })`, "writes"]]);
+  } finally {
+    server.close().closeAllConnections();
+    await once(server, "close");
+  }
+});
+
+Deno.test("with replaces_by, a sink and a function report a POST that is repeated after a cut", async () => {
+  let requests = 0;
+  const server = createServer(async (request, response) => {
+    await textOf(request);
+    if (++requests % 3 === 2) request.socket.destroy();
+    else response.end();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const api = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const code =
+    `export default async (r) => (await fetch("http://${api}", { method: "POST", body: r.text }), r)`;
+  const one = { replaces_by: "source_id", batch: { max_records: 1 } };
+  try {
+    for (
+      const stages of [
+        { send: { connector: { http: { url: `http://${api}` } }, ...one } },
+        {
+          send: { function: { hosts: [api], code }, ...one },
+          out: { connector: { file: { path: "out.jsonl" } } },
+        },
+      ]
+    ) {
+      using folder = new OnceFolder().pipeline({
+        in: { connector: { generate: { count: 2 } } },
+        ...stages,
+      });
+      const said = JSON.stringify((await folder.once()).warnings);
+      assertStringIncludes(said, "Write got no answer");
+    }
+    assertEquals(requests, 6);
   } finally {
     server.close().closeAllConnections();
     await once(server, "close");

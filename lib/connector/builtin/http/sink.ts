@@ -94,8 +94,8 @@ function poster(client: HttpClient, options: HttpSinkOptions): Post {
       headers,
       body,
       needsOnlyStatus: true,
-      isReplacing: replaces(method),
       ...call,
+      isReplacing: call.hasReplacesBy || replaces(method),
     });
   };
 }

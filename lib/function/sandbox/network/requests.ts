@@ -151,7 +151,7 @@ export class Requests {
   }
 
   async #send(request: Request, origin: string): Promise<Response> {
-    const { standIns, isSource } = this.#setup;
+    const { standIns, isSource, isReplacing } = this.#setup;
     if (standIns) return standInFor(request, standIns);
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), this.#timeoutMs);
@@ -159,7 +159,7 @@ export class Requests {
     if (request.signal.aborted) end(false);
     try {
       const signal = AbortSignal.any([request.signal, late.signal]);
-      const response = request.body && replaces(request.method)
+      const response = request.body && (isReplacing || replaces(request.method))
         ? await withSeenCuts(
           await request.bytes(),
           (body) => realFetch(request, { signal, body }),

@@ -58,6 +58,7 @@ export function fencedCall(
   const answer = instance.port.call(request, {
     ...limits,
     signal: untimed?.signal ?? signal,
+    hasReplacesBy: stage.settings.targetKey?.from === "stage",
     lostAnswer: () => isLost = true,
     progressed: () => {
       hasProgressed = true;
