@@ -98,7 +98,7 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
   });
   await until(async () =>
     await troubleOf("hosted", "out") ===
-      "sidecar pod-1: UNAVAILABLE: a sidecar runs no connector and no function: push these records to a router"
+      "sidecar pod-1: UNAVAILABLE: a sidecar runs no connector and no function, and calls no url: push these records to a router"
   );
 
   // Another pipeline that accepts the record must not delay its ack.
