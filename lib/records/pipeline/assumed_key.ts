@@ -1,3 +1,4 @@
+// Pure: no I/O, no clock, no randomness.
 /** Decides from the settings of a stage by which parts its target replaces records. */
 import type { Stage } from "../../../proto/messages/router.ts";
 import { replacesNothing } from "./stage_settings.ts";
