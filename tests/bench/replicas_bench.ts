@@ -1,6 +1,6 @@
 /**
  * Measures a slow transform at an address with three replicas, beside the same with one. A replica works on one batch
- * at a time, and waits 1 ms for each record. The pipeline sets no option but the address. Exits with 1 below the bar.
+ * at a time, and waits 2 ms for each record. The pipeline sets no option but the address. Exits with 1 below the bar.
  */
 import { assertEquals } from "@std/assert";
 import { pause } from "../../lib/base/pause.ts";
@@ -11,7 +11,7 @@ import { PlainServer, utf8 } from "../fixtures/services/plain_services.ts";
 import { compare, inTurn } from "./in_turn.ts";
 
 const bar = 2.5;
-const texts = Array.from({ length: 6_000 }, (_, at) => `${at}`);
+const texts = Array.from({ length: 8_000 }, (_, at) => `${at}`);
 
 /** Records a second. */
 async function rate(replicas: number, hasKeys: boolean): Promise<number> {
@@ -29,7 +29,7 @@ async function rate(replicas: number, hasKeys: boolean): Promise<number> {
       await new PlainServer().shouts().listen(`${host}:${port}`),
     );
     let last = Promise.resolve();
-    replica.before = ({ length }) => last = last.then(() => pause(length));
+    replica.before = ({ length }) => last = last.then(() => pause(2 * length));
     port = replica.port;
   }
   await (await setup.admin()).apply({

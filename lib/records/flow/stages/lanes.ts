@@ -8,7 +8,6 @@
  */
 import { autoLanesMax, laneBuckets } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
-import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { Replicas } from "../ports.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { byLane, LaneQueue } from "./lane_queue.ts";
@@ -17,7 +16,6 @@ import { Turns } from "./turns.ts";
 
 export interface DealtLane {
   readonly queue: LaneQueue;
-  readonly batch: LaneBatch;
   /** The instance at which it has records that are not flushed yet. */
   readonly holder: string | undefined;
   pump(): void;
@@ -93,11 +91,11 @@ export class Lanes<Lane extends DealtLane> {
       ? this.#shared
       : undefined;
     if (other && other.queue.sinceMs < queue.sinceMs) {
-      const idle = this.all.slice(0, this.#wanted).filter(({ batch }) =>
-        batch.count === 0
-      );
-      const sharers = this.#stage.settings.batch.lingerMs > 0 ? 1 : idle.length;
-      return { ...other, count: Math.ceil(other.queue.count / sharers) };
+      const sharers = this.#stage.settings.batch.lingerMs > 0
+        ? 1
+        : this.#wanted;
+      const count = other.turns!.shareOf(other.queue.count, sharers);
+      return { ...other, count };
     }
     return queue.count > 0 ? { queue, count: queue.count } : undefined;
   }

@@ -10,10 +10,24 @@ export interface TakingLane {
 export class Turns {
   readonly #open: { readonly lane: TakingLane; readonly end: number }[] = [];
   #isPassing = false;
+  /** The size of the batches in this round, and how many are left. */
+  #share = 0;
+  #left = 0;
+
+  /** How many of the queued records the next lane takes. A lane waits for the earlier ones, so a round has equal batches. */
+  shareOf(queued: number, lanes: number): number {
+    const even = Math.ceil(queued / lanes);
+    if (this.#left <= 0 || this.#open.length === 0) {
+      this.#share = even;
+      this.#left = lanes;
+    }
+    return Math.min(queued, Math.max(even, this.#share));
+  }
 
   /** The lane has taken the next records. They end at this position of its batch. */
   add(lane: TakingLane, end: number): void {
     this.#open.push({ lane, end });
+    this.#left--;
   }
 
   /** Forwards all that no earlier record holds back. */
