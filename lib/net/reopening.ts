@@ -4,7 +4,12 @@
  * after an idle minute, and at each reload. So a single reset is no failure of the peer.
  */
 import { type Clock, systemClock } from "../base/clock.ts";
-import { Code, type ConveyorError, UnansweredError } from "../base/errors.ts";
+import {
+  Code,
+  type ConveyorError,
+  hasCode,
+  UnansweredError,
+} from "../base/errors.ts";
 import { requiredObject, timeOption } from "../base/options.ts";
 import { pause } from "../base/pause.ts";
 import { type Random, systemRandom } from "../base/random.ts";
@@ -19,7 +24,9 @@ import type { CallOptions } from "./transport.ts";
 export function isReset(error: unknown): error is UnansweredError {
   if (!(error instanceof UnansweredError)) return false;
   const status = error.httpStatus ?? 0;
-  return error.code === Code.Unavailable || status === 413 || status >= 500;
+  // A stream that is reset with ENHANCE_YOUR_CALM ends with ResourceExhausted.
+  return hasCode(error, Code.Unavailable, Code.ResourceExhausted) ||
+    status === 413 || status >= 500;
 }
 
 /** True for a reset that leaves the connection open. The peer is then probably still there. */
