@@ -56,10 +56,11 @@ const lasts = (ms: number) => {
 
 Deno.test("sinks, transforms and lookups work for most of their drain timeout, and keep their lease", async () => {
   const warnings: string[] = [];
-  using stack = new DisposableStack();
+  // The routers close after the check, because their own drain of 1 ms can give a warning.
+  await using stack = new AsyncDisposableStack();
   stack.defer(onWarning((text) => warnings.push(text)));
   await Promise.all(["sink", "transform", "lookup"].map(async (kind) => {
-    await using router = await EmbeddedRouter.start();
+    const router = stack.use(await EmbeddedRouter.start());
     const work = new SlowWork();
     const options = { ...registered(router.url, kind), drainTimeoutMs: 6_000 };
     const stored: bigint[] = [];

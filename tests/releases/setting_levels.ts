@@ -94,7 +94,18 @@ const dedupe = {
   dedupe: { key: ["key"], within: { seconds: 1n }, maxKeys: 1 },
 };
 const hosts = { function: { hosts: ["a"], concurrency: 2, rate: 1 } };
+const addressFields = [
+  "Stage.address",
+  ...["url", "token", "tls", "name", "loadBalance", "partitions"].map((name) =>
+    `ServiceAddress.${name}`
+  ),
+  ...["ca", "cert", "key", "serverName"].map((name) => `ServiceTls.${name}`),
+];
 const laterFields: Readonly<Record<string, object>> = {
+  ...Object.fromEntries(
+    addressFields.map((field) => [field, { address: { url: "https://a" } }]),
+  ),
+  "Stage.autoParallelism": { autoParallelism: true },
   "Stage.routers": { routers: [1] },
   "Stage.replacesBy": { replacesBy: ["key"] },
   "Stage.ownKeys": { ownKeys: true },
