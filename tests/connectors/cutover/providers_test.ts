@@ -170,6 +170,8 @@ for (const [from, to] of versions) {
     });
 
     await t.step("the provider's writes do not stop the switch", async () => {
+      // A logged sequence takes a transaction id for every 32nd value, and cutover stops at an open transaction.
+      await sourceAdmin`alter sequence auth.users_id_seq set unlogged`;
       let isOver = false;
       const writes = (async () => {
         while (!isOver) {
