@@ -141,7 +141,7 @@ interface SinkFacts {
    * because the target appends or refuses it. Undefined if that is unknown, or only the server can say it.
    */
   readonly replacesBy?: readonly string[] | undefined;
-  /** True if its target replaces records, although the options do not say by which parts. */
+  /** True if its target replaces records, but the options name no key for that. */
   readonly needsKey?: boolean;
   /** True for a table that takes each record as a new row. */
   readonly onlyInserts?: boolean;

@@ -52,7 +52,7 @@ function factsIn(bytes: Uint8Array): FileFacts {
   };
 }
 
-/** The columns of a file, and those that its `usualNote` remembers. */
+/** The columns of a file, and the earlier columns in its `usualNote`. */
 export function notedColumns(file?: FileFacts): Map<string, NotedType> {
   let noted = new Map<string, NotedType>();
   try {

@@ -77,7 +77,7 @@ export class FormerColumns {
     return { kind: "object", fields };
   }
 
-  /** The note for a file with these columns. It also has those that have gone, which can come back. */
+  /** The note for a file with these columns. It also lists removed columns, because they can come back. */
   notes(columns: DataType): Record<string, string> {
     const noted = fieldsOf(columns).flatMap(([name, type]) => {
       const own = this.#usual.get(name);

@@ -34,7 +34,7 @@ export class Balancer<I extends Instance> {
 
   /**
    * Selects an instance that has room. `random` is a number in [0, 1), and `hash` is the hash of the record's key.
-   * `fits` is false for an instance that never takes this request, and `leaveOut` is true for one that fails now.
+   * `fits` is false if an instance never takes this request. `leaveOut` is true while an instance fails.
    */
   pick(
     random: number,

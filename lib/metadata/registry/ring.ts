@@ -35,7 +35,7 @@ export class Ring<M extends RingMember> {
     this.#members = points.map(({ member }) => member);
   }
 
-  /** The member that a hash belongs to, among those that fit. Undefined if there is none. */
+  /** The first fitting member at or after a hash. Undefined if there is none. */
   at(hash: number, fits: (member: M) => boolean = () => true): M | undefined {
     let low = 0;
     let high = this.#points.length;

@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** Decides from the settings of a stage by which parts its target replaces records. */
+/** Derives the target key of a stage from its settings. */
 import type { Stage } from "../../../proto/messages/router.ts";
 import { replacesNothing } from "./stage_settings.ts";
 import type { CompiledStage, TargetKey } from "./types.ts";

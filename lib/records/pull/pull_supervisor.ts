@@ -132,7 +132,7 @@ export class PullSupervisor {
   /** Commits offsets. Those of partitions that this node no longer owns are left to the owner. */
   async commit(positions: readonly PartitionCommit[]): Promise<void> {
     const { replicated, nodeId } = this.#parts;
-    // A service is pulled from its offset. One that passed a doubt would hide it after a crash.
+    // A service is pulled from its offset. So the doubt is stored first, or a crash would hide it.
     if (!await this.#tenures.storeDoubts()) {
       throw new ConveyorError(
         Code.Unavailable,

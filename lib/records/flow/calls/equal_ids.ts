@@ -78,7 +78,7 @@ function isRising({ count, indexes, bufferOf, buffers }: LaneBatch): boolean {
   return true;
 }
 
-/** Number of positions before the first one that repeats an id. Nothing is allocated for a record. */
+/** Number of positions before the first repeated id. Nothing is allocated for a record. */
 function countDistinct(batch: LaneBatch, positions: Uint32Array): number {
   const { length } = positions;
   if (length < 2) return length;

@@ -1,6 +1,6 @@
 /**
  * Decides whether the outcome of a call is unknown, for each kind of stage. The fences of its records then watch their
- * keys. For all other records, the user is told.
+ * keys. For records without a fence, the log has a warning.
  */
 import {
   asConveyorError,

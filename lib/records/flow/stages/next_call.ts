@@ -16,13 +16,13 @@ export interface CallingLane<Kind extends ServedKind> {
   readonly wake: () => void;
 }
 
-/** With "gone", another instance must take the place of the only one that was allowed. */
+/** With "gone", the required instance takes no calls, so the lane must allow any instance. */
 export type NextCall<Kind extends ServedKind> = Choice<Kind> | {
   readonly kind: "gone";
 };
 
 /**
- * `only` names the one instance that is allowed, and `holder` the one that has pending records of the lane. Undefined
+ * `only` names a required instance. `holder` names the instance with the lane's pending records. Undefined
  * if the calls were grouped, so that the lane must ask again.
  */
 export function nextCall<Kind extends ServedKind>(
