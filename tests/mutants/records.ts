@@ -37,6 +37,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "flow reopens a cached record when the rest of its lookup fails",
+  job: "lib/records/flow/lookups",
+  filter: "from the cache once",
+  edits: [{
+    file: "lib/records/flow/stages/lane_retries.ts",
+    from: "calls.takeOut((at) => batch.statuses[at] === RecordStatus.Done);",
+    to: "",
+  }],
+}, {
   name: "flow gives differing results to records with equal ids in order",
   job: "lib/records/flow/calls/equal_ids",
   edits: [{

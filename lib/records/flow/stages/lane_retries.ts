@@ -235,6 +235,8 @@ export class LaneRetries<Kind extends ServedKind> {
   ): NextStep {
     const batch = this.#batch;
     const calls = this.#calls;
+    // A lookup has finished the records whose answer was in its cache.
+    calls.takeOut((at) => batch.statuses[at] === RecordStatus.Done);
     batch.setAll(calls.next.positions, RecordStatus.Open);
     if (failed.length === 0) {
       this.#service.markUnavailable(call.instance, nothingTried);

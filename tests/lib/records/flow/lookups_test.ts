@@ -290,3 +290,39 @@ Deno.test("Flow limits the memory for the outputs of a lookup, and delivers all 
   assertEquals(world.flow.inFlight.bytes, 0);
   world.flow.close();
 });
+
+Deno.test("Flow finishes a record from the cache once if all other records of its call fail", () => {
+  const { Drop, PassThrough } = LookupMissPolicy;
+  for (const onMiss of [PassThrough, Drop]) {
+    for (const others of [["rome"], ["rome", "ulm"]]) {
+      const world = new FlowWorld();
+      let isFailing = false;
+      world.serve("archive", writesAll);
+      world.serve("enrich", (records) => {
+        if (!isFailing) return cities(records);
+        isFailing = false;
+        const results = records.map(({ id }) => ({
+          originalId: id,
+          status: 3,
+        }));
+        return { results };
+      });
+      world.flow.setPipeline(
+        through("lookup", { ...lookup(onMiss, 60_000), ...retries(3, 10) }),
+      );
+      const source = world.source();
+      source.push([visit(1, "nowhere")]);
+      assert(world.time.runUntil(() => source.acks.length === 1, 1_000));
+      isFailing = true;
+      source.push(["nowhere", ...others].map((city, n) => visit(n + 2, city)));
+      const count = 2 + others.length;
+      assert(world.time.runUntil(() => source.acks.length === count, 10_000));
+      assertEquals(
+        world.sequencesOf("archive").flat(),
+        [1, 2, 3, 4].slice(onMiss === Drop ? 2 : 0, count),
+      );
+      assertEquals(world.flow.counters.dropped, onMiss === Drop ? 2 : 0);
+      world.flow.close();
+    }
+  }
+});
