@@ -76,6 +76,25 @@ export function removedHome(
   return others.length > 0 || members.includes(only!) ? undefined : only;
 }
 
+/**
+ * True if a router may have files of a stage that no other member has. Nobody knows whether named routers
+ * share their folder. A sink without a home was applied by an earlier version, and writes on every router.
+ */
+export function keepsFiles(
+  { named, folder, role }: Placing,
+  homes: FileHomes | undefined,
+  stageId: string,
+  members: readonly number[],
+  nodeId: number,
+): boolean {
+  if (folder === undefined || role === "lookup") return false;
+  if (named.length > 0) return named.includes(nodeId);
+  const home = homes?.stages.find((each) => each.stageId === stageId)?.nodeIds;
+  if (home === undefined) return role === "sink";
+  return home.includes(nodeId) &&
+    home.every((id) => id === nodeId || !members.includes(id));
+}
+
 /** Why a stage does not belong on a router. Undefined if it does. */
 export function elsewhereReason(
   placing: Placing,

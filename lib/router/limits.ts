@@ -162,6 +162,8 @@ export const letterCountRetryMs = 1_000;
 export const letterCountTimeoutMs = 5_000;
 /** Pipelines in such a report. The dead letters of the others count only in its sum. */
 export const countedPipelinesMax = 2_000;
+/** Things that `nodes` names for a router that alone has them. Further ones are only counted. */
+export const keptNamesMax = 3;
 /** Time for the last report of a stopping router. Then it stops without it. */
 export const lastLetterCountMs = 1_000;
 /** Time for the removal of a router after its dead letters have moved. It stores no new ones meanwhile. */

@@ -1,9 +1,6 @@
 /**
  * Keeps the number of each router's dead letters in the replicated state. If a router leaves with dead
  * letters, or starts without its store, their loss becomes a gap of their pipelines.
- *
- * The numbers are checkpoints, so routers of earlier versions replicate them too. Later versions must
- * read this form.
  */
 import { messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
@@ -22,6 +19,12 @@ import {
   letterCountRetryMs,
   letterCountTimeoutMs,
 } from "../limits.ts";
+import {
+  lettersText,
+  type Report,
+  reportCommand,
+  reportOf,
+} from "./letter_reports.ts";
 
 export interface LetterCountsParts {
   readonly identity: NodeIdentity;
@@ -29,21 +32,6 @@ export interface LetterCountsParts {
   readonly letters: Pick<KvDeadLetters, "count" | "storeId" | "usage">;
   readonly gaps: Pick<ReplicatedGaps, "keep">;
 }
-
-/** What one router has reported. */
-interface Report {
-  /** A backup can bring the reports of another cluster. */
-  readonly clusterId: string;
-  readonly storeId: string;
-  readonly count: number;
-  /** The pipelines with the most dead letters. */
-  readonly pipelines: readonly (readonly [id: string, count: number])[];
-}
-
-const checkpointId = "conveyor/letters";
-
-/** A checkpoint in the state is replaced, and never changed. */
-const parsed: WeakMap<object, Report> = new WeakMap();
 
 export class LetterCounts {
   readonly #parts: LetterCountsParts;
@@ -69,7 +57,7 @@ export class LetterCounts {
 
   /** Resolves when the cluster knows the present number of this router. */
   report(): Promise<void> {
-    return this.#reports.run([checkpointId], () => this.#report());
+    return this.#reports.run([""], () => this.#report());
   }
 
   /** Stores the gaps for the dead letters that removed routers have taken with them. */
@@ -150,32 +138,17 @@ export class LetterCounts {
 
   #reportOf(nodeId: number): Report | undefined {
     const { replicated: { state }, identity } = this.#parts;
-    const checkpoint = state.checkpoints.get(keyOf(nodeId));
-    if (checkpoint?.checkpointId !== checkpointId) return undefined;
-    const report: Report = parsed.get(checkpoint) ??
-      JSON.parse(new TextDecoder().decode(checkpoint.data));
-    parsed.set(checkpoint, report);
-    return report.clusterId === identity.clusterId ? report : undefined;
+    return reportOf(state, identity.clusterId, nodeId);
   }
 
   async #save(nodeId: number, report: Report): Promise<void> {
-    const data = new TextEncoder().encode(JSON.stringify(report));
     await this.#parts.replicated.change(
       `store the number of dead letters of router ${nodeId}`,
-      { saveCheckpoint: { serviceId: keyOf(nodeId), checkpointId, data } },
+      reportCommand(nodeId, report),
       AbortSignal.any([
         this.#closing.signal,
         AbortSignal.timeout(letterCountTimeoutMs),
       ]),
     );
   }
-}
-
-function keyOf(nodeId: number): string {
-  return `${checkpointId}/${nodeId}`;
-}
-
-/** "1 dead letter", "2 dead letters". */
-export function lettersText(count: number | bigint): string {
-  return `${count} dead letter${Number(count) === 1 ? "" : "s"}`;
 }

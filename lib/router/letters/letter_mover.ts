@@ -23,7 +23,8 @@ import { portions } from "../../records/dead_letters/letter_reader.ts";
 import { lettersAtOnceMax } from "../../records/limits.ts";
 import { leavingShutMs } from "../limits.ts";
 import type { Peers } from "../placement/peers.ts";
-import { type LetterCounts, lettersText } from "./letter_counts.ts";
+import type { LetterCounts } from "./letter_counts.ts";
+import { lettersText } from "./letter_reports.ts";
 
 const { keep, move, stats } = lettersService.methods;
 

@@ -1,0 +1,49 @@
+/**
+ * What each router has reported about its dead letters. The reports are checkpoints, so routers of earlier
+ * versions replicate them too. Later versions must read this form.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Command } from "../../../proto/messages/state.ts";
+import type { State } from "../../metadata/state/state.ts";
+
+export interface Report {
+  /** A backup can bring the reports of another cluster. */
+  readonly clusterId: string;
+  readonly storeId: string;
+  readonly count: number;
+  /** The pipelines with the most dead letters. */
+  readonly pipelines: readonly (readonly [id: string, count: number])[];
+}
+
+const checkpointId = "conveyor/letters";
+
+/** A checkpoint in the state is replaced, and never changed. */
+const parsed: WeakMap<object, Report> = new WeakMap();
+
+/** Undefined if the router has never had dead letters. */
+export function reportOf(
+  state: State,
+  clusterId: string,
+  nodeId: number,
+): Report | undefined {
+  const checkpoint = state.checkpoints.get(`${checkpointId}/${nodeId}`);
+  if (checkpoint?.checkpointId !== checkpointId) return undefined;
+  const report: Report = parsed.get(checkpoint) ??
+    JSON.parse(new TextDecoder().decode(checkpoint.data));
+  parsed.set(checkpoint, report);
+  return report.clusterId === clusterId ? report : undefined;
+}
+
+export function reportCommand(
+  nodeId: number,
+  report: Report,
+): MessageInit<Command> {
+  const data = new TextEncoder().encode(JSON.stringify(report));
+  const serviceId = `${checkpointId}/${nodeId}`;
+  return { saveCheckpoint: { serviceId, checkpointId, data } };
+}
+
+/** "1 dead letter", "2 dead letters". */
+export function lettersText(count: number | bigint): string {
+  return `${count} dead letter${Number(count) === 1 ? "" : "s"}`;
+}

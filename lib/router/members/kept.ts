@@ -1,0 +1,57 @@
+/**
+ * Says what only one router has: dead letters, and the local files of stages. The answer comes from the
+ * replicated state, so every router can give it, also when that router is away.
+ */
+import type { StageName } from "../../connector/contract.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { hostedCountIn } from "../../metadata/state/pipeline_outline.ts";
+import type { NodeIdentity } from "../../metadata/store/store.ts";
+import { hostedStages } from "../../plan/hosted_stages.ts";
+import { keepsFiles, type Placing, placingOf } from "../../plan/placement.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
+import { lettersText, reportOf } from "../letters/letter_reports.ts";
+import { keptNamesMax } from "../limits.ts";
+
+/** The router that is asked. A `StartedNode` is one. */
+export interface KeptView {
+  readonly replicated: ReplicatedState;
+  readonly store: { readonly identity: NodeIdentity };
+}
+
+/** In words, such as "12 dead letters of orders". Undefined if a removal of the router loses nothing. */
+export function keptBy(
+  { replicated, store: { identity } }: KeptView,
+  nodeId: number,
+): string | undefined {
+  const report = reportOf(replicated.state, identity.clusterId, nodeId);
+  const kept = [
+    ...report?.pipelines.map(([id, count]) =>
+      `${lettersText(count)} of ${id}`
+    ) ?? [],
+    ...filesKeptBy(replicated, nodeId).map(({ pipelineId, stageId }) =>
+      `the files of stage ${stageId} of pipeline ${pipelineId}`
+    ),
+  ];
+  const more = kept.splice(keptNamesMax).length;
+  return [...kept, ...more > 0 ? [`and ${more} more`] : []].join(", ") ||
+    undefined;
+}
+
+/** The stages whose local files no other member is known to have. */
+export function filesKeptBy(
+  { state, metadata }: ReplicatedState,
+  nodeId: number,
+): (StageName & Placing)[] {
+  const members = metadata.members
+    .flatMap(({ id, removed }) => removed ? [] : [id]);
+  return state.pipelines.list().flatMap((stored) => {
+    if (hostedCountIn(stored.config) === 0) return [];
+    const plan = storedPlan(stored);
+    return hostedStages(plan).flatMap(({ pipelineId, stageId }) => {
+      const placing = placingOf(plan, stageId);
+      return keepsFiles(placing, stored.homes, stageId, members, nodeId)
+        ? [{ ...placing, pipelineId, stageId }]
+        : [];
+    });
+  });
+}
