@@ -1,10 +1,12 @@
 /**
  * Opens the dead letters of a node: the file `letters.kv` in its data directory, with its own lock.
  * All dead letters are read and checked, except large records, which are checked when they are
- * read. Interrupted writes and deletes are cleaned up.
+ * read. Interrupted writes and deletes are cleaned up. A directory that joins a cluster again under a new
+ * id keeps its dead letters, so the file may name another node.
  */
 import { type Clock, systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
 import {
   deadLetterAgeMs,
   deadLetterAgeMsMax,
@@ -15,7 +17,6 @@ import {
 import { integerOption, requiredString } from "../../base/options.ts";
 import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
 import {
-  checkOwner,
   decodeIdentity,
   encodeIdentity,
   type IdentityRecord,
@@ -113,7 +114,7 @@ export async function openKvDeadLetters(
   };
   let kv = await openKvFile(where);
   try {
-    if (await name(kv, place, identity)) {
+    if (await name(kv, place)) {
       // Closing moves the id from the write-ahead log, which may get lost, to the file.
       kv.close();
       kv = await openKvFile(where);
@@ -138,11 +139,7 @@ export async function openKvDeadLetters(
 }
 
 /** Adds an id to a store of an earlier version, for its mark. Resolves with false if it had one. */
-async function name(
-  kv: MarkedKv,
-  place: string,
-  identity: NodeIdentity,
-): Promise<boolean> {
+async function name(kv: MarkedKv, place: string): Promise<boolean> {
   // `recover` reports a file that cannot be read.
   const value = await kv.get(identityKey).then(
     ({ value }) => value,
@@ -157,7 +154,6 @@ async function name(
     if (error instanceof RecordError) return false;
     throw error;
   }
-  checkOwner(place, owner, identity);
   if (owner.storeId !== "") return false;
   const storeId = crypto.randomUUID();
   const sealed = encodeIdentity({ ...owner, format: storeFormat, storeId });
@@ -219,7 +215,7 @@ async function recover(
   }
 }
 
-/** The owner of the dead letters; undefined for a new store. Refuses those of another node. */
+/** The owner of the dead letters; undefined for a new store. */
 async function ownerOf(
   kv: MarkedKv,
   place: string,
@@ -237,7 +233,13 @@ async function ownerOf(
     return undefined;
   }
   const owner = decodeIdentity(place, bytesOf(entry.value));
-  checkOwner(place, owner, identity);
+  if (
+    owner.nodeId !== identity.nodeId || owner.clusterId !== identity.clusterId
+  ) {
+    log.info("Taking over the dead letters of an earlier node", {
+      node: owner.nodeId,
+    });
+  }
   if (
     reached?.storeId === owner.storeId && entry.versionstamp < reached.stamp
   ) {

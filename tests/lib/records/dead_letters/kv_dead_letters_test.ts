@@ -332,7 +332,7 @@ letterTest(
 );
 
 letterTest(
-  "openKvDeadLetters() refuses another node's directory, one in use, and damaged dead letters",
+  "openKvDeadLetters() keeps dead letters under a new node id, and refuses a directory in use, and damaged dead letters",
   async ({ directory, open }) => {
     let id: string;
     {
@@ -341,12 +341,15 @@ letterTest(
       await assertRejects(() => open(), StorageError, "uses it");
       id = (await Array.fromAsync(letters.list()))[0]!.id;
     }
-    const other = { clusterId: "test", nodeId: 8 };
-    const error = await assertRejects(
-      () => open({ identity: other }),
-      StorageError,
-    );
-    assertEquals(error.fault, "otherNode");
+    {
+      await using letters = await open({
+        identity: { clusterId: "next", nodeId: 8 },
+      });
+      await letters.put([letter(2)], unbounded);
+      const [old, fresh] = await Array.fromAsync(letters.list());
+      assertEquals([old!.id, old!.nodeId], [id, 8]);
+      assertEquals(fresh!.id.split("-")[2], "8");
+    }
     await assertRejects(
       () => open({ lettersMax: 0 }),
       ConveyorError,
