@@ -46,7 +46,8 @@ export function tick(core: Core): void {
 function tickElection(core: Core): void {
   core.electionElapsed++;
   if (core.electionElapsed < core.electionTimeout) return;
-  if (!core.promotable()) return;
+  // A node without a vote starts no election, but it must not go on believing in a silent leader.
+  if (!core.promotable()) return void (core.lead = 0);
   core.electionElapsed = 0;
   startElection(core, core.config.preVote ? "preElection" : "election");
 }
