@@ -3,6 +3,7 @@ import type { BackupServiceMethods } from "./messages/backup.ts";
 import type { CheckpointServiceMethods } from "./messages/checkpoint.ts";
 import type {
   ClusterServiceMethods,
+  FoundingMethods,
   RaftTransportMethods,
 } from "./messages/cluster.ts";
 import type { DeadLettersMethods } from "./messages/dead_letters.ts";
@@ -40,6 +41,9 @@ export const checkpointService = serviceOf<CheckpointServiceMethods>(
 );
 export const clusterService = serviceOf<ClusterServiceMethods>(
   "conveyor.cluster.ClusterService",
+);
+export const foundingService = serviceOf<FoundingMethods>(
+  "conveyor.cluster.Founding",
 );
 export const healthService = serviceOf<HealthMethods>("grpc.health.v1.Health");
 export const historyService = serviceOf<PipelineHistoryMethods>(

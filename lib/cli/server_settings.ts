@@ -26,6 +26,7 @@ import {
 import {
   functionsMax,
   hostedStagesMax,
+  removeAfterMs,
   routerMessageBytesMin,
 } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
@@ -111,6 +112,22 @@ export const serverSettings: readonly Setting[] = [
     option: "join",
     rule: { kind: "list", form: routerForm },
     help: "routers of an existing cluster that this node joins",
+  },
+  {
+    key: "cluster.founders",
+    flag: "founders",
+    option: "founders",
+    rule: { kind: "list", form: routerForm },
+    help:
+      "the 1, 3 or 5 routers that begin the cluster and vote, as host:port; replaces node-id, peers and join",
+  },
+  {
+    key: "cluster.remove_after_ms",
+    flag: "remove-after-ms",
+    option: "settings.removeAfterMs",
+    rule: integer(1_000, timeoutMsMax, "ms"),
+    fallback: removeAfterMs,
+    help: "with founders: time after which a router that is away is removed",
   },
   {
     key: "cluster.advertise_addr",
@@ -251,6 +268,7 @@ export async function toRouterOptions(
     httpAddr: httpAddr === "off" ? "" : httpAddr,
     peers: peersOf(config),
     join: config.list("cluster.join"),
+    founders: config.list("cluster.founders"),
     advertiseAddr: config.text("cluster.advertise_addr"),
     dataDir: config.text("cluster.data_dir"),
     settings: omitUndefined({
@@ -274,6 +292,7 @@ export async function toRouterOptions(
       functionsMax: config.number("pipelines.max_functions"),
       access: await accessOf(config, read),
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
+      removeAfterMs: config.number("cluster.remove_after_ms"),
       leaseMs: config.number("cluster.lease_ms"),
       onLateWrite: config.text("cluster.on_late_write") as
         | OnLateWrite
@@ -287,6 +306,7 @@ export function routerNeeds(config: Configuration): Needs {
   const others = [
     ...Object.values(peersOf(config)),
     ...config.list("cluster.join"),
+    ...config.list("cluster.founders"),
   ];
   const hasPeers = others.length > 0 ||
     config.text("cluster.advertise_addr") !== undefined;

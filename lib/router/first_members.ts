@@ -38,9 +38,10 @@ export function membersOf(
   if (members.length > 0) {
     return reached(withThisNode(members, nodeId), nodeId, options);
   }
-  const own = advertiseAddr ?? (join.length > 0 ? raftAddr : undefined);
+  const joins = join.length > 0 || (options.founders ?? []).length > 0;
+  const own = advertiseAddr ?? (joins ? raftAddr : undefined);
   if (own === undefined) {
-    if (join.length === 0) return [{ id: nodeId, address: "" }];
+    if (!joins) return [{ id: nodeId, address: "" }];
     throw invalidArgument(
       "advertiseAddr",
       "must be set for a node that joins, so that the others can reach it",
@@ -101,6 +102,25 @@ export function joinUrls(options: RouterServerOptions): string[] {
   return (options.join ?? []).map((address) =>
     routerUrl("join", address, schemeOf(options))
   );
+}
+
+/** URLs of the founders. They replace the options that give a node its id and its first members. */
+export function founderUrls(options: RouterServerOptions): string[] {
+  const { founders = [], nodeId, peers = {}, join = [] } = options;
+  const urls = founders.map((each) => dialled("founders", each, options));
+  if (urls.length === 0) return urls;
+  if (![1, 3, 5].includes(urls.length) || new Set(urls).size < urls.length) {
+    const rule = "must be 1, 3 or 5 different addresses";
+    throw invalidArgument("founders", rule, founders.join());
+  }
+  const others = { nodeId, peers: Object.values(peers)[0], join: join[0] };
+  for (const [name, value] of Object.entries(others)) {
+    if (value === undefined) continue;
+    const rule =
+      'must not be set together with "founders": the cluster gives out the ids, and a data directory keeps its own';
+    throw invalidArgument(name, rule, value);
+  }
+  return urls;
 }
 
 /** All nodes of a cluster have TLS, or none has. */

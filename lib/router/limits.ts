@@ -70,6 +70,18 @@ export const producersAskTimeoutMs = 2_500;
 export const joinRetryMs = 200;
 /** Time after which a node logs again that it waits for a majority. */
 export const waitingWordMs = 10_000;
+/** Default time after which the leader removes a router that is away, if the cluster has founders. */
+export const removeAfterMs = 600_000;
+/** Election timeouts for which all founders must be empty before the first one begins a cluster. */
+export const foundingElections = 3;
+/** Election timeouts for which a starting founder waits for its vote. Then it works without. */
+export const ownVoteElections = 10;
+/** Looks in one election timeout: of a router for its cluster, and of a member at the others. */
+export const arrivalLooksPerElection = 4;
+export const memberLooksPerElection = 4;
+/** Time for a router to answer a greeting, and for the leader to take a router in. Then the router asks again. */
+export const greetTimeoutMs = 2_000;
+export const joinTimeoutMs = 30_000;
 /** Time between checks for waiting stages to log. */
 export const troubleLogMs = 2_000;
 

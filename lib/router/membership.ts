@@ -59,13 +59,19 @@ export async function membershipOf(
   // Before the node talks to others. So an id that was used before is refused with a clear error. A
   // router that was alone can be dialled only after this, too.
   const nodes = await takeIn(cluster, nodeId, members, signal);
-  const others = nodes.map((node) => ({
-    id: Number(node.nodeId),
-    address: node.address,
-  })).filter(({ id }) => id !== nodeId);
+  return joinedAs({ clusterId, nodeId }, nodes);
+}
+
+/** The membership of a node that a leader has just added to `nodes`. */
+export function joinedAs(
+  identity: NodeIdentity,
+  nodes: readonly ClusterNode[],
+): Membership {
   return {
-    identity: { clusterId, nodeId },
-    members: asMembers([...others, ...members]),
+    identity,
+    members: asMembers(
+      nodes.map(({ nodeId, address }) => ({ id: Number(nodeId), address })),
+    ),
     stores: new Map(
       nodes.filter(({ storeId }) => storeId !== "")
         .map((node) => [Number(node.nodeId), node.storeId]),
@@ -96,7 +102,7 @@ function asMembers(members: readonly FirstMember[]): Member[] {
 }
 
 /** The snapshot with which every first member starts. */
-function firstState(members: readonly FirstMember[]): FirstSnapshot {
+export function firstState(members: readonly FirstMember[]): FirstSnapshot {
   return {
     confState: {
       voters: members.map(({ id }) => id),

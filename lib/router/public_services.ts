@@ -4,6 +4,7 @@ import {
   backupService,
   checkpointService,
   clusterService,
+  foundingService,
   historyService,
   placementService,
   raftService,
@@ -56,6 +57,7 @@ import {
   type DataPlaneParts,
   dataPlaneService,
 } from "./handlers/data_plane_handler.ts";
+import { foundingHandlers } from "./handlers/founding_handler.ts";
 import { HistoryHandler } from "./handlers/history_handler.ts";
 import { RaftHandler } from "./handlers/raft_handler.ts";
 import { RegistryHandler } from "./handlers/registry_handler.ts";
@@ -82,6 +84,7 @@ import { letterBoundsOf } from "./letter_bounds.ts";
 import type { RouterPlacement } from "./placement/router_placement.ts";
 import { ClusterLetterHandler } from "./letters/cluster_letter_handler.ts";
 import { LetterMover, type LetterMoverParts } from "./letters/letter_mover.ts";
+import type { Presence } from "./members/presence.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
 
 /** The parts that the services use. */
@@ -110,6 +113,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   /** Makes this node reachable for others when the first one joins. */
   readonly reachable: ReachablePort;
   readonly gate: PeerGate;
+  readonly presence?: Presence | undefined;
   readonly backups: BackupStore;
   /** Largest message that may be sent. */
   readonly messageBytesMax: number;
@@ -123,7 +127,7 @@ export class PublicServices {
   readonly health: Health = new Health(names);
   readonly coordinator: SidecarCoordinatorImpl;
   readonly #letters: ClusterLetterHandler;
-  readonly #mover: LetterMover;
+  readonly mover: LetterMover;
   #raft: RaftHandler | undefined;
 
   constructor(parts: PublicServicesParts) {
@@ -139,7 +143,7 @@ export class PublicServices {
         letterBoundsOf(replicated.state, pipelineId),
       messageBytesMax,
     });
-    const mover = this.#mover = new LetterMover(parts);
+    const mover = this.mover = new LetterMover(parts);
     this.#letters = new ClusterLetterHandler({ ...parts, own, mover });
   }
 
@@ -203,9 +207,12 @@ export class PublicServices {
 
   /** Adds the services for other nodes. */
   addPeers(server: RpcServer): void {
-    const { peer, gate } = this.#parts;
+    const { peer, gate, presence, replicated } = this.#parts;
     this.#raft = new RaftHandler(peer, gate);
     server.add(raftService, this.#raft).add(clusterService, this.#cluster());
+    if (!presence) return;
+    const founding = foundingHandlers(presence, replicated.metadata, gate);
+    server.add(foundingService, founding);
   }
 
   /** Ends the streams of other nodes. */
@@ -243,7 +250,8 @@ export class PublicServices {
       gate,
       leases,
       reachable,
-      this.#mover,
+      this.mover,
+      this.#parts.presence?.steward,
     );
   }
 }

@@ -46,13 +46,14 @@ import type { ServiceInstance } from "../records/flow/ports.ts";
 import {
   anyHosts,
   type FirstMember,
+  founderUrls,
   joinUrls,
   membersOf,
 } from "./first_members.ts";
 import type { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
-import { routerMessageBytesMin } from "./limits.ts";
+import { removeAfterMs, routerMessageBytesMin } from "./limits.ts";
 import { type OnLateWrite, onLateWrites } from "./on_late_write.ts";
 
 export type { OnLateWrite };
@@ -90,6 +91,13 @@ export interface RouterServerOptions {
   readonly advertiseAddr?: string;
   /** gRPC addresses of routers whose cluster this node joins. @default [] */
   readonly join?: readonly string[];
+  /**
+   * The addresses of the 1, 3 or 5 routers that begin the cluster together, and vote. With them the
+   * cluster gives out node ids, and routers come and go by themselves. All routers get the same list,
+   * and none of `nodeId`, `peers` and `join`.
+   * @default []
+   */
+  readonly founders?: readonly string[];
   /** Directory for metadata and dead letters. @default "./data" */
   readonly dataDir?: string;
   /** Settings that rarely need a change. @default {} */
@@ -122,6 +130,8 @@ export interface RouterSettings {
   readonly drainTimeoutMs?: number;
   /** Time without contact to the cluster after which other routers take this one's partitions, in ms. @default 3000 */
   readonly leaseMs?: number;
+  /** With `founders`: time after which the leader removes a router that is away, in ms. @default 600000 */
+  readonly removeAfterMs?: number;
   /** What follows a write that may have arrived after newer ones. @default "reread" */
   readonly onLateWrite?: OnLateWrite;
 }
@@ -136,6 +146,9 @@ export interface ResolvedRouterOptions {
   readonly members: readonly FirstMember[];
   /** URLs of the routers that a new node asks to join. */
   readonly join: readonly string[];
+  /** URLs of the founders. With them, `nodeId` is only known once the router has found its cluster. */
+  readonly founders: readonly string[];
+  readonly removeAfterMs: number;
   readonly dataDir: string;
   readonly consensus: ConsensusSettings;
   readonly flow: FlowOptions;
@@ -169,6 +182,7 @@ export function resolveRouterOptions(
   requiredObject("options", options);
   const settings = requiredObject("settings", options.settings ?? {});
   const nodeId = integerOption("nodeId", options.nodeId, 1, 1);
+  const founders = founderUrls(options);
   const members = membersOf(options, nodeId);
   const hasPeers = isReachable({ nodeId, members });
   const addresses = addressesOf(options, hasPeers);
@@ -177,7 +191,9 @@ export function resolveRouterOptions(
     .every(isLocalAddress);
   const join = joinUrls(options);
   const guard = new Guard(settings);
-  if (members.length > 1 || join.length > 0) guard.requireNodeRole();
+  if (members.length > 1 || join.length > 0 || founders.length > 0) {
+    guard.requireNodeRole();
+  }
   return {
     nodeId,
     ...addresses,
@@ -185,6 +201,12 @@ export function resolveRouterOptions(
     bounds: boundsOf(settings),
     members,
     join,
+    founders,
+    removeAfterMs: timeOption(
+      "settings.removeAfterMs",
+      settings.removeAfterMs,
+      removeAfterMs,
+    ),
     dataDir: requiredString("dataDir", options.dataDir ?? "./data"),
     consensus: resolveConsensusOptions(settings.consensus),
     flow: checkedFlow(settings.flow),

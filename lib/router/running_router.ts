@@ -13,7 +13,12 @@ import type { DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
 import type { RouterParts } from "./router_parts.ts";
-import { becomeMember, membershipOf } from "./membership.ts";
+import {
+  placedAs,
+  startAsMember,
+  withPresence,
+} from "./members/start_as_member.ts";
+import { becomeMember, type Membership } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
 import type { PublicServices } from "./public_services.ts";
@@ -48,19 +53,21 @@ export class RunningRouter {
    * Starts all parts. `fail` is called if the node must stop by itself. In a cluster, the start
    * waits for a majority until `signal` aborts.
    */
-  static async start(
+  static start(
     options: ResolvedRouterOptions,
     fail: (reason: Error) => void,
     signal: AbortSignal,
   ): Promise<RunningRouter> {
-    const router = new RunningRouter(options);
-    try {
-      await router.#start(fail, signal);
-      return router;
-    } catch (error) {
-      await router.#started.close();
-      throw error;
-    }
+    return startAsMember(options, fail, signal, async (membership, ...rest) => {
+      const router = new RunningRouter(placedAs(options, membership));
+      try {
+        await router.#start(membership, ...rest);
+        return router;
+      } catch (error) {
+        await router.#started.close();
+        throw error;
+      }
+    });
   }
 
   get addresses(): RouterAddresses {
@@ -93,11 +100,11 @@ export class RunningRouter {
   }
 
   async #start(
+    membership: Membership,
     fail: (reason: Error) => void,
     signal: AbortSignal,
   ): Promise<void> {
     const [options, started] = [this.#options, this.#started];
-    const membership = await membershipOf(options, signal);
     const store = started.add(
       await openKvStore({ ...membership, directory: options.dataDir }),
     );
@@ -105,12 +112,11 @@ export class RunningRouter {
     const peers = new PeerServer(forPeers, options.raftAddr, fail);
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
-    const node = await startNode(options, {
-      store,
-      membership,
-      onPeers: () => peers.peersFound(),
-      fail,
-    }, started);
+    const onPeers = () => peers.peersFound();
+    const node = withPresence(
+      await startNode(options, { store, membership, onPeers, fail }, started),
+      { options, letters: () => services.mover, fail },
+    );
     const { metadata } = node.replicated;
     const records = this.#records = await startRecords(options, node, started);
     const own = new OwnAddress({
@@ -138,7 +144,9 @@ export class RunningRouter {
       ...node,
       own: services.own,
     });
+    if (node.presence) started.add(node.presence).start();
     started.add(await becomeMember(options, metadata, signal));
+    await node.presence?.seated(signal);
     await own.announce(signal);
     await started.add(records.supervisor).start();
 

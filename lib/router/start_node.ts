@@ -13,6 +13,7 @@ import { peerDeadElections } from "../metadata/limits.ts";
 import { State } from "../metadata/state/state.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
+import type { Presence } from "./members/presence.ts";
 import type { Membership } from "./membership.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import type { StartedParts } from "./started_parts.ts";
@@ -34,6 +35,8 @@ export interface StartedNode extends RouterPlace {
   readonly peer: RaftPeerPort;
   readonly gate: PeerGate;
   readonly leader: LeaderClient;
+  /** Set if the router has founders. */
+  readonly presence?: Presence | undefined;
 }
 
 export async function startNode(

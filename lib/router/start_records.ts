@@ -222,7 +222,10 @@ export async function startRecords(
       activity,
       new PendingRecords({ ...node, flow, dial }),
       targets.lifecycle,
-      node.leader,
+      {
+        status: (leader, signal) => node.leader.status(leader, signal),
+        notes: () => node.presence?.steward.notes(),
+      },
     ),
     supervisor: new PipelineSupervisor(
       replicated,

@@ -100,6 +100,77 @@ export interface ClusterServiceMethods {
 }
 
 /**
+ * Founds and joins a cluster whose routers have a list of founders. Served on
+ * the Raft port of such a router, also while its data directory is empty.
+ * Called by routers only.
+ */
+export interface FoundingMethods {
+  /** Asks a router whether it has a cluster. */
+  greet: {
+    request: GreetRequest;
+    response: GreetResponse;
+    kind: "unary";
+  };
+  /**
+   * Makes the caller a member, in the place of the member at its address.
+   * Answered by the leader, after it has found the caller at that address. The
+   * request may be repeated.
+   */
+  join: {
+    request: JoinRequest;
+    response: JoinResponse;
+    kind: "unary";
+  };
+}
+
+/** The router that greets. */
+export interface GreetRequest {
+  /** Its address if it is a member of a cluster, else empty. */
+  member: string;
+}
+
+/** The router that was greeted. */
+export interface GreetResponse {
+  /** A random id, which changes with each start of the router. */
+  run: string;
+  /** The addresses of its founders, in its order. */
+  founders: string[];
+  /** Id of its cluster; empty if it is no member. */
+  clusterId: string;
+  /** Its id; 0 if it is no member. */
+  nodeId: bigint;
+  /** Address of its leader; empty if it knows of none. */
+  leader: string;
+  /**
+   * For a router that is no member: the address of a member that it has known
+   * since its start.
+   */
+  heardFrom: string;
+}
+
+/** A router that joins, or a member that tells its address. */
+export interface JoinRequest {
+  /** Its address for other nodes: "http://host:port" or "https://host:port". */
+  address: string;
+  /** The id of its start, as it answers Greet. */
+  run: string;
+  /** Highest command level that it supports. */
+  level: number;
+  /** Its id if it is a member, else 0. NotFound if that member was removed. */
+  nodeId: bigint;
+}
+
+/** The router is a member. */
+export interface JoinResponse {
+  /** Id of the cluster. */
+  clusterId: string;
+  /** Id of the router. No other data directory has ever had it. */
+  nodeId: bigint;
+  /** The members, sorted by id. */
+  nodes: ClusterNode[];
+}
+
+/**
  * A frame of a Raft stream. If the checksum does not match the body, the frame
  * is refused and the stream ends.
  */
@@ -550,6 +621,11 @@ export interface ClusterNode {
    * contact with it.
    */
   storeId: string;
+  /**
+   * For a member that is away from a cluster with founders: since when, and
+   * what will become of it. Absent if the answering node does not lead.
+   */
+  note?: string | undefined;
 }
 
 /** Role of a member in votes. */

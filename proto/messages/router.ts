@@ -1225,6 +1225,11 @@ export interface NodeStatus {
    * leader only.
    */
   lastContact?: Timestamp | undefined;
+  /**
+   * For a node that is away from a cluster with founders: since when, and what
+   * will become of it.
+   */
+  note?: string | undefined;
 }
 
 /** Role of a node. */

@@ -48,10 +48,11 @@ export async function services({ session, show }: Call): Promise<void> {
 export async function nodes({ session, show }: Call): Promise<void> {
   await using admin = await session.admin();
   const form = writeForm(clusterType, await admin.clusterStatus(), true);
-  show({
-    forms: form,
-    table: () => rowsOf(nodeColumns, fieldAt(form, "nodes") as Form[]),
-  });
+  const rows = fieldAt(form, "nodes") as Form[];
+  const notes: Column[] = rows.some((row) => fieldAt(row, "note"))
+    ? [["NOTE", "note"]]
+    : [];
+  show({ forms: form, table: () => rowsOf([...nodeColumns, ...notes], rows) });
 }
 
 /** A new node gets no vote yet: it would count as a voter before it has the log. */

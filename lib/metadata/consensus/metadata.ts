@@ -20,6 +20,7 @@ import { notLeader } from "./not_leader.ts";
 import { noQuorum, tooLarge, unfinished } from "./refusal.ts";
 import type { Proposed } from "./proposals.ts";
 import type { Replicated } from "./replicated.ts";
+import type { Requests } from "./requests.ts";
 import type { ConsensusSettings } from "./settings.ts";
 import { abortable } from "../../base/abortable.ts";
 
@@ -95,7 +96,7 @@ export class Metadata<Event> {
   }
 
   /** The levels of commands that the members support. */
-  get levels(): Pick<Driver<Event>["requests"], "levelOpen" | "levelLowest"> {
+  get levels(): Pick<Requests, "levelOpen" | "levelLowest" | "levelWritten"> {
     return this.#parts.driver.requests;
   }
 
@@ -163,9 +164,8 @@ export class Metadata<Event> {
   }
 
   /**
-   * Applies a membership change. `address` belongs to the node that it adds. Only a leader can do
-   * this. Other nodes reject with Unavailable, and the error's metadata contains the address of the
-   * leader.
+   * Applies a membership change. `address` belongs to the node that it adds. A node that does not
+   * lead rejects with Unavailable, and the error's metadata contains the address of the leader.
    */
   async changeMembership(
     changes: readonly ConfChangeSingle[],

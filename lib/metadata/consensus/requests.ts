@@ -72,6 +72,11 @@ export class Requests {
       );
   }
 
+  /** The highest level in the log, which a new member must support. */
+  get levelWritten(): number {
+    return this.#parts.replicated.level;
+  }
+
   /** The lowest level that a member has sent. A member that has been silent since this node started does not count. */
   get levelLowest(): number {
     const members = membersOf(this.#node.status());
@@ -202,6 +207,9 @@ export class Requests {
     change: ConfChange,
     address: string,
   ): ConveyorError | undefined {
+    // A node that has lost the lead in this turn would forward the change. The next leader could then
+    // apply it after others, and give one id to two nodes.
+    if (this.#node.status().role !== "leader") return refusalError("noLeader");
     const refused = this.#parts.replicated.members.refusal(change, address);
     if (refused !== undefined) return refused;
     const refusal = this.#node.proposeConfChange(change);

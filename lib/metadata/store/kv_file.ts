@@ -34,13 +34,7 @@ export interface MarkedKv extends Kv {
  * Opens the file. Closing the KV releases the lock too. StorageError if the file cannot be used.
  */
 export async function openKvFile(where: KvFile): Promise<MarkedKv> {
-  const { directory, place } = where;
-  checkRuntime();
-  await usable(place, () => makeDirectory(directory));
-  const lock = await usable(
-    place,
-    () => FileLock.take(`${directory}/${where.lock}`, place),
-  );
+  const { directory } = where, lock = await lockDirectory(where);
   try {
     const kv = await openFile(where);
     await makePrivate(directory);
@@ -60,6 +54,15 @@ export async function openKvFile(where: KvFile): Promise<MarkedKv> {
     lock.release();
     throw error;
   }
+}
+
+/** Creates the directory if needed, and takes the lock of the file. */
+export async function lockDirectory(
+  { directory, lock, place }: KvFile,
+): Promise<FileLock> {
+  checkRuntime();
+  await usable(place, () => makeDirectory(directory));
+  return usable(place, () => FileLock.take(`${directory}/${lock}`, place));
 }
 
 /** Runs `work`. If the file system refuses, throws StorageError with the place. */

@@ -123,6 +123,7 @@ export const methodRoles: Readonly<
     GetKeys: nodes,
     FetchKeys: nodes,
   },
+  "conveyor.cluster.Founding": { Greet: nodes, Join: nodes },
   "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },
   "conveyor.sidecar.SidecarCoordinator": {
     RegisterSidecar: nodes,

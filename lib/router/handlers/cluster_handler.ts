@@ -23,6 +23,7 @@ import type { RaftStore } from "../../metadata/store/store.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { LetterMover } from "../letters/letter_mover.ts";
 import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
+import type { Steward } from "../members/steward.ts";
 import { audit } from "./audit.ts";
 import { checkedProposal } from "./checked_proposal.ts";
 import { nodesOf } from "./cluster_nodes.ts";
@@ -72,10 +73,11 @@ export class ClusterHandler implements ClusterHandlers {
   readonly #leases: LeasesPort | undefined;
   readonly #reachable: ReachablePort | undefined;
   readonly #letters: LeavingPort | undefined;
+  readonly #steward: Pick<Steward, "notes"> | undefined;
 
   /**
    * Without `leases`, RenewLeases answers Unimplemented. Without `reachable`, the other nodes
-   * already know the address of this one.
+   * already know the address of this one. With `steward`, the cluster has founders.
    */
   constructor(
     metadata: ClusterMetadata,
@@ -84,6 +86,7 @@ export class ClusterHandler implements ClusterHandlers {
     leases?: LeasesPort,
     reachable?: ReachablePort,
     letters?: LeavingPort,
+    steward?: Pick<Steward, "notes">,
   ) {
     this.#metadata = metadata;
     this.#store = store;
@@ -91,6 +94,7 @@ export class ClusterHandler implements ClusterHandlers {
     this.#leases = leases;
     this.#reachable = reachable;
     this.#letters = letters;
+    this.#steward = steward;
   }
 
   propose: ClusterHandlers["propose"] = async (
@@ -242,6 +246,11 @@ export class ClusterHandler implements ClusterHandlers {
     this.#present(id);
     const { commit, peers, voters } = this.#metadata.status();
     if (voters.includes(id)) return;
+    if (this.#steward) {
+      const rule =
+        'must be among "--founders", and then it gets a vote by itself';
+      throw invalidArgument("node_id", rule, id);
+    }
     const peer = peers.find((peer) => peer.id === id);
     // Without an answer from the new voter, the cluster could lose its majority.
     if (peer === undefined || peer.match === 0) {
@@ -340,7 +349,7 @@ export class ClusterHandler implements ClusterHandlers {
   }
 
   #nodes(): MessageInit<ClusterNode>[] {
-    return nodesOf(this.#metadata, this.#gate);
+    return nodesOf(this.#metadata, this.#gate, this.#steward?.notes());
   }
 }
 

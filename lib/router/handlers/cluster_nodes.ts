@@ -13,6 +13,7 @@ import type { PeerStatus, Status } from "../../metadata/raft/types.ts";
 export function nodesOf(
   metadata: Pick<Metadata<unknown>, "members" | "status">,
   gate: Pick<PeerGate, "storeOf">,
+  notes: ReadonlyMap<number, string> = new Map(),
 ): MessageInit<ClusterNode>[] {
   const status = metadata.status();
   return metadata.members.filter(({ removed }) => !removed).map(
@@ -22,6 +23,7 @@ export function nodesOf(
       suffrage: suffrageOf(id, status),
       progress: progressOf(status.peers.find((peer) => peer.id === id)),
       storeId: gate.storeOf(id),
+      note: notes.get(id),
     }),
   );
 }

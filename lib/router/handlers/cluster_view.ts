@@ -19,6 +19,8 @@ import type { Status } from "../../metadata/raft/types.ts";
 /** Asks the leader for its view. */
 export interface LeaderStatusPort {
   status(leader: Member, signal: AbortSignal): Promise<StatusResponse>;
+  /** What this node says about the members that are away, if it leads. */
+  notes?(): ReadonlyMap<number, string> | undefined;
 }
 
 /** The data of a view. */
@@ -30,6 +32,7 @@ export type ClusterViewMetadata = Pick<
 interface Seen {
   readonly match: number;
   readonly active: boolean;
+  readonly note?: string | undefined;
 }
 
 /** The cluster as the node of `metadata` sees it. With a `port`, it asks the leader. */
@@ -41,7 +44,7 @@ export async function clusterView(
   const { leader } = metadata;
   const own = metadata.status();
   const seen = own.role === "leader"
-    ? seenBy(own)
+    ? seenBy(own, port?.notes?.())
     : await askLeader(leader, port, signal);
   // The leader may have changed during the wait.
   const status = metadata.status();
@@ -53,6 +56,7 @@ export async function clusterView(
       role: roleOf(id, status),
       healthy: seen.get(id)?.active ?? false,
       matchIndex: BigInt(seen.get(id)?.match ?? 0),
+      note: seen.get(id)?.note,
     }),
   );
   return {
@@ -66,11 +70,14 @@ export async function clusterView(
   };
 }
 
-function seenBy({ peers }: Status): Map<number, Seen> {
+function seenBy(
+  { peers }: Status,
+  notes: ReadonlyMap<number, string> | undefined,
+): Map<number, Seen> {
   return new Map(
     peers.map(({ id, match, recentActive }) => [
       id,
-      { match, active: recentActive },
+      { match, active: recentActive, note: notes?.get(id) },
     ]),
   );
 }
@@ -89,10 +96,11 @@ async function askLeader(
       leader,
       AbortSignal.any([signal, late.signal]),
     );
-    for (const { nodeId, progress } of nodes) {
+    for (const { nodeId, progress, note } of nodes) {
       seen.set(Number(nodeId), {
         match: Number(progress?.match ?? 0n),
         active: progress?.recentlyActive ?? false,
+        note,
       });
     }
     seen.set(leader.id, { match: Number(commitIndex), active: true });

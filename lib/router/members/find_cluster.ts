@@ -1,0 +1,87 @@
+/**
+ * Finds the identity of a router that has founders. A data directory keeps its own. Without one, the
+ * router waits with its Raft port and its health checks open, until it may found a cluster or a
+ * leader has taken it in.
+ */
+import { foundingService } from "../../../proto/services.ts";
+import { systemClock } from "../../base/clock.ts";
+import { Code, type ConveyorError, hasCode } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
+import { commandLevel } from "../../metadata/state/command_levels.ts";
+import { holdDirectory } from "../../metadata/store/held_directory.ts";
+import { StorageError } from "../../metadata/store/storage_error.ts";
+import { storedIdentity } from "../../metadata/store/stored_identity.ts";
+import { HttpServer } from "../../monitor/http_server.ts";
+import { guardedServer } from "../../net/access/guarded_server.ts";
+import { waitingWordMs } from "../limits.ts";
+import { firstState, joinedAs, type Membership } from "../membership.ts";
+import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
+import { Arrival } from "./arrival.ts";
+import { foundingCalls } from "./founding_calls.ts";
+import type { Seat } from "./greeting.ts";
+
+/** `signal` ends its calls. */
+export function seatOf(
+  options: ResolvedRouterOptions,
+  signal: AbortSignal,
+): Seat {
+  const { founders, consensus, dial } = options;
+  return {
+    address: ownAddressOf(options),
+    founders,
+    run: crypto.randomUUID(),
+    electionMs: consensus.electionTicks * consensus.tickMs,
+    port: foundingCalls(dial, signal),
+    timers: systemScheduler,
+  };
+}
+
+/**
+ * True if the cluster refuses a data directory for good: its node was removed, or the directory is
+ * an older copy. It can join again under a new id.
+ */
+export function isShutOut(error: unknown): error is ConveyorError {
+  return hasCode(error, Code.FailedPrecondition, Code.DataLoss) &&
+    !(error instanceof StorageError);
+}
+
+/** With `wasShutOut`, the old identity is dropped, but only after a leader has given a new one. */
+export async function findCluster(
+  options: ResolvedRouterOptions,
+  wasShutOut: boolean,
+  signal: AbortSignal,
+): Promise<Membership> {
+  const { dataDir, guard, raftAddr, httpAddr } = options;
+  const stored = wasShutOut ? undefined : await storedIdentity(dataDir);
+  if (stored) return { identity: stored };
+  await using open = new AsyncDisposableStack();
+  const directory = open.use(await holdDirectory(dataDir));
+  const seat = seatOf(options, signal);
+  const arrival = new Arrival(seat, commandLevel, wasShutOut);
+  const server = guardedServer(guard);
+  open.defer(() => server.close(0));
+  server.add(foundingService, { greet: (request) => arrival.greet(request) });
+  await server.listen(raftAddr, "raftAddr");
+  if (httpAddr !== "") {
+    const unready = () => `the router waits for its cluster: ${arrival.reason}`;
+    const content = { metrics: [], unready };
+    open.use(await HttpServer.listen(httpAddr, content, "httpAddr"));
+  }
+  let nextWordMs = systemClock.monotonicMs() + waitingWordMs;
+  log.info("Looking for the cluster", { founders: seat.founders.join() });
+  const joined = await arrival.find(signal, () => {
+    if (systemClock.monotonicMs() < nextWordMs) return;
+    nextWordMs += waitingWordMs;
+    log.warn("Waiting for the cluster", { reason: arrival.reason });
+  });
+  await directory.dropStore();
+  if (joined) {
+    const { clusterId, nodeId, nodes } = joined;
+    log.info("Joined the cluster", { clusterId, node: nodeId });
+    return joinedAs({ clusterId, nodeId: Number(nodeId) }, nodes);
+  }
+  const identity = { clusterId: crypto.randomUUID(), nodeId: 1 };
+  log.info("Founding a cluster", { clusterId: identity.clusterId });
+  return { identity, first: firstState([{ id: 1, address: seat.address }]) };
+}
