@@ -45,7 +45,10 @@ export async function startNode(
   started: StartedParts,
 ): Promise<StartedNode> {
   const met = await KnownPeers.open(dataDir, stores);
-  const leader = started.add(new LeaderClient(dial));
+  let transport: GrpcTransport | undefined;
+  const leader = started.add(
+    new LeaderClient(dial, (id) => transport?.channelTo(id)),
+  );
   const state = new State();
   let gate: PeerGate | undefined;
   const node = await MetadataNode.start({
@@ -56,7 +59,7 @@ export async function startNode(
     ...members ? { members } : {},
     connect: (events, port) => {
       gate = new PeerGate(port, met);
-      return new GrpcTransport(gate, events, {
+      return transport = new GrpcTransport(gate, events, {
         ...dial,
         peerDeadMs: peerDeadElections * consensus.electionTicks *
           consensus.tickMs,

@@ -49,10 +49,10 @@ export class Network {
       this.lost++;
       return false;
     }
-    this.#world.after(this.#delayMs(), to, arrive);
+    this.#world.after(this.delayMs(), to, arrive);
     if (this.duplication > 0 && this.#chance.happens(this.duplication)) {
       const lateMs = this.#chance.between(0, copyLateMsMax);
-      this.#world.after(this.#delayMs() + lateMs, to, arrive);
+      this.#world.after(this.delayMs() + lateMs, to, arrive);
     }
     return true;
   }
@@ -99,10 +99,10 @@ export class Network {
   /** Like `send`, but never twice, because calls use connections. */
   #once(from: number, to: number, arrive: () => void): void {
     if (this.isCut(from, to) || this.#chance.happens(this.loss)) this.lost++;
-    else this.#world.after(this.#delayMs(), to, arrive);
+    else this.#world.after(this.delayMs(), to, arrive);
   }
 
-  #delayMs(): number {
+  protected delayMs(): number {
     return this.#chance.heavyTail(1, 300) * this.slowness;
   }
 }

@@ -4,6 +4,7 @@
  * dropped after a later one has begun. Each new stream asks the peer whether it admits the sender. A
  * snapshot is sent chunk by chunk, and continues where the peer stands.
  */
+import { abortable } from "../../lib/base/abortable.ts";
 import { asConveyorError } from "../../lib/base/errors.ts";
 import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
 import { protocolVersion } from "../../lib/metadata/consensus/peer_gate.ts";
@@ -225,13 +226,16 @@ export function simLeader(
   process: Process,
 ): LeaderPort {
   return {
-    propose: (leader, requestId, command, _signal, levels) =>
-      network.call(
-        process,
-        leader.id,
-        () => directory.reach(leader.id),
-        (target, signal) =>
-          target.propose(leader, requestId, command, signal, levels),
+    propose: (leader, requestId, command, signal, levels) =>
+      abortable(
+        network.call(
+          process,
+          leader.id,
+          () => directory.reach(leader.id),
+          (target, signal) =>
+            target.propose(leader, requestId, command, signal, levels),
+        ),
+        signal,
       ),
   };
 }

@@ -180,11 +180,6 @@ export class Driver<Event> implements TransportEvents {
     if (isFinal) this.fail(error);
   }
 
-  /** Starts to transfer the lead to another member. `onRole` shows the result. */
-  transferLeader(nodeId: number): void {
-    this.#report(() => this.#node.transferLeader(nodeId));
-  }
-
   /** Stops the node at once. Waiting requests fail. A running write is still finished. */
   async close(): Promise<void> {
     if (!this.#stopped) this.#stop(closed());

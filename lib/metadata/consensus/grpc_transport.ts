@@ -85,6 +85,11 @@ export class GrpcTransport implements RaftTransport {
     }
   }
 
+  /** The open connection to a peer, which other calls may use too. */
+  channelTo(peer: number): PeerLink["channel"] {
+    return this.#links.get(peer)?.channel;
+  }
+
   send(messages: readonly Message[]): void {
     for (const message of messages) {
       invariant(

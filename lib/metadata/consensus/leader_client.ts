@@ -1,6 +1,7 @@
 /**
- * Calls the leader if it is another node. One channel stays open while that node leads, and
- * proposals take one hop. The leader answers when it has applied the request. The answer contains
+ * Calls the leader if it is another node. Calls use the connection of the Raft stream, so that the
+ * first write to a new leader waits for no dial. Without that stream, they open their own.
+ * Proposals take one hop. The leader answers when it has applied the request. The answer contains
  * the index that this node must apply before its own state shows the change.
  */
 import {
@@ -8,9 +9,11 @@ import {
   type StatusResponse,
 } from "../../../proto/messages/cluster.ts";
 import type { LeaseRef } from "../../../proto/messages/state.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Method } from "../../../proto/service.ts";
 import { clusterService } from "../../../proto/services.ts";
 import { abortable } from "../../base/abortable.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import type { Channel } from "../../net/channel.ts";
 import { connectChannel } from "../../net/late_channel.ts";
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
@@ -28,12 +31,17 @@ const { methods } = clusterService;
 export class LeaderClient
   implements LeaderPort, LeaseLeaderPort, AsyncDisposable {
   readonly #options: ConnectOptions;
+  readonly #linkTo: (nodeId: number) => Channel | undefined;
   #address = "";
   #channel: Promise<Channel> | undefined;
   #closed = false;
 
   /** `options` apply to the connections between nodes, such as certificates and timeouts. */
-  constructor(options: ConnectOptions = {}) {
+  constructor(
+    options: ConnectOptions = {},
+    linkTo: (nodeId: number) => Channel | undefined = () => undefined,
+  ) {
+    this.#linkTo = linkTo;
     this.#options = { connectTimeoutMs, ...quickPings, ...options };
   }
 
@@ -44,11 +52,11 @@ export class LeaderClient
     signal: AbortSignal,
     { full, least }: CommandLevels = firstLevels,
   ): Promise<Proposed> {
-    const channel = await abortable(this.#to(leader), signal);
-    const { message } = await channel.unary(
+    const message = await this.#call(
+      leader,
       methods.propose,
       { requestId, command, level: full, leastLevel: least },
-      { signal },
+      signal,
     );
     return { index: Number(message.index), answer: message.answer };
   }
@@ -58,13 +66,12 @@ export class LeaderClient
     leases: readonly LeaseRef[],
     signal: AbortSignal,
   ): Promise<readonly LeaseRenewal[]> {
-    const channel = await abortable(this.#to(leader), signal);
-    const { message } = await channel.unary(
+    const { outcomes, lastsMs } = await this.#call(
+      leader,
       methods.renewLeases,
       { leases },
-      { signal },
+      signal,
     );
-    const { outcomes, lastsMs } = message;
     return leases.map((_, at): LeaseRenewal => {
       switch (outcomes[at]) {
         case LeaseOutcome.Renewed:
@@ -83,9 +90,8 @@ export class LeaderClient
   }
 
   /** The status of the cluster. Only the leader knows all of it. */
-  async status(leader: Member, signal: AbortSignal): Promise<StatusResponse> {
-    const channel = await abortable(this.#to(leader), signal);
-    return (await channel.unary(methods.status, {}, { signal })).message;
+  status(leader: Member, signal: AbortSignal): Promise<StatusResponse> {
+    return this.#call(leader, methods.status, {}, signal);
   }
 
   /** Closes the channel. Idempotent. */
@@ -98,8 +104,29 @@ export class LeaderClient
     return this.close();
   }
 
+  async #call<I, O>(
+    leader: Member,
+    method: Method<I, O, "unary">,
+    request: MessageInit<I>,
+    signal: AbortSignal,
+  ): Promise<O> {
+    if (this.#closed) throw closingError();
+    const channel = this.#linkTo(leader.id) ??
+      await abortable(this.#to(leader), signal);
+    try {
+      return (await channel.unary(method, request, { signal })).message;
+    } catch (cause) {
+      if (signal.aborted || !hasCode(cause, Code.Canceled)) throw cause;
+      // The channel was closed, and the caller can repeat the request on the next one.
+      throw new ConveyorError(
+        Code.Unavailable,
+        `Cannot reach the leader: the connection to node ${leader.id} has ended`,
+        { cause },
+      );
+    }
+  }
+
   #to({ address }: Member): Promise<Channel> {
-    if (this.#closed) return Promise.reject(closingError());
     if (this.#channel === undefined || this.#address !== address) {
       void this.#drop();
       this.#address = address;

@@ -15,6 +15,7 @@ import { type CommandLevels, firstLevels } from "./command_level.ts";
 import type { Driver } from "./driver.ts";
 import type { RequestIds } from "./envelope.ts";
 import type { AppliedEvent, EventLog } from "./event_log.ts";
+import { Handover, successorIn } from "./handover.ts";
 import type { Member } from "./members.ts";
 import { notLeader } from "./not_leader.ts";
 import { noQuorum, tooLarge, unfinished } from "./refusal.ts";
@@ -60,6 +61,7 @@ export interface MetadataParts<Event> {
 /** The replicated state of one node. */
 export class Metadata<Event> {
   readonly #parts: MetadataParts<Event>;
+  readonly #heartbeatMs: number;
   #leaderlessSinceMs: number;
   /** Time when this node last became the leader. */
   #ledSinceMs = -Infinity;
@@ -70,6 +72,7 @@ export class Metadata<Event> {
 
   constructor(parts: MetadataParts<Event>) {
     this.#parts = parts;
+    this.#heartbeatMs = parts.settings.heartbeatTicks * parts.settings.tickMs;
     this.#leaderlessSinceMs = parts.clock.monotonicMs();
   }
 
@@ -204,41 +207,19 @@ export class Metadata<Event> {
     return this.#parts.events.watch(index, signal, wanted);
   }
 
-  /**
-   * Transfers the lead. Resolves with true if another node leads within `ms`. Resolves with false
-   * early if the successor does not answer, because the cluster accepts no writes during a
-   * transfer.
-   */
-  async transferLeader(nodeId: number, ms: number): Promise<boolean> {
-    const { driver, clock } = this.#parts;
-    const untilMs = clock.monotonicMs() + ms;
-    const never = new AbortController().signal;
-    const { id } = this.status();
-    let wasTransferring = false;
-    while ([0, id].includes(this.role.lead) && !driver.stopped) {
-      if (clock.monotonicMs() >= untilMs) return false;
-      const { leadTransferee, peers } = this.status();
-      const isTransferring = leadTransferee === nodeId;
-      // After this node has stepped down, the leader is unknown until the successor is elected.
-      if (!isTransferring && this.role.lead === id) {
-        const successor = peers.find((peer) => peer.id === nodeId);
-        if (wasTransferring && !successor?.recentActive) return false;
-        // The successor may have missed the request, or must apply a membership change first.
-        driver.transferLeader(nodeId);
-      }
-      wasTransferring = isTransferring;
-      await this.#roleChange(never);
-    }
-    return true;
+  /** Transfers the lead. Resolves with true if another node leads within `ms`. */
+  transferLeader(nodeId: number, ms: number): Promise<boolean> {
+    return new Handover(this, this.#parts).to(nodeId, ms);
   }
 
-  /** The best successor: the active voter with the longest log. */
+  /** Hands the lead over if this node has it, and resolves when the others no longer need this node. */
+  leave(): Promise<void> {
+    return new Handover(this, this.#parts).leave();
+  }
+
+  /** The voter that can take the lead soonest. */
   successor(): number | undefined {
-    const { id, peers } = this.status();
-    const voters = peers.filter((peer) =>
-      peer.id !== id && !peer.learner && peer.recentActive
-    );
-    return voters.sort((a, b) => b.match - a.match)[0]?.id;
+    return successorIn(this.status());
   }
 
   /**
@@ -254,7 +235,7 @@ export class Metadata<Event> {
     while (
       this.role.role === "leader" && clock.monotonicMs() < untilMs && !holds()
     ) {
-      await this.#roleChange(signal);
+      await this.roleChangeWithin(this.#heartbeatMs, signal);
     }
   }
 
@@ -359,7 +340,7 @@ export class Metadata<Event> {
       throw noQuorum(error as ConveyorError);
     }
     if (this.role.lead !== 0 && this.role.lead !== lead) return;
-    await this.#roleChange(signal);
+    await this.roleChangeWithin(this.#heartbeatMs, signal);
   }
 
   /** Resolves when the role or the leader changes. */
@@ -373,18 +354,16 @@ export class Metadata<Event> {
     }
   }
 
-  /** The same, but waits for one heartbeat interval at most. */
-  async #roleChange(signal: AbortSignal): Promise<void> {
-    const { settings, scheduler } = this.#parts;
+  /** The same, but waits for `ms` at most. */
+  async roleChangeWithin(ms: number, signal?: AbortSignal): Promise<void> {
     const soon = new AbortController();
-    const cancel = scheduler.after(
-      settings.heartbeatTicks * settings.tickMs,
-      () => soon.abort(),
-    );
+    const cancel = this.#parts.scheduler.after(ms, () => soon.abort());
     try {
-      await this.roleChange(AbortSignal.any([signal, soon.signal]));
+      await this.roleChange(
+        signal ? AbortSignal.any([signal, soon.signal]) : soon.signal,
+      );
     } catch (error) {
-      if (signal.aborted) throw error;
+      if (signal?.aborted) throw error;
     } finally {
       cancel();
     }

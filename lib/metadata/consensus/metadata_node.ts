@@ -64,7 +64,6 @@ export class MetadataNode<Event> implements AsyncDisposable {
   readonly peer: RaftPeer<Event>;
   readonly #driver: Driver<Event>;
   readonly #events: EventLog<Event>;
-  readonly #handOverMs: number;
   #closing: Promise<void> | undefined;
 
   private constructor(
@@ -72,13 +71,11 @@ export class MetadataNode<Event> implements AsyncDisposable {
     metadata: Metadata<Event>,
     events: EventLog<Event>,
     peer: RaftPeer<Event>,
-    { electionTicks, tickMs }: ConsensusSettings,
   ) {
     this.#driver = driver;
     this.metadata = metadata;
     this.#events = events;
     this.peer = peer;
-    this.#handOverMs = electionTicks * tickMs;
   }
 
   /** Restores the state from the store and starts the node. */
@@ -134,7 +131,7 @@ export class MetadataNode<Event> implements AsyncDisposable {
     });
     driver.failed.then(() => metadata.stopped());
     const peer: RaftPeer<Event> = new RaftPeer(store, driver, replicated);
-    return new MetadataNode(driver, metadata, events, peer, parts.settings);
+    return new MetadataNode(driver, metadata, events, peer);
   }
 
   /** Resolves with the reason if the node has failed. */
@@ -165,10 +162,7 @@ export class MetadataNode<Event> implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    const successor = this.metadata.successor();
-    if (successor !== undefined) {
-      await this.metadata.transferLeader(successor, this.#handOverMs);
-    }
+    await this.metadata.leave();
     await this.abandon();
   }
 }

@@ -74,6 +74,10 @@ export class PeerLink {
     return this.#address.url;
   }
 
+  get channel(): PeerStream["channel"] {
+    return this.#stream?.channel;
+  }
+
   send(message: Message): void {
     if (!this.#stream || this.#late) this.#lose("broken");
     else if (this.#queue.push(message)) this.#stream.wake();

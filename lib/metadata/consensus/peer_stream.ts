@@ -29,6 +29,7 @@ export class PeerStream {
   readonly #ended = new AbortController();
   #wake: (() => void) | undefined;
   #up = false;
+  #channel: Channel | undefined;
 
   constructor(address: PeerAddress, queue: SendQueue) {
     this.#address = address;
@@ -38,6 +39,11 @@ export class PeerStream {
   /** True if the peer has answered, even if the stream has ended since. */
   get up(): boolean {
     return this.#up;
+  }
+
+  /** The connection, from the peer's answer to the end of the stream. */
+  get channel(): Channel | undefined {
+    return this.#up && !this.#ended.signal.aborted ? this.#channel : undefined;
   }
 
   /** Called when the queue has messages. */
@@ -59,10 +65,9 @@ export class PeerStream {
     const admitted = Promise.withResolvers<boolean>();
     const { url, connect } = this.#address;
     const { signal } = this.#ended;
-    let channel: Channel | undefined;
     try {
-      channel = await openChannel(url, connect);
-      const answers = channel.stream(
+      this.#channel = await openChannel(url, connect);
+      const answers = this.#channel.stream(
         exchange,
         this.#frames(admitted.promise),
         { signal },
@@ -83,7 +88,7 @@ export class PeerStream {
     } finally {
       admitted.resolve(false);
       this.end("the stream is over");
-      await channel?.close();
+      await this.#channel?.close();
     }
   }
 

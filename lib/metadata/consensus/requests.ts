@@ -133,6 +133,16 @@ export class Requests {
     return this.proposals.open(request);
   }
 
+  /** Asks a voter to take the lead. This node's own id cancels a transfer. */
+  transferLeader(nodeId: number): void {
+    // A follower would forward the request, and the next leader would give the lead away again.
+    this.#changes.push(() => {
+      if (this.#node.status().role !== "leader") return;
+      this.#node.transferLeader(nodeId);
+    });
+    this.#wake();
+  }
+
   /** Resolves when this node's state contains every change that was answered before the call. */
   read(): Promise<number> {
     if (this.#stopped) return Promise.reject(this.#stopped);

@@ -40,7 +40,7 @@ export function stepLeader(core: Core, message: Message): Refusal | undefined {
   if (type === "MsgAppResp") {
     // An ack past the end of this log is invalid. No commit can depend on it.
     if (message.index > core.log.lastIndex()) return "malformed";
-    progress.recentActive = true;
+    progress.answered();
     if (message.reject) handleRejection(core, message, progress);
     else handleAck(core, message, progress);
   } else if (type === "MsgHeartbeatResp") {
@@ -147,7 +147,7 @@ function handleHeartbeatResponse(
   { from, context }: Message,
   progress: Progress,
 ): void {
-  progress.recentActive = true;
+  progress.answered();
   // The member is alive, so sending can resume. If the window is full, the member gets an empty
   // append. Its answer opens the window again, even if all appends in it were lost.
   progress.resume();
@@ -165,19 +165,19 @@ function transfer(
   progress: Progress,
 ): Refusal | undefined {
   if (progress.learner) return "unknownPeer";
-  if (core.leadTransferee === to) return undefined;
   if (to === core.id) {
     // A transfer to the leader itself cancels the current transfer.
     core.abortTransfer();
     return undefined;
   }
   // The member has one election timeout to take over. After that the leader accepts proposals
-  // again.
-  core.electionElapsed = 0;
+  // again. A repeated request does not extend this time.
+  const isNew = core.leadTransferee !== to;
+  if (isNew) core.electionElapsed = 0;
   core.leadTransferee = to;
   if (progress.match === core.log.lastIndex()) {
     core.emit("MsgTimeoutNow", to);
-  } else {
+  } else if (isNew) {
     progress.resume();
     maybeSendAppend(core, to, true);
   }

@@ -152,6 +152,7 @@ export class RaftNode {
   reportUnreachable(id: number): void {
     const progress = this.#core.tracker.get(id);
     if (this.#core.role !== "leader" || !progress) return;
+    progress.lost = true;
     // If the window is lost, every append after the first one is wasted.
     if (progress.state === "replicate") progress.becomeProbe();
   }

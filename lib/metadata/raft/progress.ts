@@ -20,6 +20,8 @@ export class Progress {
   /** True if the member sent a message since the last check of the quorum. */
   recentActive = false;
   #wasActive = false;
+  /** True if messages to the member were lost since its last answer. */
+  lost = false;
   readonly inflights: Inflights;
   #match: number;
   #next: number;
@@ -87,6 +89,12 @@ export class Progress {
   snapshotFailed(): void {
     this.#pendingSnapshot = 0;
     this.becomeProbe();
+  }
+
+  /** Notes an answer of the member. */
+  answered(): void {
+    this.recentActive = true;
+    this.lost = false;
   }
 
   /** Makes the next append wait for an answer or a heartbeat. */
@@ -166,6 +174,7 @@ export class Progress {
       paused: this.paused,
       pendingSnapshot: this.#pendingSnapshot,
       recentActive: this.recentActive || this.#wasActive,
+      lost: this.lost,
       inflight: this.inflights.count,
       inflightFull: this.inflights.full,
     };

@@ -206,6 +206,8 @@ export interface PeerStatus {
    * Right after a check, no member has sent a message yet.
    */
   readonly recentActive: boolean;
+  /** True if messages to the member were lost since its last answer. */
+  readonly lost: boolean;
   readonly inflight: number;
   readonly inflightFull: boolean;
 }

@@ -4,6 +4,7 @@ import { leaderKey } from "../../../../lib/base/metadata_keys.ts";
 import { LeaderClient } from "../../../../lib/metadata/consensus/leader_client.ts";
 import type { Member } from "../../../../lib/metadata/consensus/members.ts";
 import { decodeAnswer } from "../../../../lib/metadata/state/answer.ts";
+import { Channel } from "../../../../lib/net/channel.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import {
   offsetCommand,
@@ -96,6 +97,18 @@ Deno.test("status() returns the cluster as the leader sees it", async () => {
   );
   assertEquals(nodeId, BigInt(leader));
   assertEquals(nodes.map(({ nodeId }) => nodeId), [1n, 2n, 3n]);
+});
+
+Deno.test("a call uses the connection of the Raft stream, and can be repeated if that ends", async () => {
+  await using cluster = await StateCluster.start(1);
+  await using server = await serveCluster(cluster, 1);
+  const link = await Channel.connect(server.url);
+  await using client = new LeaderClient({}, () => link);
+  const leader = member(1, { url: "no address to dial" });
+  assertEquals((await client.status(leader, signal)).nodeId, 1n);
+  const refused = rejection(client.status(leader, signal), Code.Unavailable);
+  await link.close();
+  await refused;
 });
 
 Deno.test("close() makes later calls fail, and can be repeated", async () => {

@@ -22,6 +22,7 @@ Deno.test("Progress starts as a probe that can send", () => {
     paused: false,
     pendingSnapshot: 0,
     recentActive: false,
+    lost: false,
     inflight: 0,
     inflightFull: false,
   });

@@ -22,6 +22,7 @@ function statusOf(
     paused: false,
     pendingSnapshot: 0,
     recentActive: active.includes(id),
+    lost: false,
     inflight: 0,
     inflightFull: false,
   }));
