@@ -94,6 +94,7 @@ export class Driver<Event> implements TransportEvents {
       preVote: true,
       checkQuorum: true,
       stepDownOnRemoval: true,
+      batchesForLearners: true,
       asyncStorageWrites: true,
       random,
       storage: store.view,

@@ -374,6 +374,7 @@ export class Metadata<Event> {
     if (this.appliedIndex >= index || this.#parts.driver.stopped) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#appliedWaiters.push({ index, resolve });
+    this.#parts.driver.requests.catchUp();
     await abortable(promise, signal);
   }
 }

@@ -44,6 +44,7 @@ export class Requests {
   #commands: { readonly request: string; readonly data: Uint8Array }[] = [];
   #changes: (() => void)[] = [];
   #leads = false;
+  #isBehind = false;
   #applied: number;
   #stopped: Error | undefined;
 
@@ -133,6 +134,12 @@ export class Requests {
     return this.proposals.open(request);
   }
 
+  /** Called when a caller waits for an entry that the leader has committed. */
+  catchUp(): void {
+    this.#isBehind = true;
+    this.#wake();
+  }
+
   /** Asks a voter to take the lead. This node's own id cancels a transfer. */
   transferLeader(nodeId: number): void {
     // A follower would forward the request, and the next leader would give the lead away again.
@@ -157,6 +164,8 @@ export class Requests {
 
   /** Passes the waiting requests to the core. */
   step(): void {
+    if (this.#isBehind) this.#node.catchUp();
+    this.#isBehind = false;
     const changes = this.#changes;
     this.#changes = [];
     for (const propose of changes) propose();

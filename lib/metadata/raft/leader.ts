@@ -13,8 +13,10 @@ import {
   broadcastAppend,
   broadcastHeartbeat,
   committedInTerm,
+  getsBatches,
   maybeCommit,
   maybeSendAppend,
+  sendBacklog,
 } from "./replication.ts";
 
 /** Takes the lead: appends an empty entry of the new term, and sends it to all members. */
@@ -98,6 +100,7 @@ function answerRead(core: Core, read: ConfirmedRead): void {
   const answer = core.emit("MsgReadIndexResp", from);
   answer.index = index;
   answer.context = context;
+  if (getsBatches(core, from)) sendBacklog(core, from);
 }
 
 function handleRejection(
@@ -124,6 +127,7 @@ function handleAck(
   if (!progress.maybeUpdate(index) && !probed) return;
   if (progress.state === "replicate") {
     progress.inflights.freeUpTo(index);
+    if (getsBatches(core, from)) return;
   } else if (
     progress.state === "probe" ||
     // Any snapshot will do if the log continues directly after it.
@@ -131,12 +135,9 @@ function handleAck(
   ) {
     progress.becomeReplicate();
   }
-  const committed = commit(core);
+  commit(core);
   if (from === core.id) return;
-  if (!committed && progress.canBumpCommit(core.log.committed)) {
-    maybeSendAppend(core, from, true);
-  }
-  while (maybeSendAppend(core, from, false)) { /* as far as the window goes */ }
+  sendBacklog(core, from);
   if (from === core.leadTransferee && progress.match === core.log.lastIndex()) {
     core.emit("MsgTimeoutNow", from);
   }
@@ -154,6 +155,7 @@ function handleHeartbeatResponse(
   if (progress.match < core.log.lastIndex() || progress.state === "probe") {
     maybeSendAppend(core, from, true);
   }
+  if (getsBatches(core, from)) sendBacklog(core, from);
   if (context.length === 0) return;
   core.reads.answer(from, context);
   releaseReads(core);

@@ -143,6 +143,13 @@ export class RaftNode {
     );
   }
 
+  /** Makes a learner ask for its next entries now, by the answer that a heartbeat would get. */
+  catchUp(): void {
+    const core = this.#core;
+    if (core.lead === 0 || core.tracker.isVoter(core.id)) return;
+    core.emit("MsgHeartbeatResp", core.lead);
+  }
+
   /** Makes a follower forget its leader, so that it can vote for another node. */
   forgetLeader(): void {
     if (this.#core.role === "follower") this.#core.lead = 0;

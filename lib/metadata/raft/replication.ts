@@ -8,11 +8,28 @@ import { payloadBytes } from "./entry_size.ts";
 import { noEntries } from "./message.ts";
 import type { Progress } from "./progress.ts";
 
-/** Sends the next append to all members, in ascending order of their ids. */
+/** Sends the next append to all members that get entries at once, in ascending order of their ids. */
 export function broadcastAppend(core: Core): void {
   for (const id of core.tracker.ids) {
-    if (id !== core.id) maybeSendAppend(core, id, true);
+    if (id !== core.id && !getsBatches(core, id)) {
+      maybeSendAppend(core, id, true);
+    }
   }
+}
+
+/** While the leader or the membership changes, learners get the news at once too. */
+export function getsBatches(core: Core, id: number): boolean {
+  return core.config.batchesForLearners === true &&
+    core.tracker.get(id)?.learner === true && committedInTerm(core) &&
+    core.pendingConfIndex <= core.log.applied;
+}
+
+/** Sends all entries that fit the window of `to`, and the commit index if that is new to it. */
+export function sendBacklog(core: Core, to: number): void {
+  if (core.tracker.get(to)!.canBumpCommit(core.log.committed)) {
+    maybeSendAppend(core, to, true);
+  }
+  while (maybeSendAppend(core, to, false)) { /* as far as the window goes */ }
 }
 
 /**
@@ -48,12 +65,20 @@ export function maybeSendAppend(
   return true;
 }
 
-/** Sends a heartbeat to all members, with the number of the newest unconfirmed read. */
-export function broadcastHeartbeat(core: Core): void {
+/**
+ * Sends the heartbeats of tick `turn` of an interval, with the number of the newest unconfirmed read.
+ * Learners take turns, so that their batches do not delay a write together. Without `turn`, the heartbeats
+ * only confirm reads.
+ */
+export function broadcastHeartbeat(core: Core, turn?: number): void {
+  const { batchesForLearners, heartbeatTicks } = core.config;
   const stamp = core.reads.stamp();
   for (const id of core.tracker.ids) {
-    if (id === core.id) continue;
     const progress = core.tracker.get(id)!;
+    const isDue = batchesForLearners && progress.learner
+      ? turn === id % heartbeatTicks
+      : !turn;
+    if (id === core.id || !isDue) continue;
     const message = core.emit("MsgHeartbeat", id);
     // The commit index must not exceed the entries that the follower has confirmed, because its log
     // may differ after them.

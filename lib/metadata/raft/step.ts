@@ -68,9 +68,8 @@ function tickLeader(core: Core): void {
       maybeAutoLeave(core);
     }
   }
-  if (core.heartbeatElapsed < config.heartbeatTicks) return;
-  core.heartbeatElapsed = 0;
-  broadcastHeartbeat(core);
+  core.heartbeatElapsed %= config.heartbeatTicks;
+  broadcastHeartbeat(core, core.heartbeatElapsed);
 }
 
 /** True if a vote request is ignored, including its term, because the leader is alive. */

@@ -285,6 +285,11 @@ export interface Config {
    */
   readonly stepDownOnRemoval: boolean;
   /**
+   * If true, a learner gets its entries together, when it answers a heartbeat or reads. No quorum waits for
+   * a learner, so the leader's work for each write and read then does not grow with the learners.
+   */
+  readonly batchesForLearners?: boolean;
+  /**
    * If true, several Readys can be open, and committed entries are handed out after they are
    * durable here. If false, only one Ready is open at a time, and its committed entries can be
    * among its own entries.
