@@ -46,6 +46,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "flow accepts a batch in the middle of a pipeline's update",
+  job: "lib/records/flow/pipeline_versions",
+  filter: "finds room during the update",
+  edits: [{
+    file: "lib/records/flow/flow.ts",
+    from: "this.#flushAcks(() => this.#pipelines.set(pipeline));",
+    to: "this.#pipelines.set(pipeline);",
+  }],
+}, {
   name: "flow gives differing results to records with equal ids in order",
   job: "lib/records/flow/calls/equal_ids",
   edits: [{

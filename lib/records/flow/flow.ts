@@ -170,7 +170,7 @@ export class Flow implements AsyncDisposable {
    * finish them, they restart in the new one.
    */
   setPipeline(pipeline: CompiledPipeline): void {
-    this.#pipelines.set(pipeline);
+    this.#flushAcks(() => this.#pipelines.set(pipeline));
   }
 
   /** Stops accepting records for the pipeline. Resolves when its records are settled. */
@@ -205,8 +205,7 @@ export class Flow implements AsyncDisposable {
 
   /** Rejects the records in a pipeline. Their sources still have them. */
   giveUpPipeline(pipelineId: string): void {
-    this.#pipelines.abandonAll(pipelineId);
-    this.#flushAcks();
+    this.#flushAcks(() => this.#pipelines.abandonAll(pipelineId));
   }
 
   /** Takes the records of closed fences out of all queues and retries. */
@@ -338,14 +337,15 @@ export class Flow implements AsyncDisposable {
 
   /**
    * Sends all known acks and schedules offset commits. Batches that are accepted during this are handled in the same
-   * loop.
+   * loop. No batch is accepted during `change`, because it would find the pipelines half changed.
    */
-  #flushAcks(): void {
+  #flushAcks(change?: () => void): void {
     this.#mustFlush = true;
-    if (this.#isFlushing) return;
+    if (this.#isFlushing) return change?.();
     this.#isFlushing = true;
     const { tracker } = this.#context;
     try {
+      change?.();
       while (this.#mustFlush) {
         this.#mustFlush = false;
         tracker.sendAcks();

@@ -108,8 +108,8 @@ export class Pipelines {
     if (versions === undefined) return;
     this.#leaveSources(pipelineId, versions.active);
     this.#finishing.delete(pipelineId);
-    versions.remove();
     this.#version++;
+    versions.remove();
     await this.settled(pipelineId);
     if (versions.runs.length > 0) return;
     if (this.#versions.get(pipelineId) !== versions) return;

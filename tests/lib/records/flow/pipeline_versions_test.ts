@@ -433,3 +433,24 @@ Deno.test("PipelineVersions restart records with their original bytes, and count
   assertEquals(world.flow.inFlight.bytes, 0);
   void world.flow.close();
 });
+
+Deno.test("PipelineVersions give the new version a batch that finds room during the update", () => {
+  for (const servicesChange of [false, true]) {
+    const world = new FlowWorld({ bufferBytesMax: 20_000 });
+    world.serve("quick", passesOn);
+    world.serve("archive", failsWith(Code.Unavailable));
+    world.serve("spare", writesAll);
+    world.flow.setPipeline(chain("quick"));
+    const source = world.source();
+    let sent = 0;
+    while (source.session.waitingBatches.length === 0) {
+      source.push([order(++sent, { payload: new Uint8Array(1_000) })]);
+      world.time.pass(10);
+    }
+    if (servicesChange) world.flow.servicesChanged();
+    world.flow.setPipeline(fan("spare"));
+    assert(world.time.runUntil(() => source.acks.length === sent, 60_000));
+    assertEquals(got(world, "spare"), upTo(sent));
+    void world.flow.close();
+  }
+});
