@@ -3037,6 +3037,8 @@ export const protoLines: Record<string, string[]> = {
   "  repeated NodeStatus nodes = 6;",
   "  // Health of the cluster.",
   "  ClusterHealth health = 7;",
+  "  // Set while the answering router meets one with another history: what it has met, and what to do.",
+  "  optional string alert = 20;",
   "}",
   "",
   "// A member of the cluster.",

@@ -1,5 +1,6 @@
 /** Runs a command on each router, for data that every router keeps for itself. */
 import { asConveyorError, ConveyorError } from "../../lib/base/errors.ts";
+import type { GetClusterStatusResponse } from "../../proto/messages/router.ts";
 import type { Call } from "./command.ts";
 
 /**
@@ -42,4 +43,12 @@ export async function noteUnasked({ session, note }: Call): Promise<void> {
   } catch {
     // Failures were reported before.
   }
+}
+
+/** Prints the alert of a router, if it has one. */
+export function noteAlert(
+  { nodeId, alert }: GetClusterStatusResponse,
+  note: Call["note"],
+): void {
+  if (alert) note(`Alert: node ${nodeId} has ${alert}`);
 }

@@ -26,6 +26,7 @@ export const parts = {
   "./cases/suite": () => import("./cases/suite.ts"),
   "./cluster/backups": () => import("./cluster/backups.ts"),
   "./cluster/cluster": () => import("./cluster/cluster.ts"),
+  "./cluster/recover": () => import("./cluster/recover.ts"),
   "./cluster/tokens": () => import("./cluster/tokens.ts"),
   "./connectors/connectors": () => import("./connectors/connectors.ts"),
   "./copy/copy_command": () => import("./copy/copy_command.ts"),

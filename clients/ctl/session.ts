@@ -164,6 +164,11 @@ export class Session implements AsyncDisposable {
     }, [url]);
   }
 
+  /** The token and the certificates for a connection that the command makes itself. */
+  optionsFor(url: string): ConnectOptions {
+    return this.#options([url]);
+  }
+
   /** Only with `--data-dir`. */
   local(): Promise<LocalRouter> {
     return this.#local ??= this.#startLocal(this.#flags.text("data-dir")!);

@@ -15,7 +15,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Router {{ $labels.instance }} knows no leader, so it takes no records.
-          action: Start routers until a majority runs, and check that they reach each other on the port of --raft-addr.
+          action: Start routers until a majority runs, and check that they reach each other on the port of --raft-addr. If the disks of a majority are lost, run "conveyor recover" on a router that has its own.
+      - alert: ConveyorOtherHistory
+        expr: max_over_time(conveyor_other_history[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Router {{ $labels.instance }} meets a router with another history, so two clusters may run the same pipelines.
+          action: Run "conveyor nodes" for this router, or read its log, and do what the alert there says.
       - alert: ConveyorStageStuck
         expr: conveyor_stage_waiting_records > 0 and rate(conveyor_stage_records_total[5m]) == 0
         for: 5m

@@ -28,3 +28,9 @@ export function newRequestId(): Uint8Array {
 
 /** Header of a call that one router forwards to another. The receiver does not forward it again. */
 export const relayedKey = "conveyor-relayed";
+
+/**
+ * Trailer of a refused Hello. With "replaced", a recovery has replaced the sender's cluster. With
+ * "other", the two routers have different histories, and an operator must choose one.
+ */
+export const historyKey = "conveyor-history";

@@ -168,9 +168,9 @@ async function startedOf(
 }
 
 /** Collects flags, environment variables, and the file that `--config` or CONVEYOR_CONFIG names. */
-async function configured(
+export async function configured(
   settings: readonly Setting[],
-  { file, flags }: Extract<CommandLine, { kind: "run" }>,
+  { file, flags }: Omit<Extract<CommandLine, { kind: "run" }>, "kind">,
 ): Promise<Configuration> {
   const environment = readEnvironment(settings, variable);
   const named = file ?? variable(configVariable);

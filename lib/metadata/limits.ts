@@ -134,6 +134,8 @@ export const peerDeadElections = 4;
 /** First and longest pause before a peer is dialled again. */
 export const peerBackoffMs = 25;
 export const peerBackoffMsMax = 1_000;
+/** Time between checks whether the snapshot of a recovery is installed. */
+export const recoveryPollMs = 10;
 /**
  * First and longest time for a dialled peer to answer. Then it is dialled again. The time is long,
  * because grpc-js keeps the socket of a cancelled attempt as long as the peer does.

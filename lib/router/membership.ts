@@ -4,6 +4,7 @@
  * and gets the vote when it has the log.
  */
 import { pause } from "../base/pause.ts";
+import { foundingId } from "../metadata/consensus/lineage.ts";
 import { Replicated } from "../metadata/consensus/replicated.ts";
 import { State } from "../metadata/state/state.ts";
 import { ClusterClient } from "../../clients/cluster_client.ts";
@@ -160,7 +161,7 @@ async function warnOfOtherCluster(
 ): Promise<void> {
   if (members.length === 1) return;
   const named = await newClusterId(members);
-  if (named === clusterId) return;
+  if (named === foundingId(clusterId)) return;
   log.warn(
     "Ignoring peers: the data directory belongs to a cluster that started with other ones",
     {

@@ -5,6 +5,7 @@
  */
 import { log } from "../base/log.ts";
 import { inTime } from "../base/pause.ts";
+import { isRecovered } from "../metadata/consensus/lineage.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import { HttpServer } from "../monitor/http_server.ts";
 import { guardedServer } from "../net/access/guarded_server.ts";
@@ -23,6 +24,7 @@ import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
 import type { PublicServices } from "./public_services.ts";
 import { Readiness } from "./readiness.ts";
+import { startRecovery } from "./recovery/start_recovery.ts";
 import {
   isReachable,
   ownAddressOf,
@@ -117,6 +119,9 @@ export class RunningRouter {
       await startNode(options, { store, membership, onPeers, fail }, started),
       { options, letters: () => services.mover, fail },
     );
+    started.add(await startRecovery(options, store, node));
+    // Former members must learn of a recovery, also while this router is alone.
+    if (isRecovered(store.identity.clusterId)) onPeers();
     const { metadata } = node.replicated;
     const records = this.#records = await startRecords(options, node, started);
     const own = new OwnAddress({

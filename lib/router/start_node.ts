@@ -7,14 +7,16 @@ import { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
 import { MetadataNode } from "../metadata/consensus/metadata_node.ts";
 import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
 import { PeerGate } from "../metadata/consensus/peer_gate.ts";
+import type { RaftPeer } from "../metadata/consensus/raft_peer.ts";
 import { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
-import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
 import { peerDeadElections } from "../metadata/limits.ts";
 import { State } from "../metadata/state/state.ts";
+import type { StateEvent } from "../metadata/state/types.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import type { Presence } from "./members/presence.ts";
 import type { Membership } from "./membership.ts";
+import { OtherHistories } from "./recovery/other_histories.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import type { StartedParts } from "./started_parts.ts";
 
@@ -32,9 +34,10 @@ export interface StartedNode extends RouterPlace {
   readonly replicated: ReplicatedState;
   readonly store: RaftStore;
   readonly leases: LeaseKeeper;
-  readonly peer: RaftPeerPort;
+  readonly peer: RaftPeer<StateEvent>;
   readonly gate: PeerGate;
   readonly leader: LeaderClient;
+  readonly histories: OtherHistories;
   /** Set if the router has founders. */
   readonly presence?: Presence | undefined;
 }
@@ -68,6 +71,11 @@ export async function startNode(
     },
   });
   started.add(node).failed.then(fail);
+  const histories = new OtherHistories(systemClock);
+  gate!.onOtherHistory = (what, nodeId) => {
+    const member = node.metadata.members.find(({ id }) => id === nodeId);
+    if (!member?.removed) histories.note(what);
+  };
   const replicated = new ReplicatedState(node.metadata, state);
   const leases = new LeaseKeeper(
     replicated,
@@ -84,6 +92,7 @@ export async function startNode(
     leases,
     peer: node.peer,
     gate: gate!,
+    histories,
     leader,
   };
 }

@@ -49,6 +49,7 @@ import { SnapshotMemory } from "./hosted/snapshot_memory.ts";
 import { ValueCounts } from "./hosted/value_counts.ts";
 import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
+import { foundingId } from "../metadata/consensus/lineage.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
@@ -137,7 +138,7 @@ export async function startRecords(
     new PullSupervisor({
       ...time,
       ...node,
-      clusterId: identity.clusterId,
+      clusterId: foundingId(identity.clusterId),
       flow: options.flow,
       intake: flow,
       leaseMs: options.leaseMs,
@@ -190,6 +191,7 @@ export async function startRecords(
     () => guard.metrics(),
     () => letters.expiry.metrics(),
     () => nodeMetrics(nodeId, metadata, letters),
+    () => [node.histories.metric()],
   ]);
   return {
     flow,
@@ -225,6 +227,7 @@ export async function startRecords(
       {
         status: (leader, signal) => node.leader.status(leader, signal),
         notes: () => node.presence?.steward.notes(),
+        alert: () => node.histories.alert,
       },
     ),
     supervisor: new PipelineSupervisor(

@@ -1203,6 +1203,11 @@ export interface GetClusterStatusResponse {
   nodes: NodeStatus[];
   /** Health of the cluster. */
   health: ClusterHealth;
+  /**
+   * Set while the answering router meets one with another history: what it has
+   * met, and what to do.
+   */
+  alert?: string | undefined;
 }
 
 /** A member of the cluster. */

@@ -9,6 +9,8 @@ tests:
         values: 1x60
       - series: conveyor_leader_known{instance="a"}
         values: 1x60
+      - series: conveyor_other_history{instance="a"}
+        values: 0x60
       - series: conveyor_event_loop_lag_seconds{instance="a"}
         values: 0.02x60
       - series: conveyor_pulls_failing{instance="a"}
@@ -49,6 +51,8 @@ tests:
         values: 0x60
       - series: conveyor_leader_known{instance="alone"}
         values: 0x60
+      - series: conveyor_other_history{instance="split"}
+        values: 0x55 1 0x4
       - series: conveyor_event_loop_lag_seconds{instance="busy"}
         values: 0.3x60
       - series: conveyor_pulls_failing{instance="a"}
@@ -90,6 +94,10 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{alertname="ConveyorRecordsLate"}', value: 1 }
+          - {
+              labels: '{alertname="ConveyorOtherHistory", instance="split"}',
+              value: 1,
+            }
           - { labels: '{alertname="ConveyorSourceGap", stage="in"}', value: 1 }
           - {
               labels: '{alertname="ConveyorServiceSlow", stage="slow"}',

@@ -10,6 +10,7 @@ import { schema } from "../../../proto/schema.ts";
 import type { ClusterClient } from "../../cluster_client.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
+import { noteAlert } from "../each_router.ts";
 import { type Column, fieldAt, rowsOf } from "../output.ts";
 
 const serviceType = schema.lookupType("conveyor.registry.RegisteredService");
@@ -45,9 +46,11 @@ export async function services({ session, show }: Call): Promise<void> {
   show({ forms, table: () => rowsOf(serviceColumns, forms) });
 }
 
-export async function nodes({ session, show }: Call): Promise<void> {
+export async function nodes({ session, show, note }: Call): Promise<void> {
   await using admin = await session.admin();
-  const form = writeForm(clusterType, await admin.clusterStatus(), true);
+  const status = await admin.clusterStatus();
+  noteAlert(status, note);
+  const form = writeForm(clusterType, status, true);
   const rows = fieldAt(form, "nodes") as Form[];
   const notes: Column[] = rows.some((row) => fieldAt(row, "note"))
     ? [["NOTE", "note"]]

@@ -42,6 +42,13 @@ export const clusterCommands: readonly Command[] = [
     run: late("./cluster/cluster", "transferLead"),
   },
   {
+    name: "recover",
+    help: "make a cluster from one data directory, after the majority is lost",
+    flags: [{ name: "yes", help: "do not ask first" }],
+    needsDeno: true,
+    run: late("./cluster/recover", "recover"),
+  },
+  {
     name: "backup create",
     words: ["[ID]"],
     help: "create a snapshot on the first router",

@@ -16,7 +16,7 @@ import { schema } from "../../../proto/schema.ts";
 import type { AdminClient, PipelineDescription } from "../../admin_client.ts";
 import { type Form, writeForm } from "../../forms/write_form.ts";
 import type { Call } from "../command.ts";
-import { noteUnasked, onEachRouter } from "../each_router.ts";
+import { noteAlert, noteUnasked, onEachRouter } from "../each_router.ts";
 import { mirrorText } from "../mirrors/mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "../output.ts";
 import { existing } from "../pipelines/pipelines.ts";
@@ -130,6 +130,11 @@ export async function status(call: Call): Promise<void> {
     call,
     (router) => session.admin([router]),
     async (admin, router) => {
+      // Without a leader, the next calls fail.
+      await admin.clusterStatus().then(
+        (it) => noteAlert(it, call.note),
+        () => {},
+      );
       const places = isAlone
         ? [{ router, statusesOf: allStatuses }]
         : includeSidecars

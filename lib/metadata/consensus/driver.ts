@@ -68,7 +68,7 @@ export class Driver<Event> implements TransportEvents {
   readonly #suspicion: Suspicion;
   readonly #failed = Promise.withResolvers<Error>();
   #inbox: Message[] = [];
-  #reports: (() => void)[] = [];
+  readonly #reports: (() => void)[] = [];
   #role: SoftState = { lead: 0, role: "follower" };
   /** True if a leader was known at any time since the start. */
   #wasLed = false;
@@ -181,6 +181,11 @@ export class Driver<Event> implements TransportEvents {
     if (isFinal) this.fail(error);
   }
 
+  /** Gives `work` the core in the next turn. */
+  withCore(work: (node: RaftNode) => void): void {
+    this.#report(() => work(this.#node));
+  }
+
   /** Stops the node at once. Waiting requests fail. A running write is still finished. */
   async close(): Promise<void> {
     if (!this.#stopped) this.#stop(closed());
@@ -219,7 +224,7 @@ export class Driver<Event> implements TransportEvents {
     try {
       // Messages come first. After a long pause they show whether the cluster has a new leader.
       this.#stepInbox();
-      this.#stepReports();
+      for (const report of this.#reports.splice(0)) report();
       this.requests.step();
       this.#stepTick();
       this.#processReady();
@@ -238,12 +243,6 @@ export class Driver<Event> implements TransportEvents {
     const messages = this.#inbox.splice(0, inboxSliceMessages);
     for (const message of messages) this.#node.step(message);
     if (this.#inbox.length > 0) this.#wake();
-  }
-
-  #stepReports(): void {
-    const reports = this.#reports;
-    this.#reports = [];
-    for (const report of reports) report();
   }
 
   #stepTick(): void {

@@ -9,8 +9,10 @@ import {
   invalidArgument,
   quote,
 } from "../../base/errors.ts";
+import { historyKey } from "../../base/metadata_keys.ts";
 import { knownPeersMax } from "../limits.ts";
-import type { Hello, RaftPeerPort } from "./transport.ts";
+import { foundingId, replaces } from "./lineage.ts";
+import type { Hello, NodeInfo, RaftPeerPort } from "./transport.ts";
 
 /** The protocol version of this node. Later versions are refused. */
 export const protocolVersion = 1;
@@ -59,6 +61,10 @@ export class PeerGate {
   readonly #admissions = new Map<string, StreamAdmission>();
   /** Called when a peer opens a stream. The peer is then running and can be dialled. */
   onAdmitted: ((nodeId: number) => void) | undefined;
+  /** Called when a recovered cluster has replaced that of this node, which must stop. */
+  onReplaced: (() => void) | undefined;
+  /** Called at each refusal that shows another history. `nodeId` is set if its id is one of this cluster. */
+  onOtherHistory: ((what: string, nodeId?: number) => void) | undefined;
   #streams = 0;
   #closed = false;
 
@@ -108,11 +114,25 @@ export class PeerGate {
     this.#remember(hello);
   }
 
+  /** Takes the error with which the router at `url` has ended a stream of this node. */
+  refusedBy(url: string, { code, metadata }: ConveyorError): void {
+    const history = metadata[historyKey]?.[0];
+    if (history === "replaced") this.onReplaced?.();
+    else if (code === Code.AlreadyExists) {
+      this.onOtherHistory?.(
+        `${url} knows this node with another data directory`,
+      );
+    } else if (history === "other") {
+      this.onOtherHistory?.(`${url} belongs to another cluster`);
+    }
+  }
+
   /**
    * Admits a stream, and ends the earlier one of the same node and lane. Throws if it is refused.
+   * `calledAt` is the `host:port` that the peer has dialled.
    */
-  admit(hello: Hello, lane: Lane): Admission {
-    this.#check(hello);
+  admit(hello: Hello, lane: Lane, calledAt = ""): Admission {
+    this.#check(hello, calledAt);
     const { nodeId, incarnation, stream } = hello;
     const latest = this.#latest.get(nodeId);
     if (
@@ -157,7 +177,7 @@ export class PeerGate {
     this.#admissions.clear();
   }
 
-  #check(hello: Hello): void {
+  #check(hello: Hello, calledAt = ""): void {
     const { version, clusterId, nodeId, incarnation, storeId } = hello;
     const own = this.#port.nodeInfo();
     const refused = (code: Code, reason: string): ConveyorError =>
@@ -176,19 +196,16 @@ export class PeerGate {
         `it uses version ${version} of the protocol, and this node supports versions up to ${protocolVersion}`,
       );
     }
-    if (clusterId !== own.clusterId) {
-      throw refused(
-        Code.PermissionDenied,
-        `it belongs to cluster ${quote(clusterId)}, this node to ${
-          quote(own.clusterId)
-        }`,
-      );
-    }
+    if (clusterId !== own.clusterId) throw this.#stranger(hello, own, calledAt);
     if (nodeId === own.nodeId) {
       throw refused(Code.InvalidArgument, "this node has the same id");
     }
     const store = this.#stores.get(nodeId) ?? storeId;
     if (storeId !== "" && storeId !== store) {
+      this.onOtherHistory?.(
+        `node ${nodeId} has another data directory than before`,
+        nodeId,
+      );
       throw refused(
         Code.AlreadyExists,
         "it connects with another store than before: its disk was wiped, or two nodes have its id. " +
@@ -205,6 +222,38 @@ export class PeerGate {
           "Give it a new node id",
       );
     }
+  }
+
+  /** The refusal for a node of another cluster. */
+  #stranger(hello: Hello, own: NodeInfo, calledAt: string): ConveyorError {
+    const { clusterId, nodeId, address } = hello;
+    const refused = (code: Code, reason: string, history?: string) =>
+      new ConveyorError(code, `Cannot admit node ${nodeId}: ${reason}`, {
+        metadata: history ? { [historyKey]: [history] } : {},
+      });
+    if (replaces(own.clusterId, clusterId)) {
+      return refused(
+        Code.FailedPrecondition,
+        "it was removed by a recovery; wipe its data directory and let it join under a new id",
+        "replaced",
+      );
+    }
+    if (replaces(clusterId, own.clusterId)) {
+      this.onReplaced?.();
+      return refused(Code.Unavailable, "this node is stopping");
+    }
+    // An outdated answer of DNS leads a stranger here too, but under a name that is not this node's.
+    const isMeant = address !== "" && own.address.endsWith(`//${calledAt}`) ||
+      foundingId(clusterId) === foundingId(own.clusterId);
+    const other = `cluster ${quote(clusterId)}`;
+    if (isMeant) {
+      this.onOtherHistory?.(`node ${nodeId} of ${other} dials this one`);
+    }
+    return refused(
+      Code.PermissionDenied,
+      `it belongs to ${other}, this node to ${quote(own.clusterId)}`,
+      isMeant ? "other" : undefined,
+    );
   }
 
   #remember({ nodeId, incarnation, storeId }: Hello): Latest {

@@ -177,6 +177,7 @@ export class PeerLink {
         reason: error.message,
       });
     }
+    this.#address.gate.refusedBy(this.url, error);
     if (refuses) this.#events.refused(peer, error);
     this.#lose("broken");
   }

@@ -4,8 +4,12 @@
  * its disk.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import { recoveryPollMs } from "../limits.ts";
 import { membersOf } from "../raft/membership.ts";
+import { draft } from "../raft/message.ts";
 import type { Message } from "../raft/types.ts";
+import { encodeManifest } from "../store/manifest.ts";
 import { StorageError } from "../store/storage_error.ts";
 import type {
   RaftStore,
@@ -13,6 +17,7 @@ import type {
   SnapshotReceiver,
 } from "../store/store.ts";
 import type { Driver } from "./driver.ts";
+import { removed } from "./refusal.ts";
 import type { Replicated } from "./replicated.ts";
 import type { Hello, NodeInfo, RaftPeerPort } from "./transport.ts";
 
@@ -104,6 +109,40 @@ export class RaftPeer<Event> implements RaftPeerPort {
 
   snapshotReceived(message: Message): void {
     this.#driver.receive([message]);
+  }
+
+  /**
+   * Installs the staged snapshot of a recovery, which contains the log up to `lastIndex`. Resolves
+   * with false if the node has heard of a leader since, or stops.
+   */
+  async recover(
+    manifest: SnapshotManifest,
+    lastIndex: number,
+  ): Promise<boolean> {
+    const driver = this.#driver, { view, identity } = this.#store;
+    const { index, term, confState } = manifest;
+    let isLate = false;
+    driver.withCore((node) => {
+      isLate = node.status().lead !== 0 || view.lastIndex() !== lastIndex;
+      if (isLate) return;
+      // The core takes a snapshot only from a leader, so one is made up, and forgotten at once.
+      node.step({
+        ...draft("MsgSnap", Number.MAX_SAFE_INTEGER, identity.nodeId, term),
+        snapshot: { index, term, confState, data: encodeManifest(manifest) },
+      });
+      node.forgetLeader();
+    });
+    while (driver.applied < index) {
+      if (isLate || driver.stopped) return false;
+      await pause(recoveryPollMs);
+    }
+    driver.withCore((node) => node.campaign());
+    return true;
+  }
+
+  /** Stops the node as a removed one, because a recovered cluster has replaced its own. */
+  shutOut(): void {
+    this.#driver.fail(removed(this.#store.identity.nodeId));
   }
 
   /**

@@ -190,6 +190,11 @@ export class State {
     };
   }
 
+  /** Leaves the numbers of the next commands unused, and so their generations and epochs. */
+  skipCommands(count: number): void {
+    this.#commands += count;
+  }
+
   /**
    * The present state in chunks of at most 256 KiB. Each chunk is made when it is requested.
    * Commands that are applied in the meantime do not change the snapshot.

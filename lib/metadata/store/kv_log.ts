@@ -8,7 +8,13 @@ import { invariant } from "../../base/invariant.ts";
 import { dropBytesMax, dropWritesMax, kvValueBytesMax } from "../limits.ts";
 import type { Entry } from "../raft/types.ts";
 import { KvBatch } from "./kv_batch.ts";
-import { blockKey, blockPartKey, manifestKey, stateKey } from "./kv_keys.ts";
+import {
+  blockKey,
+  blockPartKey,
+  identityKey,
+  manifestKey,
+  stateKey,
+} from "./kv_keys.ts";
 import type { CommitQueue } from "./commit_queue.ts";
 import { blockEnd, encodeBlock } from "./log_block.ts";
 import type { LogMirror } from "./log_mirror.ts";
@@ -31,6 +37,8 @@ export interface BlockPlace {
 export interface ShelvedSnapshot {
   readonly id: number;
   readonly manifest: SnapshotManifest;
+  /** An identity record, which is written in the commit that activates the snapshot. */
+  readonly identity?: Uint8Array;
 }
 
 /** Yields each batch that must be committed before more writes are added. */
@@ -163,11 +171,12 @@ class Draft {
   }
 
   switchTo(
-    { id, manifest }: ShelvedSnapshot,
+    { id, manifest, identity }: ShelvedSnapshot,
     firstIndex: number,
     baseTerm = manifest.term,
   ): void {
     this.batch.set(manifestKey(id), encodeManifest(manifest));
+    if (identity) this.batch.set(identityKey, identity);
     this.#state = {
       ...this.#state,
       firstIndex,

@@ -7,11 +7,13 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Snapshot, StorageView } from "../raft/types.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
+import { encodeIdentity, storeFormat } from "./identity.ts";
 import type { Kv } from "./kv.ts";
 import type { KvChunks } from "./kv_chunks.ts";
 import type { CommitQueue } from "./commit_queue.ts";
 import type { KvLog, ShelvedSnapshot } from "./kv_log.ts";
 import type { LogMirror } from "./log_mirror.ts";
+import { sameSnapshot } from "./manifest.ts";
 import { merge, mergeable } from "./merged_job.ts";
 import { Pace } from "./pace.ts";
 import { RecordError } from "./record.ts";
@@ -57,6 +59,8 @@ export class KvStore implements RaftStore {
   readonly #inbox: SnapshotInbox;
   readonly #background = new Set<Promise<void>>();
   #live: ShelvedSnapshot | undefined;
+  /** The first snapshot of a recovered cluster, and the identity that comes with it. */
+  #staged: (ShelvedSnapshot & { readonly owner: NodeIdentity }) | undefined;
   #waiting: Waiting[] = [];
   /** Whether the waiting jobs have requested a turn. */
   #turnAsked = false;
@@ -95,8 +99,11 @@ export class KvStore implements RaftStore {
       checkOpen(this.#closing !== undefined);
       const manifest = job.snapshot;
       // Taken out now, as the inbox may need the room while the job waits.
+      const staged = this.#staged;
       const snapshot = manifest &&
-        { id: this.#inbox.take(manifest), manifest };
+        (staged && sameSnapshot(staged.manifest, manifest)
+          ? staged
+          : { id: this.#inbox.take(manifest), manifest });
       this.#waiting.push({ job, snapshot, resolve, reject });
       this.#askTurn();
     });
@@ -120,6 +127,20 @@ export class KvStore implements RaftStore {
     } finally {
       this.#saving = false;
     }
+  }
+
+  /** Stores a snapshot for `persist`. The commit that installs it gives the store to another cluster. */
+  async stageAs(
+    clusterId: string,
+    chunks: Iterable<Uint8Array>,
+    at: Pick<Snapshot, "index" | "term" | "confState">,
+  ): Promise<SnapshotManifest> {
+    const { chunks: shelf, incarnation, storeId } = this.#parts;
+    const id = shelf.next(), owner = { ...this.identity, clusterId };
+    const manifest = (await shelve(shelf, id, chunks)).manifest(at);
+    const record = { ...owner, format: storeFormat, incarnation, storeId };
+    this.#staged = { id, manifest, owner, identity: encodeIdentity(record) };
+    return manifest;
   }
 
   async *readSnapshot(
@@ -199,7 +220,11 @@ export class KvStore implements RaftStore {
     mirror.check(job);
     await log.write(job, snapshot);
     mirror.apply(job);
-    if (snapshot) this.#replaceLive(snapshot);
+    if (!snapshot) return;
+    if (snapshot === this.#staged) {
+      Object.assign(this.identity, this.#staged.owner);
+    }
+    this.#replaceLive(snapshot);
   }
 
   /** Activates a saved snapshot. */

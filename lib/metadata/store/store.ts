@@ -82,6 +82,7 @@ export interface SnapshotReceiver {
 
 /** The store of one node. */
 export interface RaftStore extends AsyncDisposable {
+  /** A recovery changes the cluster id in this object. */
   readonly identity: NodeIdentity;
   /** How often this store was opened. It identifies a run of the node. */
   readonly incarnation: number;

@@ -19,6 +19,8 @@ import type { Status } from "../../metadata/raft/types.ts";
 /** Asks the leader for its view. */
 export interface LeaderStatusPort {
   status(leader: Member, signal: AbortSignal): Promise<StatusResponse>;
+  /** Set while this router meets one with another history. */
+  alert?(): string | undefined;
   /** What this node says about the members that are away, if it leads. */
   notes?(): ReadonlyMap<number, string> | undefined;
 }
@@ -67,6 +69,7 @@ export async function clusterView(
     appliedIndex: BigInt(status.applied),
     nodes,
     health: healthOf(status.lead, nodes),
+    alert: port?.alert?.(),
   };
 }
 

@@ -50,7 +50,7 @@ export class RaftHandler implements Handlers<RaftTransportMethods> {
       const { hello, messages } = readFrame(await first(reading));
       if (!hello || messages.length > 0) throw notAHello("messages");
       from = nameOf(hello);
-      admission = this.#gate.admit(hello, "messages");
+      admission = this.#gate.admit(hello, "messages", context.host);
       this.#refusals.forget(from);
       const answer = this.#gate.answer();
       yield helloFrame(answer);

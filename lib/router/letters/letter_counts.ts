@@ -7,6 +7,7 @@ import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
+import { foundingId } from "../../metadata/consensus/lineage.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
@@ -105,7 +106,12 @@ export class LetterCounts {
     if (known?.changes === changes && known.report === before) return;
     const pipelines = usage.counts().sort((a, b) => b[1] - a[1])
       .slice(0, countedPipelinesMax);
-    const report = { clusterId, storeId, count, pipelines };
+    const report = {
+      clusterId: foundingId(clusterId),
+      storeId,
+      count,
+      pipelines,
+    };
     if (before && before.storeId !== storeId) {
       await this.#keepGaps(nodeId, before, "has lost the file with");
     }

@@ -4,6 +4,7 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
+import { foundingId } from "../../metadata/consensus/lineage.ts";
 import type { State } from "../../metadata/state/state.ts";
 
 export interface Report {
@@ -31,7 +32,7 @@ export function reportOf(
   const report: Report = parsed.get(checkpoint) ??
     JSON.parse(new TextDecoder().decode(checkpoint.data));
   parsed.set(checkpoint, report);
-  return report.clusterId === clusterId ? report : undefined;
+  return report.clusterId === foundingId(clusterId) ? report : undefined;
 }
 
 export function reportCommand(

@@ -1,0 +1,116 @@
+/**
+ * Makes a cluster from what one store has left. The whole log becomes one snapshot, whose only member
+ * is this node. One commit installs it together with the new cluster id, so a crash leaves the old
+ * state or the recovered one.
+ */
+import { checkpointOf, cursorIn } from "../../connector/cursor/cursor_store.ts";
+import { cursorNumbers } from "../../connector/cursor/limits.ts";
+import { recoveredId } from "../../metadata/consensus/lineage.ts";
+import type { Member } from "../../metadata/consensus/members.ts";
+import { Replicated } from "../../metadata/consensus/replicated.ts";
+import { noBytes } from "../../metadata/raft/message.ts";
+import { encodeCommand } from "../../metadata/state/command.ts";
+import { State } from "../../metadata/state/state.ts";
+import type { StateEvent } from "../../metadata/state/types.ts";
+import type { KvStore } from "../../metadata/store/kv_store.ts";
+import { decodeManifest } from "../../metadata/store/manifest.ts";
+import type {
+  RaftStore,
+  SnapshotManifest,
+} from "../../metadata/store/store.ts";
+import { lostCommandsMax, lostNodeIdsMax, lostReadsMax } from "./limits.ts";
+
+/** The state at the end of a store's log. */
+export interface Remains {
+  readonly state: State;
+  readonly replicated: Replicated<StateEvent>;
+  readonly lastIndex: number;
+  /** The other members, also those whose removal may not be committed. */
+  readonly others: readonly Member[];
+}
+
+/** Applies the entries after the commit index too, because the lost leader may have acked them. */
+export async function remainsOf(store: RaftStore): Promise<Remains> {
+  const { view, identity: { nodeId } } = store;
+  const { applied, hardState: { commit } } = view.initialState();
+  const lastIndex = view.lastIndex();
+  const entries = applied < lastIndex
+    ? view.entries(applied + 1, lastIndex + 1, Infinity)
+    : [];
+  const state = new State(), replicated = new Replicated(state);
+  if (applied > 0) {
+    const chunks = store.readSnapshot(decodeManifest(view.snapshot()!.data));
+    (await replicated.restoring(chunks))();
+  }
+  const others = new Map<number, Member>();
+  const noteMembers = (): void => {
+    for (const member of replicated.members.list()) {
+      if (!member.removed && member.id !== nodeId) {
+        others.set(member.id, member);
+      }
+    }
+  };
+  for (const entry of entries) {
+    if (entry.index === commit + 1) noteMembers();
+    const effect = replicated.apply(entry);
+    if (effect.kind === "unreadable") throw effect.error;
+  }
+  noteMembers();
+  return { state, replicated, lastIndex, others: [...others.values()] };
+}
+
+/** Stores the snapshot of the recovered cluster. It counts once it is installed. `mark` is random. */
+export function stageRecovery(
+  store: KvStore,
+  { state, replicated, lastIndex }: Remains,
+  mark: string,
+): Promise<SnapshotManifest> {
+  const { clusterId, nodeId } = store.identity;
+  const { members } = replicated;
+  // The lost members may have gone on. No number that they have used may be used again.
+  const highest = Math.max(nodeId, members.list().at(-1)?.id ?? 0);
+  const round = 2 * lostNodeIdsMax;
+  const skipped = Math.ceil((highest + lostNodeIdsMax) / round) * round;
+  state.skipCommands(lostCommandsMax);
+  skipSequenceNumbers(state);
+  for (const id of [...members.list().map(({ id }) => id), skipped, nodeId]) {
+    const type = id === nodeId ? "addNode" : "removeNode";
+    members.apply({
+      version: 1,
+      change: { type, nodeId: id },
+      context: noBytes,
+    }, "");
+  }
+  return store.stageAs(recoveredId(clusterId, mark), replicated.snapshot(), {
+    index: lastIndex + lostCommandsMax,
+    term: store.view.initialState().hardState.term + lostCommandsMax,
+    confState: {
+      voters: [nodeId],
+      votersOutgoing: [],
+      learners: [],
+      learnersNext: [],
+      autoLeave: false,
+    },
+  });
+}
+
+/** Installs the staged snapshot in a store on which no node runs. */
+export function installAtRest(
+  store: RaftStore,
+  snapshot: SnapshotManifest,
+): Promise<void> {
+  const hardState = { term: snapshot.term, vote: 0, commit: snapshot.index };
+  return store.persist({ hardState, entries: [], snapshot });
+}
+
+/** A sink may drop a record whose number it knows, so each cursor gives up the numbers of lost reads. */
+function skipSequenceNumbers(state: State): void {
+  for (const checkpoint of state.checkpoints.under("")) {
+    const saved = cursorIn(checkpoint);
+    if (!saved) continue;
+    const reserved = saved.reserved + lostReadsMax * cursorNumbers;
+    const { serviceId, createdAtMs: atMs } = checkpoint;
+    const saveCheckpoint = checkpointOf(serviceId, 0, { ...saved, reserved });
+    state.apply(encodeCommand({ saveCheckpoint }), { atMs });
+  }
+}
