@@ -8,16 +8,15 @@ import { abortable } from "../../lib/base/abortable.ts";
 import { asConveyorError } from "../../lib/base/errors.ts";
 import type { LeaderPort } from "../../lib/metadata/consensus/metadata.ts";
 import { protocolVersion } from "../../lib/metadata/consensus/peer_gate.ts";
-import type { RaftPeer } from "../../lib/metadata/consensus/raft_peer.ts";
 import type {
   Hello,
   NodeInfo,
+  RaftPeerPort,
   RaftTransport,
   TransportEvents,
 } from "../../lib/metadata/consensus/transport.ts";
 import type { Message } from "../../lib/metadata/raft/types.ts";
 import type { SnapshotManifest } from "../../lib/metadata/store/store.ts";
-import type { KvChange } from "../fixtures/consensus/kv_machine.ts";
 import { messageTypes } from "../fixtures/consensus/raft_messages.ts";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
@@ -26,7 +25,7 @@ import type { World } from "./world.ts";
 /** A node, as others reach it. */
 export interface Reachable {
   readonly process: Process;
-  readonly peer: RaftPeer<KvChange>;
+  readonly peer: Omit<RaftPeerPort, "nodeInfo">;
   readonly propose: LeaderPort["propose"];
   /** The latest Hello of each node that has sent something. */
   readonly heard: Map<number, Hello>;
@@ -42,14 +41,16 @@ export interface Directory {
   maySpare(node: number): boolean;
 }
 
+type Links = Pick<Network, "send" | "isCut" | "call">;
+
 /** The delay until a node notices that one of its streams is broken. */
 const noticeMs = 5;
 const snapshotAttempts = 3;
 
 export class SimTransport implements RaftTransport {
   readonly #world: World;
-  readonly #network: Network;
-  readonly #directory: Directory;
+  readonly #network: Links;
+  readonly #directory: Pick<Directory, "reach">;
   readonly #process: Process;
   readonly #events: TransportEvents;
   readonly #nodeInfo: () => NodeInfo;
@@ -62,8 +63,8 @@ export class SimTransport implements RaftTransport {
 
   constructor(
     world: World,
-    network: Network,
-    directory: Directory,
+    network: Links,
+    directory: Pick<Directory, "reach">,
     process: Process,
     events: TransportEvents,
     nodeInfo: () => NodeInfo,
@@ -171,7 +172,7 @@ export class SimTransport implements RaftTransport {
     manifest: SnapshotManifest,
     chunks: (from: number) => AsyncIterable<Uint8Array>,
   ): Promise<boolean> {
-    const call = <T>(work: (peer: RaftPeer<KvChange>) => Promise<T>) =>
+    const call = <T>(work: (peer: Reachable["peer"]) => Promise<T>) =>
       this.#call(message.to, ({ peer }) => work(peer));
     for (let attempt = 0; attempt < snapshotAttempts; attempt++) {
       try {
@@ -189,7 +190,7 @@ export class SimTransport implements RaftTransport {
         }
         await call(async (peer) => {
           await (await peer.receiveSnapshot(manifest)).finish();
-          peer.snapshotReceived(message);
+          peer.snapshotReceived(message, manifest);
         });
         return true;
       } catch {
