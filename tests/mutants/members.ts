@@ -25,7 +25,7 @@ const bugs: readonly [
   ],
   [
     "lets each founder begin a cluster",
-    "a new cluster",
+    "start together",
     "router/members/arrival_step.ts",
     "address === founders[0]",
     "founders.includes(address)",
@@ -67,7 +67,7 @@ const bugs: readonly [
   ],
   [
     "pushes a member out for a late request",
-    "a vote goes",
+    "late copies",
     "router/members/steward.ts",
     "if (there.run !== run) {",
     "if (false) {",

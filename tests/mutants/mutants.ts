@@ -5,6 +5,7 @@
 import { connectorMutants } from "./connectors.ts";
 import { handoverMutants } from "./handover.ts";
 import { leakMutants } from "./leaks.ts";
+import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
@@ -13,6 +14,7 @@ import { replicaMutants } from "./replicas.ts";
 
 export const mutants: readonly Mutant[] = [
   ...raftMutants,
+  ...memberMutants,
   ...recordMutants,
   ...replicaMutants,
   ...handoverMutants,

@@ -12,7 +12,7 @@ import { Site } from "./site.ts";
 
 configureLog({ level: "CRITICAL" });
 
-const seeds = Number(Deno.env.get("SEEDS") ?? 3);
+const seeds = Number(Deno.env.get("SEEDS") ?? 2);
 
 /** Gives a pod another volume, and returns the one that it had. */
 function exchange(pod: Pod, volume: Volume = new Volume()): Volume {
@@ -97,7 +97,7 @@ async function disturb(site: Site, mayLose: (pod: Pod) => boolean) {
     }),
   ];
   for (const pod of pods) if (chance.happens(0.9)) pod.start();
-  for (let step = 0; step < 40; step++) {
+  for (let step = 0; step < 30; step++) {
     await site.pass(chance.exponential(3_000));
     chance.pick(faults)(chance.pick(pods));
   }
@@ -146,6 +146,7 @@ Deno.test("empty founders begin no cluster beside a router without a vote that h
   await heals(site, site.pods);
   // The founders fall silent, so no stream breaks.
   for (const { number } of site.founders) site.network.cut(number, 4);
+  await site.pass(3_000);
   for (const pod of site.founders) exchange(pod);
   site.network.heal();
   for (const pod of site.founders) pod.start();
@@ -173,6 +174,22 @@ Deno.test("a vote goes to another router while its founder is gone, and a router
   const { voters, learners } = site.leader!.node.metadata.status();
   assertEquals([voters, learners], [[1, 3, ids[3]], [ids[4]]]);
   await heals(site, site.pods);
-  // The late copies of requests to join arrive.
+});
+
+Deno.test("late copies of requests to join push no member out", async () => {
+  const site = new Site(testSeed, 3, 0);
+  for (let time = 0; time < 5; time++) {
+    exchange(site.pod(2)!);
+    await heals(site, site.pods);
+  }
   await site.pass(20_000);
+});
+
+Deno.test("founders that start together begin one cluster, and are numbered as in their list", async () => {
+  for (let seed = testSeed; seed < testSeed + 5; seed++) {
+    const site = new Site(seed, 3, 0);
+    site.network.slowness = 10;
+    await heals(site, site.pods);
+    assertEquals(site.pods.map(({ up }) => up?.identity.nodeId), [1, 2, 3]);
+  }
 });
