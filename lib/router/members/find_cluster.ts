@@ -3,9 +3,9 @@
  * router waits with its Raft port and its health checks open, until it may found a cluster or a
  * leader has taken it in.
  */
-import { foundingService } from "../../../proto/services.ts";
+import { foundingService, raftService } from "../../../proto/services.ts";
 import { systemClock } from "../../base/clock.ts";
-import { Code, type ConveyorError, hasCode } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { commandLevel } from "../../metadata/state/command_levels.ts";
@@ -62,6 +62,7 @@ export async function findCluster(
   const server = guardedServer(guard);
   open.defer(() => server.close(0));
   server.add(foundingService, { greet: (request) => arrival.greet(request) });
+  server.add(raftService, { exchange: noMember });
   await server.listen(raftAddr, "raftAddr");
   if (httpAddr !== "") {
     const unready = () => `the router waits for its cluster: ${arrival.reason}`;
@@ -77,11 +78,17 @@ export async function findCluster(
   });
   await directory.dropStore();
   if (joined) {
-    const { clusterId, nodeId, nodes } = joined;
+    const { clusterId, nodes } = joined, nodeId = Number(joined.nodeId);
     log.info("Joined the cluster", { clusterId, node: nodeId });
-    return joinedAs({ clusterId, nodeId: Number(nodeId) }, nodes);
+    return joinedAs({ clusterId, nodeId }, nodes);
   }
   const identity = { clusterId: crypto.randomUUID(), nodeId: 1 };
   log.info("Founding a cluster", { clusterId: identity.clusterId });
   return { identity, first: firstState([{ id: 1, address: seat.address }]) };
+}
+
+/** Members dial their former peer at this address. They try again after Unavailable, without an alarm. */
+function noMember(): never {
+  const text = "Cannot take the stream: this router is no member yet";
+  throw new ConveyorError(Code.Unavailable, text);
 }

@@ -80,7 +80,7 @@ async function disturb(site: Site, mayLose: (pod: Pod) => boolean) {
       }
     },
     () => network.loss = chance.between(0, 0.2),
-    ({ up }) => up?.isReady && site.keepers.add(up.identity.nodeId),
+    ({ up }) => isWhole(site) && up && site.keepers.add(up.identity.nodeId),
     ...Array(3).fill((pod: Pod) => {
       if (!mayLose(pod)) return;
       // An old disk may come back at any address.
