@@ -7,6 +7,7 @@ import type { StageCheck } from "../../proto/messages/placement.ts";
 import type { FileHomes } from "../../proto/messages/state.ts";
 import { quote } from "../base/errors.ts";
 import type { Role } from "../connector/contract.ts";
+import type { Member } from "../metadata/consensus/members.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";
 import type { Plan } from "./plan.ts";
 
@@ -36,13 +37,27 @@ export type HomeChoice =
   /** The home is this router, and all that share its folder. */
   | { readonly kind: "around"; readonly nodeId: number };
 
-export function placingOf({ running }: Plan, stageId: string): Placing {
+/** `members` includes the removed ones. The name of a removed router passes to the member at its address. */
+export function placingOf(
+  { running }: Plan,
+  stageId: string,
+  members: readonly Member[] = [],
+): Placing {
   const stage = running.stages.find(({ id }) => id === stageId);
   return {
-    named: stage?.config.routers ?? [],
+    named: [
+      ...new Set(stage?.config.routers?.map((id) => successorOf(id, members))),
+    ],
     folder: stage?.facts.files?.folder,
     role: stage && connectorOf(stage.config)?.role,
   };
+}
+
+function successorOf(nodeId: number, members: readonly Member[]): number {
+  const gone = members.find(({ id, removed }) => id === nodeId && removed);
+  return members.find(({ address, removed }) =>
+    !removed && address === gone?.address
+  )?.id ?? nodeId;
 }
 
 export function isNamedFor({ named }: Placing, nodeId: number): boolean {
@@ -111,12 +126,14 @@ export function elsewhereReason(
 /**
  * `previous` is the home of the same folder in the replaced version. It stays while it has the folder or
  * cannot be asked, because the cursor belongs to its files. `nearby` is the home of another stage.
+ * Among equals one of the `voters` wins, because a scale-down takes the other routers away.
  */
 export function chooseHome(
   { role }: Placing,
   checks: Checks,
   previous: readonly number[] = [],
   nearby: readonly number[] = [],
+  voters: readonly number[] = [],
 ): HomeChoice {
   const isAsked = (id: number) => checks.get(id)?.lack === "";
   if (previous.length > 0 && !previous.some(isAsked)) {
@@ -127,7 +144,8 @@ export function chooseHome(
       const stays = previous.includes(nodeId);
       const score = (stays && presence > Presence.None ? 100 : 0) +
         10 * presence +
-        (stays ? 2 : 0) + (nearby.includes(nodeId) ? 1 : 0);
+        (stays ? 2 : 0) + (nearby.includes(nodeId) ? 1 : 0) +
+        (voters.includes(nodeId) ? 0.5 : 0);
       return { nodeId, presence, score };
     }).sort((a, b) => b.score - a.score);
   // The first router on which the folder appears will read it.

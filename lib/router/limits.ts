@@ -180,5 +180,8 @@ export const keptNamesMax = 3;
 export const lastLetterCountMs = 1_000;
 /** Time for the removal of a router after its dead letters have moved. It stores no new ones meanwhile. */
 export const leavingShutMs = 15_000;
+/** Time for a stopping router to hand over its dead letters after the drain timeout, and the part that is kept for its last call. */
+export const handOverMs = 10_000;
+export const lastMoveMs = 2_000;
 /** Replays that are at sidecars at the same time. Each is a call of its own. */
 export const sidecarReplaysMax = 256;

@@ -80,8 +80,14 @@ export class RunningRouter {
   async stop(drains = true): Promise<void> {
     this.#readiness?.drain();
     if (drains) {
+      const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
       await this.#drain();
-      await this.#records!.placement?.keys.offer();
+      await Promise.all([
+        this.#records!.placement?.keys.offer(),
+        // It cannot tell a scale-down from a restart.
+        isExtra(this.#options) &&
+        this.#services!.mover.handOver(drainEndsAtMs - performance.now()),
+      ]);
     }
     await this.#started.close();
   }
@@ -195,4 +201,10 @@ export class RunningRouter {
     }, "httpAddr");
     return this.#started.add(server).address;
   }
+}
+
+/** True if the cluster has founders, and this router is none of them. */
+function isExtra(options: ResolvedRouterOptions): boolean {
+  const { founders } = options;
+  return founders.length > 0 && !founders.includes(ownAddressOf(options));
 }

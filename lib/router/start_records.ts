@@ -57,6 +57,7 @@ import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
 import { Peers } from "./placement/peers.ts";
 import { RouterPlacement } from "./placement/router_placement.ts";
+import { WrittenFiles } from "./placement/written_files.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import { StateDirectory } from "./service_directory.ts";
 import { SidecarActivity } from "./sidecar_activity.ts";
@@ -199,12 +200,7 @@ export async function startRecords(
     supply,
     letters,
     peers: targets.peers,
-    counts: new LetterCounts({
-      identity,
-      replicated,
-      letters,
-      gaps: targets.host.gaps,
-    }),
+    counts: countsOf(options, node, targets),
     producers,
     lags,
     hosted: targets.lifecycle,
@@ -239,9 +235,27 @@ export async function startRecords(
   };
 }
 
+/** With founders, the leader removes routers by itself. So it must know of a dead letter before its record is acked. */
+function countsOf(
+  { founders }: ResolvedRouterOptions,
+  { replicated, store: { identity } }: StartedNode,
+  { letters, written, host: { gaps } }: Awaited<ReturnType<typeof openTargets>>,
+): LetterCounts {
+  const counts = new LetterCounts({
+    identity,
+    replicated,
+    letters,
+    gaps,
+    written,
+  });
+  if (founders.length > 0) letters.onKept = (ids) => counts.announce(ids);
+  return counts;
+}
+
 /** Opens the places to which the flow sends records: services, consumers, hosted stages and dead letters. */
 async function openTargets(
-  { nodeId, dataDir, dial, grants, local, bounds }: ResolvedRouterOptions,
+  { nodeId, dataDir, dial, grants, local, bounds, founders }:
+    ResolvedRouterOptions,
   node: StartedNode,
   started: StartedParts,
   pulls: () => PullSupervisor | undefined,
@@ -288,11 +302,13 @@ async function openTargets(
   const keys = started.add(
     new DedupeFiles(dataDir, replicated.state, () => peers.members.length || 1),
   );
+  const written = new WrittenFiles(replicated, identity.clusterId, host);
   const placement = local ? undefined : started.add(
     new RouterPlacement({
       replicated,
       host: { ...host, peers },
       files: keys,
+      written: founders.length > 0 ? written : undefined,
       hosted: () => hosted,
       pullsChanged,
     }),
@@ -335,5 +351,6 @@ async function openTargets(
     letters,
     values,
     host,
+    written,
   };
 }

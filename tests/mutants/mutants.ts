@@ -4,6 +4,7 @@
  */
 import { connectorMutants } from "./connectors.ts";
 import { handoverMutants } from "./handover.ts";
+import { keptMutants } from "./kept.ts";
 import { leakMutants } from "./leaks.ts";
 import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
@@ -18,6 +19,7 @@ export const mutants: readonly Mutant[] = [
   ...recordMutants,
   ...replicaMutants,
   ...handoverMutants,
+  ...keptMutants,
   ...leakMutants,
   ...connectorMutants,
   ...mirrorMutants,

@@ -54,6 +54,8 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   readonly storeId: string;
   readonly usage: Pick<LetterUsage, "changes" | "counts">;
   readonly expiry: LetterExpiry;
+  /** Gets the pipelines of stored dead letters. Their `put` waits for it, and fails with it. */
+  onKept: ((pipelineIds: ReadonlySet<string>) => Promise<void>) | undefined;
   readonly #parts: KvDeadLettersParts;
   readonly #writer: LetterWriter;
   readonly #reader: LetterReader;
@@ -228,12 +230,16 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     this.#parts.kv.close();
   }
 
-  #keep(
+  async #keep(
     letters: readonly FailedRecord[],
     bounds: LetterBounds | undefined,
   ): Promise<number> {
     checkOpen(this.#closing !== undefined);
-    return this.#intake.keep(letters, bounds);
+    const count = await this.#intake.keep(letters, bounds);
+    await this.onKept?.(
+      new Set(letters.slice(0, count).map((each) => each.pipelineId)),
+    );
+    return count;
   }
 
   /** Deletes dead letters that are held for this. */

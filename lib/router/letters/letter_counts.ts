@@ -20,6 +20,7 @@ import {
   letterCountRetryMs,
   letterCountTimeoutMs,
 } from "../limits.ts";
+import type { WrittenFiles } from "../placement/written_files.ts";
 import {
   lettersText,
   type Report,
@@ -32,6 +33,7 @@ export interface LetterCountsParts {
   readonly replicated: ReplicatedState;
   readonly letters: Pick<KvDeadLetters, "count" | "storeId" | "usage">;
   readonly gaps: Pick<ReplicatedGaps, "keep">;
+  readonly written: Pick<WrittenFiles, "reportRemoved">;
 }
 
 export class LetterCounts {
@@ -41,6 +43,8 @@ export class LetterCounts {
   #running: Promise<void> | undefined;
   /** The report in the state, and the number of changes in the store that it includes. */
   #reported: { report: Report | undefined; changes: number } | undefined;
+  /** The pipelines that are in the stored report, and in each one that may still be committed. */
+  #announced: ReadonlySet<string> = new Set();
 
   constructor(parts: LetterCountsParts) {
     this.#parts = parts;
@@ -61,7 +65,16 @@ export class LetterCounts {
     return this.#reports.run([""], () => this.#report());
   }
 
-  /** Stores the gaps for the dead letters that removed routers have taken with them. */
+  /** Resolves when the cluster knows that this router has dead letters of these pipelines. Only the first ones wait. */
+  async announce(pipelineIds: ReadonlySet<string>): Promise<void> {
+    const isKnown = () => pipelineIds.isSubsetOf(this.#announced);
+    if (isKnown()) return;
+    await this.#reports.run([""], async () => {
+      if (!isKnown()) await this.#report(true);
+    });
+  }
+
+  /** Stores the gaps for the dead letters and files that removed routers have taken with them. */
   async reportRemoved(): Promise<void> {
     for (const { id, removed } of this.#parts.replicated.metadata.members) {
       const report = removed ? this.#reportOf(id) : undefined;
@@ -69,6 +82,7 @@ export class LetterCounts {
       await this.#keepGaps(id, report, "was removed with");
       await this.#save(id, { ...report, count: 0, pipelines: [] });
     }
+    await this.#parts.written.reportRemoved(this.#parts.gaps);
   }
 
   /** A router is often stopped for good, so it first reports the dead letters of its last moments. */
@@ -99,11 +113,13 @@ export class LetterCounts {
     }
   }
 
-  async #report(): Promise<void> {
+  async #report(mustSave = false): Promise<void> {
     const { identity: { nodeId, clusterId }, letters } = this.#parts;
     const { storeId, count, usage } = letters, { changes } = usage;
     const before = this.#reportOf(nodeId), known = this.#reported;
-    if (known?.changes === changes && known.report === before) return;
+    if (!mustSave && known?.changes === changes && known.report === before) {
+      return;
+    }
     const pipelines = usage.counts().sort((a, b) => b[1] - a[1])
       .slice(0, countedPipelinesMax);
     const report = {
@@ -112,6 +128,8 @@ export class LetterCounts {
       count,
       pipelines,
     };
+    const ids = new Set(pipelines.map(([id]) => id));
+    this.#announced = this.#announced.intersection(ids);
     if (before && before.storeId !== storeId) {
       await this.#keepGaps(nodeId, before, "has lost the file with");
     }
@@ -119,8 +137,10 @@ export class LetterCounts {
       ? JSON.stringify(before) !== JSON.stringify(report)
       : count > 0;
     // A write that times out can still be committed later. The next look then finds another report.
-    if (isNew) await this.#save(nodeId, report);
-    else this.#reported = { report: before, changes };
+    if (isNew || mustSave) {
+      await this.#save(nodeId, report);
+      this.#announced = ids;
+    } else this.#reported = { report: before, changes };
   }
 
   async #keepGaps(nodeId: number, report: Report, how: string): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Moves the dead letters of a router to other routers, before its removal. A dead letter is deleted only
+ * Moves the dead letters of a router to other routers, before its removal or a scale-down. A dead letter is deleted only
  * after another router has it on disk. So a kill at any point leaves it on one router or on both. It keeps
  * its id, and a repeated move stores it once.
  */
@@ -11,9 +11,12 @@ import {
   ConveyorError,
   hasCode,
   messageOf,
+  UnansweredError,
 } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
+import { timeoutMsMax } from "../../base/limits.ts";
 import { log } from "../../base/log.ts";
+import { inTime, withTimeout } from "../../base/pause.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
@@ -21,7 +24,7 @@ import type { IndexedLetter } from "../../records/dead_letters/letter_index.ts";
 import { wholeLetter } from "../../records/dead_letters/letter_message.ts";
 import { portions } from "../../records/dead_letters/letter_reader.ts";
 import { lettersAtOnceMax } from "../../records/limits.ts";
-import { leavingShutMs } from "../limits.ts";
+import { handOverMs, lastMoveMs, leavingShutMs } from "../limits.ts";
 import type { Peers } from "../placement/peers.ts";
 import type { LetterCounts } from "./letter_counts.ts";
 import { lettersText } from "./letter_reports.ts";
@@ -50,7 +53,9 @@ export class LetterMover {
     nodeId: number,
     signal: AbortSignal,
   ): AsyncGenerator<MovedDeadLetters, void, void> {
-    if (nodeId === this.#parts.nodeId) return yield* this.#moveOwn(signal);
+    if (nodeId === this.#parts.nodeId) {
+      return yield* this.#moveOwn(this.#targets(), signal);
+    }
     try {
       yield* this.#parts.peers.stream(
         nodeId,
@@ -64,6 +69,40 @@ export class LetterMover {
       }
       await this.#requireNone(nodeId, asConveyorError(error), signal);
     }
+  }
+
+  /**
+   * The step of a stopping router that may never return. Voters get the dead letters, because other routers
+   * may be stopping too. Dead letters that cannot move in time stay here, and keep this router a member.
+   * `spareMs` is the time that the drain has not used.
+   */
+  async handOver(spareMs: number): Promise<void> {
+    const ms = Math.min(handOverMs + Math.max(0, spareMs), timeoutMsMax);
+    const { letters, peers, counts } = this.#parts;
+    const targets = this.#targets().sort((a, b) =>
+      Number(peers.voters.includes(b)) - Number(peers.voters.includes(a)) ||
+      (counts.of(a) ?? 0) - (counts.of(b) ?? 0)
+    );
+    const move = async (signal: AbortSignal): Promise<string> => {
+      // A call that is cut off can leave its dead letters on both routers, so the last one gets time.
+      const lastCallAtMs = performance.now() + ms - lastMoveMs;
+      let moved = 0n;
+      for await (const { count } of this.#moveOwn(targets, signal)) {
+        moved += count;
+        if (performance.now() > lastCallAtMs) return "the time to stop is up";
+      }
+      if (moved > 0n) {
+        log.info("Dead letters handed over", { letters: Number(moved) });
+      }
+      return "";
+    };
+    const reason = await inTime(ms, withTimeout(ms, move))
+      .catch(messageOf) ?? "the time to stop is up";
+    if (letters.count === 0) return;
+    log.warn(
+      "Stopping with dead letters: the router stays a member until it runs again",
+      { letters: letters.count, reason },
+    );
   }
 
   /** The step before a removal. With `mayLose`, the dead letters that cannot move are given up. */
@@ -85,13 +124,17 @@ export class LetterMover {
     return this.#parts.counts.reportRemoved().catch(() => {});
   }
 
+  /** The newest router comes first, because it is the last to be replaced. */
+  #targets(): number[] {
+    const { live, members } = this.#parts.peers;
+    return live.filter((id) => members.includes(id)).sort((a, b) => b - a);
+  }
+
   async *#moveOwn(
+    targets: number[],
     signal: AbortSignal,
   ): AsyncGenerator<MovedDeadLetters, void, void> {
-    const { nodeId, letters, counts, peers } = this.#parts;
-    // The newest router comes first, because it is the last to be replaced.
-    const targets = peers.live.filter((id) => peers.members.includes(id))
-      .sort((a, b) => b - a);
+    const { nodeId, letters, counts } = this.#parts;
     let reason = "they are in a replay; wait for its end";
     try {
       await letters.shut(leavingShutMs);
@@ -134,7 +177,7 @@ export class LetterMover {
     return BigInt(ids.length);
   }
 
-  /** Copies to the first target with room, and takes those without room off the list. */
+  /** Copies to the first target with room, and takes those without room or contact off the list. */
   async #copy(
     ids: readonly string[],
     targets: number[],
@@ -155,7 +198,9 @@ export class LetterMover {
       } catch (error) {
         reason = `router ${targets[0]} did not take them: ${messageOf(error)}`;
         // After another error the router may have them, and a second router would get them too.
-        if (!hasCode(error, Code.ResourceExhausted)) break;
+        const isUnsent = error instanceof UnansweredError &&
+          error.reason === "unsent";
+        if (!isUnsent && !hasCode(error, Code.ResourceExhausted)) break;
       }
     }
     throw new ConveyorError(Code.Unavailable, reason);

@@ -7,10 +7,11 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import { hostedCountIn } from "../../metadata/state/pipeline_outline.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
-import { keepsFiles, type Placing, placingOf } from "../../plan/placement.ts";
+import { keepsFiles, placingOf } from "../../plan/placement.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { lettersText, reportOf } from "../letters/letter_reports.ts";
 import { keptNamesMax } from "../limits.ts";
+import { writtenFiles } from "../placement/written_files.ts";
 
 /** The router that is asked. A `StartedNode` is one. */
 export interface KeptView {
@@ -24,12 +25,16 @@ export function keptBy(
   nodeId: number,
 ): string | undefined {
   const report = reportOf(replicated.state, identity.clusterId, nodeId);
+  const written = writtenFiles(replicated.state, identity.clusterId)
+    .filter((each) => each.nodeId === nodeId);
   const kept = [
     ...report?.pipelines.map(([id, count]) =>
       `${lettersText(count)} of ${id}`
     ) ?? [],
-    ...filesKeptBy(replicated, nodeId).map(({ pipelineId, stageId }) =>
-      `the files of stage ${stageId} of pipeline ${pipelineId}`
+    ...new Set(
+      [...placedOn(replicated, nodeId), ...written].map((
+        { pipelineId, stageId },
+      ) => `the files of stage ${stageId} of pipeline ${pipelineId}`),
     ),
   ];
   const more = kept.splice(keptNamesMax).length;
@@ -38,20 +43,18 @@ export function keptBy(
 }
 
 /** The stages whose local files no other member is known to have. */
-export function filesKeptBy(
+function placedOn(
   { state, metadata }: ReplicatedState,
   nodeId: number,
-): (StageName & Placing)[] {
+): StageName[] {
   const members = metadata.members
     .flatMap(({ id, removed }) => removed ? [] : [id]);
   return state.pipelines.list().flatMap((stored) => {
     if (hostedCountIn(stored.config) === 0) return [];
     const plan = storedPlan(stored);
-    return hostedStages(plan).flatMap(({ pipelineId, stageId }) => {
-      const placing = placingOf(plan, stageId);
-      return keepsFiles(placing, stored.homes, stageId, members, nodeId)
-        ? [{ ...placing, pipelineId, stageId }]
-        : [];
+    return hostedStages(plan).filter(({ stageId }) => {
+      const placing = placingOf(plan, stageId, metadata.members);
+      return keepsFiles(placing, stored.homes, stageId, members, nodeId);
     });
   });
 }

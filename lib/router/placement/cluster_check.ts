@@ -64,7 +64,8 @@ export async function checkOnAllRouters(
   const faults: FieldViolation[] = [], warnings = [...found.warnings];
   const homes: FileHome[] = [];
   for (const stage of stages) {
-    const { stageId } = stage, placing = placingOf(plan, stageId);
+    const { stageId } = stage,
+      placing = placingOf(plan, stageId, host.peers?.history);
     const checks = new Map(
       [...answers].flatMap(([nodeId, own]) =>
         own.filter((each) => each.stageId === stageId)
@@ -147,7 +148,13 @@ async function findHome(
       placingOf(before.plan, stageId).folder === placing.folder
     ? homeOf(before.homes, stageId, host.peers!.members)
     : undefined;
-  const choice = chooseHome(placing, checks, previous, chosen[0]?.nodeIds);
+  const choice = chooseHome(
+    placing,
+    checks,
+    previous,
+    chosen[0]?.nodeIds,
+    host.peers!.voters,
+  );
   if (choice.kind === "none") return undefined;
   if (choice.kind === "previous") return previous;
   return await sharersOf(stage, choice.nodeId, host);

@@ -8,6 +8,7 @@ import {
   UnansweredError,
 } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
+import type { Member } from "../../metadata/consensus/members.ts";
 import {
   otherRouters,
   type RouterPlace,
@@ -36,8 +37,17 @@ export class Peers {
 
   /** The ids of all members, with this router. */
   get members(): readonly number[] {
-    return this.#place.replicated.metadata.members
-      .flatMap(({ id, removed }) => removed ? [] : [id]);
+    return this.history.flatMap(({ id, removed }) => removed ? [] : [id]);
+  }
+
+  /** All present and former members. */
+  get history(): readonly Member[] {
+    return this.#place.replicated.metadata.members;
+  }
+
+  /** The ids of the members that vote. */
+  get voters(): readonly number[] {
+    return this.#place.replicated.metadata.status().voters;
   }
 
   /** The ids of the other routers that hold a lease. */

@@ -27,7 +27,7 @@ export async function placedStep<Name extends typeof placedSteps[number]>(
   argument?: Parameters<DriverCalls[Name]>[0],
   timeoutMs = connectorStepMs,
 ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
-  const placing = placingOf(plan, stage.stageId);
+  const placing = placingOf(plan, stage.stageId, host.peers?.history);
   const others = host.peers?.live.filter((id) => isNamedFor(placing, id)) ?? [];
   const isUnable = others.length > 0 &&
     (!isNamedFor(placing, host.nodeId) || await lackOf(stage, host));

@@ -11,11 +11,14 @@ import {
 } from "./placement_handler.ts";
 import { StagePlaces, type StagePlacesParts } from "./stage_places.ts";
 import { StageRelay } from "./stage_relay.ts";
+import type { WrittenFiles } from "./written_files.ts";
 
 export interface RouterPlacementParts
   extends Pick<StagePlacesParts, "host" | "pullsChanged"> {
   readonly replicated: ReplicatedState;
   readonly files: DedupeFiles;
+  /** Absent if no router is removed without an operator. */
+  readonly written: WrittenFiles | undefined;
   /** The hosted stages are made later, because they need the relay. */
   readonly hosted: () => HostedStages;
 }
@@ -35,7 +38,7 @@ export class RouterPlacement {
       ...parts,
       stagesChanged: (pipeline) => parts.hosted().set(pipeline),
     });
-    this.relay = new StageRelay(this.places, peers, state);
+    this.relay = new StageRelay(this.places, peers, state, parts.written);
     this.keys = new KeyExchange({ nodeId, state, peers, files });
   }
 

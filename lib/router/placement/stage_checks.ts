@@ -47,7 +47,8 @@ export function checkStages(
   return Promise.all(
     [...hostedStages(plan), ...addressStages(plan)]
       .filter(({ stageId }) =>
-        host.local || isNamedFor(placingOf(plan, stageId), host.nodeId)
+        host.local ||
+        isNamedFor(placingOf(plan, stageId, host.peers?.history), host.nodeId)
       )
       .map((stage) => checkStage(plan, before, stage, host)),
   );

@@ -58,7 +58,8 @@ export interface Placed {
 
 export interface PlacedStage {
   readonly stage: HostedStage;
-  readonly placing: Placing;
+  /** It changes when a named router is replaced. */
+  placing: Placing;
   exclusion: Exclusion | undefined;
   /** True if the stage belongs on other routers, whatever this one lacks. */
   isElsewhere: boolean;
@@ -94,12 +95,12 @@ export class StagePlaces {
     const before = this.#placed.get(pipeline.id);
     this.#placed.delete(pipeline.id);
     if (!pipeline.stages.some(({ selector }) => selector.hosted)) return;
-    const plan = storedPlan(stored);
+    const plan = storedPlan(stored), { history } = this.#parts.host.peers;
     const stages = new Map(
       hostedStages(plan).map((stage) => {
         const { stageId } = stage;
         const { exclusion } = before?.stages.get(stageId) ?? {};
-        const own = { stage, placing: placingOf(plan, stageId) };
+        const own = { stage, placing: placingOf(plan, stageId, history) };
         const elsewhere = this.#elsewhere(stored, own);
         return [stageId, {
           ...own,
@@ -217,7 +218,12 @@ export class StagePlaces {
     stored: Readonly<Pipeline>,
     own: PlacedStage,
   ): Promise<Exclusion | undefined> {
-    const { stage, placing } = own, { host } = this.#parts;
+    const { stage } = own, { host } = this.#parts;
+    const placing = own.placing = placingOf(
+      storedPlan(stored),
+      stage.stageId,
+      host.peers.history,
+    );
     await this.#learnSharing(stored, own).catch(() => delete own.sharing);
     const elsewhere = this.#elsewhere(stored, own);
     own.isElsewhere = elsewhere !== undefined;

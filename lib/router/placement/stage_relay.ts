@@ -13,6 +13,7 @@ import {
   asConveyorError,
   Code,
   ConveyorError,
+  messageOf,
   type NoAnswer,
   UnansweredError,
 } from "../../base/errors.ts";
@@ -32,6 +33,7 @@ import type {
 import type { ConnectorHost } from "../hosted/remote_driver.ts";
 import type { Peers } from "./peers.ts";
 import type { PlacedStage, StagePlaces } from "./stage_places.ts";
+import type { WrittenFiles } from "./written_files.ts";
 
 const digests = new WeakMap<PlacedStage, string>();
 
@@ -40,12 +42,15 @@ export class StageRelay implements Placement {
   readonly #peers: Peers;
   readonly #state: { readonly nodes: NodesView };
   readonly #channels: ChannelPool;
+  readonly #written: WrittenFiles | undefined;
 
   constructor(
     places: StagePlaces,
     peers: Peers,
     state: { readonly nodes: NodesView },
+    written?: WrittenFiles,
   ) {
+    this.#written = written;
     this.#places = places;
     this.#peers = peers;
     this.#state = state;
@@ -68,7 +73,10 @@ export class StageRelay implements Placement {
       return placed.looking.then(() => this.call(stage, request, limits, here));
     }
     const own = placed?.stages.get(stage.stageId);
-    if (own?.exclusion === undefined) return here();
+    if (own === undefined) return here();
+    if (own.exclusion === undefined) {
+      return this.#noted(own)?.then(here) ?? here();
+    }
     const runners = this.#places.isMixed ? [] : this.#runnersOf(own);
     if (runners.length > 0) return this.#send(runners, own, request, limits);
     // If all routers lack something, the stage itself says what.
@@ -94,6 +102,7 @@ export class StageRelay implements Placement {
         throw unsent("it has another version of the stage");
       }
       if (own.exclusion) throw unsent(own.exclusion.reason);
+      await this.#noted(own);
       const { selector } = placed!.pipeline.stages.find(({ id }) =>
         id === stageId
       )!;
@@ -118,6 +127,11 @@ export class StageRelay implements Placement {
 
   close(): Promise<void> {
     return this.#channels.close();
+  }
+
+  #noted(own: PlacedStage): Promise<void> | undefined {
+    return this.#written?.beforeWrite(own)
+      ?.catch((error) => Promise.reject(unsent(messageOf(error))));
   }
 
   /** All routers have the same order, so they prefer the same router. */

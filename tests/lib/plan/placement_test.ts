@@ -37,6 +37,13 @@ Deno.test("chooseHome() takes the router with the files, and keeps a home that h
   assertEquals(chooseHome(source, checks({}, {})), { kind: "none" });
 });
 
+Deno.test("chooseHome() prefers a voter, unless another router has the files", () => {
+  const chosen = (first: Partial<StageCheck>) =>
+    chooseHome(source, checks(first, folder), [], [], [2]);
+  assertEquals(chosen(folder), { kind: "around", nodeId: 2 });
+  assertEquals(chosen(files), { kind: "around", nodeId: 1 });
+});
+
 Deno.test("a home ends with its last member", () => {
   const homes = { stages: [{ stageId: "s", nodeIds: [1, 2] }] };
   assertEquals(

@@ -332,6 +332,25 @@ letterTest(
 );
 
 letterTest(
+  "KvDeadLetters.put() fails with onKept, and its repeat stores nothing twice",
+  async ({ open }) => {
+    await using letters = await open();
+    const failed = [letter(1)], told: string[] = [];
+    letters.onKept = (ids) =>
+      told.push(...ids) > 1
+        ? Promise.resolve()
+        : Promise.reject(new Error("no majority"));
+    await assertRejects(
+      () => letters.put(failed, unbounded),
+      Error,
+      "majority",
+    );
+    assertEquals([await letters.put(failed, unbounded), letters.count], [1, 1]);
+    assertEquals(told, [failed[0]!.pipelineId, failed[0]!.pipelineId]);
+  },
+);
+
+letterTest(
   "openKvDeadLetters() keeps dead letters under a new node id, and refuses a directory in use, and damaged dead letters",
   async ({ directory, open }) => {
     let id: string;

@@ -1,0 +1,156 @@
+/** What only one router has. The state and the store are real, and the test chooses the members. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import type { Member } from "../../../../lib/metadata/consensus/members.ts";
+import type { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
+import { hostedStages } from "../../../../lib/plan/hosted_stages.ts";
+import { storedPlan } from "../../../../lib/plan/stored_plan.ts";
+import { openGaps } from "../../../../lib/router/hosted/open_gaps.ts";
+import type { ConnectorHost } from "../../../../lib/router/hosted/remote_driver.ts";
+import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts";
+import { LetterCounts } from "../../../../lib/router/letters/letter_counts.ts";
+import { LetterUsage } from "../../../../lib/records/dead_letters/letter_usage.ts";
+import { keptBy } from "../../../../lib/router/members/kept.ts";
+import type { PlacedStage } from "../../../../lib/router/placement/stage_places.ts";
+import { WrittenFiles } from "../../../../lib/router/placement/written_files.ts";
+import { StageType } from "../../../../proto/messages/router.ts";
+import { configCodec } from "../../../../proto/shared_codecs.ts";
+import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
+
+const identity = { clusterId: "c", nodeId: 2 };
+
+function file(path: string): { name: string; options: string } {
+  return { name: "file", options: JSON.stringify({ path }) };
+}
+
+/** Router 2 of three. */
+async function start() {
+  const cluster = await StateCluster.start(1);
+  const real = cluster.node(1).replicated, { state } = real;
+  const members: Member[] = [1, 2, 3]
+    .map((id) => ({ id, address: `${id}`, removed: false }));
+  /** A late write times out, and is committed before the next one. */
+  const writes = { areLate: false, late: async () => {} };
+  const replicated = {
+    state,
+    metadata: { members },
+    upToDate: () => real.upToDate(),
+    async change(...[action, command]: Parameters<ReplicatedState["change"]>) {
+      await writes.late();
+      writes.late = async () => {};
+      if (!writes.areLate) return await real.change(action, command);
+      writes.late = async () => void await real.change(action, command);
+      throw new ConveyorError(Code.DeadlineExceeded, "no answer");
+    },
+  } as unknown as ReplicatedState;
+  const host = { nodeId: 2, peers: { live: [] } } as unknown as ConnectorHost;
+  const written = new WrittenFiles(replicated, "c", host);
+  const usage = new LetterUsage();
+  const counts = new LetterCounts({
+    identity,
+    replicated,
+    written,
+    gaps: new ReplicatedGaps(replicated),
+    letters: {
+      storeId: "s",
+      usage,
+      get count() {
+        return usage.of().count;
+      },
+    },
+  });
+  return {
+    members,
+    writes,
+    usage,
+    counts,
+    written,
+    kept: (id: number) => keptBy({ replicated, store: { identity } }, id),
+    gaps: () => openGaps(state).map(({ gaps }) => gaps.latest[0]!.what),
+    /** Resolves with the sink and the connector for dead letters. */
+    async create(id: string, home: number[], routers: number[] = []) {
+      const config = configCodec.encode({
+        id,
+        deadLetter: { connector: file("failed/a.jsonl") },
+        stages: [
+          {
+            id: "in",
+            stageType: StageType.Source,
+            serviceSelector: { serviceName: "s" },
+          },
+          {
+            id: "out",
+            stageType: StageType.Sink,
+            connector: file("out/a.jsonl"),
+            routers,
+          },
+        ],
+        edges: [{ fromStage: "in", toStage: "out" }],
+      });
+      const homes = { stages: [{ stageId: "out", nodeIds: home }] };
+      await real.change("", {
+        createPipeline: { pipelineId: id, config, homes },
+      });
+      return hostedStages(storedPlan(state.pipelines.get(id)!))
+        .map((stage) => ({ stage }) as PlacedStage);
+    },
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  };
+}
+
+Deno.test("keptBy() knows an announced dead letter, also if an older report is committed late", async () => {
+  await using router = await start();
+  const { usage, counts, writes, kept } = router;
+  assertEquals(kept(2), undefined);
+  usage.add("orders", 1);
+  await counts.announce(new Set(["orders"]));
+  assertEquals([kept(2), kept(3)], ["1 dead letter of orders", undefined]);
+
+  usage.remove("orders", 1);
+  writes.areLate = true;
+  await assertRejects(() => counts.report());
+  writes.areLate = false;
+  usage.add("orders", 1);
+  await counts.announce(new Set(["orders"]));
+  await writes.late();
+  assertEquals(kept(2), "1 dead letter of orders");
+
+  for (const id of "abcd") usage.add(id, 1);
+  await counts.report();
+  assertEquals(
+    kept(2),
+    "1 dead letter of orders, 1 dead letter of a, 1 dead letter of b, and 2 more",
+  );
+});
+
+Deno.test("keptBy() names files for the last router of their home, and for a named router and its successor", async () => {
+  await using router = await start();
+  const { members, kept, create } = router;
+  await create("shared", [1, 2]);
+  await create("named", [], [3]);
+  const of = (id: string) => `the files of stage out of pipeline ${id}`;
+  assertEquals([1, 2, 3].map(kept), [undefined, undefined, of("named")]);
+  for (const at of [0, 2]) members[at] = { ...members[at]!, removed: true };
+  members.push({ id: 4, address: "3", removed: false });
+  assertEquals([2, 4].map(kept), [of("shared"), of("named")]);
+});
+
+Deno.test("written files keep their router, and only they are a gap after its removal", async () => {
+  await using router = await start();
+  const { members, written, writes, counts, kept, gaps } = router;
+  await router.create("idle", [1, 2]);
+  const [, letters] = await router.create("busy", [1]);
+  writes.areLate = true;
+  await assertRejects(() => written.beforeWrite(letters!)!);
+  Object.assign(writes, { areLate: false, late: async () => {} });
+  await written.beforeWrite(letters!);
+  assertEquals(written.beforeWrite(letters!), undefined);
+  assertEquals(kept(2), "the files of stage dead_letter of pipeline busy");
+  await counts.reportRemoved();
+  assertEquals(gaps(), []);
+  members[1] = { ...members[1]!, removed: true };
+  await counts.reportRemoved();
+  assertEquals(gaps(), [
+    'Router 2 was removed with the files that it wrote into "failed"',
+  ]);
+});

@@ -1,0 +1,40 @@
+/** Bugs that let the cluster forget what only one router has. */
+import type { Mutant } from "./mutant.ts";
+
+const job = "lib/router/members/kept";
+const counts = "lib/router/letters/letter_counts.ts";
+
+export const keptMutants: readonly Mutant[] = [{
+  name: "a router trusts a report of dead letters that a later one may replace",
+  job,
+  edits: [{
+    file: counts,
+    from: "this.#announced = this.#announced.intersection(ids);",
+    to: "",
+  }],
+}, {
+  name: "a dead letter is acked before the cluster knows of it",
+  job: "lib/records/dead_letters/kv_dead_letters",
+  filter: "onKept",
+  edits: [{
+    file: "lib/records/dead_letters/kv_dead_letters.ts",
+    from: "await this.onKept?.(",
+    to: "void (",
+  }],
+}, {
+  name: "the files of a removed router leave no gap",
+  job,
+  edits: [{
+    file: counts,
+    from: "await this.#parts.written.reportRemoved(this.#parts.gaps);",
+    to: "",
+  }],
+}, {
+  name: "a stage keeps the name of a router that was replaced",
+  job,
+  edits: [{
+    file: "lib/plan/placement.ts",
+    from: "!removed && address === gone?.address",
+    to: "false",
+  }],
+}];
