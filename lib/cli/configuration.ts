@@ -49,6 +49,11 @@ export class Configuration {
     return value;
   }
 
+  /** True if a switch is on. */
+  isOn(key: string): boolean {
+    return this.#value(key, "switch") === true;
+  }
+
   /** A list. If not set, the default of the setting, or an empty list. */
   list(key: string): readonly string[] {
     const { fallback = [] } = this.#setting(key);

@@ -39,6 +39,7 @@ export function helpText(usage: string, settings: readonly Setting[]): string {
 /** Values and default of a setting: "(1 to 9 ms; default: 5)". */
 export function valuesOf({ rule, fallback }: Setting): string {
   const values: string[] = [];
+  if (rule.kind === "switch") values.push("a switch; elsewhere true or false");
   if (rule.kind === "choice") values.push(rule.choices.join(", "));
   if (rule.kind === "integer") {
     const { min, max, unit } = rule;

@@ -37,7 +37,9 @@ export function flagsOf(settings: readonly Setting[]): readonly Flag[] {
     ...settings.map((each) => ({
       ...each,
       name: each.flag,
-      value: each.rule.kind === "file" ? "FILE" : "VALUE",
+      ...each.rule.kind === "switch"
+        ? {}
+        : { value: each.rule.kind === "file" ? "FILE" : "VALUE" },
       ...each.rule.kind === "choice" ? { choices: each.rule.choices } : {},
     })),
     ...otherFlags,
@@ -68,7 +70,10 @@ export function parseCommandLine(
     flags: valuesAt(
       settings,
       ({ flag }) => `--${flag}`,
-      (setting) => setting === argument ? words[0] : flags.text(setting.flag),
+      (setting) => {
+        if (flags.isSet(setting.flag)) return "true";
+        return setting === argument ? words[0] : flags.text(setting.flag);
+      },
     ),
   };
 }

@@ -228,11 +228,33 @@ export const serverSettings: readonly Setting[] = [
     help: "time for records in flight to settle when the router stops",
   },
   {
+    key: "grpc.stop_delay_ms",
+    flag: "stop-delay-ms",
+    option: "settings.stopDelayMs",
+    rule: integer(0, timeoutMsMax, "ms"),
+    fallback: 0,
+    help: "time for a load balancer to let go before the router drains",
+  },
+  {
     key: "pipelines.path",
     flag: "pipelines",
     isArgument: true,
     rule: text,
     help: "file or folder with pipelines to apply at the start and on SIGHUP",
+  },
+  {
+    key: "pipelines.watch",
+    flag: "watch",
+    rule: { kind: "switch" },
+    help: "apply these files again when they change",
+  },
+  {
+    key: "pipelines.require_stages",
+    flag: "require-stages",
+    option: "settings.requireStages",
+    rule: { kind: "switch" },
+    help:
+      "a starting router is not ready while it lacks a secret, grant, library or port for a stage",
   },
   {
     key: "pipelines.max_hosted_stages",
@@ -293,6 +315,8 @@ export async function toRouterOptions(
       access: await accessOf(config, read),
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
       removeAfterMs: config.number("cluster.remove_after_ms"),
+      stopDelayMs: config.number("grpc.stop_delay_ms"),
+      requireStages: config.isOn("pipelines.require_stages") || undefined,
       leaseMs: config.number("cluster.lease_ms"),
       onLateWrite: config.text("cluster.on_late_write") as
         | OnLateWrite

@@ -8,6 +8,8 @@ import { invalidArgument } from "../base/errors.ts";
 /** The valid values of a setting. */
 export type SettingRule =
   | { readonly kind: "text"; readonly form?: TextForm }
+  /** A flag without a value. Variables and the file say true or false. */
+  | { readonly kind: "switch" }
   /** Path of a file to read. */
   | { readonly kind: "file" }
   /** One of these, in any case. */
@@ -21,7 +23,7 @@ export type SettingRule =
   /** Several texts. The file may have a list; flags and variables separate them by commas. */
   | { readonly kind: "list"; readonly form?: TextForm };
 
-export type SettingValue = string | number | readonly string[];
+export type SettingValue = string | number | boolean | readonly string[];
 
 export interface Setting {
   /** Section and name in the file: "cluster.node_id". */
@@ -62,6 +64,10 @@ export function readSetting(
         found,
         rule.kind === "text" && rule.form || anyText,
       );
+    case "switch":
+      if (/^(true|1)$/i.test(`${found}`)) return true;
+      if (/^(false|0)$/i.test(`${found}`)) return false;
+      throw invalidArgument(place, "must be true or false", found);
     case "choice": {
       const choice = rule.choices.find((choice) =>
         typeof found === "string" &&

@@ -14,8 +14,6 @@
  * - `DeadlineExceeded`: a write took too long. The stage halves the batch. A single record waits,
  *   and after ten such failures in a row the stage tests other records.
  */
-import type { MessageInit } from "../../proto/codec.ts";
-import type { Record } from "../../proto/messages/common.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
@@ -23,6 +21,7 @@ import type { DataType } from "../table/data_type.ts";
 import type { TypeRule } from "../table/usual_type.ts";
 import type { Pulse } from "./connection/pulse.ts";
 import type { SinksBehind } from "./facts.ts";
+import type { Listener } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
 import type { TargetKeys } from "./target_keys.ts";
@@ -381,20 +380,3 @@ export interface ReadStart {
    */
   readonly atEnd?: (step: () => Promise<void>) => void;
 }
-
-/** A source that receives records on a port. It runs on every router. */
-export interface Listener {
-  /** Binds the port and resolves. The port stays open until `close`. */
-  listen(deliver: Deliver): void | Promise<void>;
-  /** Closes the port, and waits for the answers to open requests. */
-  close(): void | Promise<void>;
-}
-
-/**
- * Passes records to the pipeline. Resolves when all are settled, with the reasons for records that
- * can never be accepted. Rejects with `Unavailable` or `ResourceExhausted` if the sender must send
- * them again. Of `id`, only `idempotencyKey` counts.
- */
-export type Deliver = (
-  records: readonly MessageInit<Record>[],
-) => Promise<readonly string[]>;

@@ -185,3 +185,15 @@ export const handOverMs = 10_000;
 export const lastMoveMs = 2_000;
 /** Replays that are at sidecars at the same time. Each is a call of its own. */
 export const sidecarReplaysMax = 256;
+
+/** Pause between two checks of a starting router, and the pause after a check that has found a fault. */
+export const startLookMs = 20;
+export const startFaultLookMs = 500;
+/** Time for which `start` waits until the ports of sources are open. Then it resolves, and the router is ready later. */
+export const startSettleMs = 5_000;
+/** Time for which a closed port of a source keeps a starting router from being ready, without `requireStages`. */
+export const closedPortWaitMs = 30_000;
+/** Election timeouts without a leader. Then the router is not ready. */
+export const leaderlessTimeoutsMax = 2;
+/** Pause after which a stopping router asks its new clients to connect elsewhere. */
+export const dismissAgainMs = 250;

@@ -2,46 +2,68 @@
  * Whether the router takes records. `/readyz` and grpc.health.v1 both use this answer, so an
  * orchestrator and a load balancer never disagree.
  */
+import { systemScheduler, type Timers } from "../base/scheduler.ts";
 import type { Metadata } from "../metadata/consensus/metadata.ts";
 import type { Health } from "../net/rpc/health.ts";
 
 export class Readiness {
-  readonly #metadata: Pick<Metadata<unknown>, "role">;
+  /** True if a load balancer may have seen this router as ready. */
+  wasReady = false;
   readonly #health: Pick<Health, "setAll" | "drain">;
-  #phase: "starts" | "runs" | "drains" = "starts";
+  #obstacle: string | undefined = "the router is starting";
+  #isStopping = false;
+  #hasLeader: boolean;
+  #cancelWait: (() => void) | undefined;
 
+  /** A lost leader counts after `electionMs`. Otherwise each election would take all routers out of their balancer. */
   constructor(
     metadata: Pick<Metadata<unknown>, "role" | "onRoleChange">,
     health: Pick<Health, "setAll" | "drain">,
+    electionMs: number,
+    timers: Timers = systemScheduler,
   ) {
-    this.#metadata = metadata;
     this.#health = health;
-    metadata.onRoleChange(() => this.#tell());
+    this.#hasLeader = metadata.role.lead !== 0;
+    metadata.onRoleChange(() => {
+      if (this.#isStopping) return;
+      if (metadata.role.lead !== 0) return this.#setLeader(true);
+      this.#cancelWait ??= timers.after(
+        electionMs,
+        () => this.#setLeader(false),
+      );
+    });
     this.#tell();
   }
 
   /** Why the router takes no records; undefined if it does. */
   get reason(): string | undefined {
-    if (this.#phase === "starts") return "the router is starting";
-    if (this.#phase === "drains") return "the router is draining";
-    return this.#metadata.role.lead === 0
-      ? "the cluster has no leader"
-      : undefined;
+    if (this.#isStopping) return "the router is draining";
+    return this.#obstacle ??
+      (this.#hasLeader ? undefined : "the cluster has no leader");
   }
 
-  /** The router takes calls from now on. */
-  started(): void {
-    this.#phase = "runs";
+  /** Says what the start still waits for. With undefined, the start is complete. */
+  waitFor(obstacle: string | undefined): void {
+    this.#obstacle = obstacle;
     this.#tell();
   }
 
-  /** The router takes nothing new from now on, for good. */
-  drain(): void {
-    this.#phase = "drains";
+  /** The router is not ready from now on, for good. Idempotent. */
+  close(): void {
+    this.#isStopping = true;
+    this.#cancelWait?.();
     this.#health.drain();
   }
 
+  #setLeader(hasLeader: boolean): void {
+    this.#cancelWait?.();
+    this.#cancelWait = undefined;
+    this.#hasLeader = hasLeader;
+    this.#tell();
+  }
+
   #tell(): void {
+    this.wasReady ||= this.reason === undefined;
     this.#health.setAll(this.reason === undefined);
   }
 }

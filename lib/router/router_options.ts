@@ -10,6 +10,7 @@ import {
 } from "../base/address_forms.ts";
 import { invalidArgument } from "../base/errors.ts";
 import {
+  booleanOption,
   integerOption,
   requiredObject,
   requiredString,
@@ -55,6 +56,7 @@ import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
 import { removeAfterMs, routerMessageBytesMin } from "./limits.ts";
 import { type OnLateWrite, onLateWrites } from "./on_late_write.ts";
+import type { FilesState } from "./router_parts.ts";
 
 export type { OnLateWrite };
 
@@ -128,6 +130,10 @@ export interface RouterSettings {
   readonly functionsMax?: number;
   /** Time for records in flight to settle when the router closes, in ms. @default 10000 */
   readonly drainTimeoutMs?: number;
+  /** Time for which a closing router says "not ready" but works on, so that a load balancer can let go, in ms. @default 0 */
+  readonly stopDelayMs?: number;
+  /** If true, a starting router is not ready while it lacks a secret, grant, library or port for a stage. @default false */
+  readonly requireStages?: boolean;
   /** Time without contact to the cluster after which other routers take this one's partitions, in ms. @default 3000 */
   readonly leaseMs?: number;
   /** With `founders`: time after which the leader removes a router that is away, in ms. @default 600000 */
@@ -162,6 +168,10 @@ export interface ResolvedRouterOptions {
     & Dial
     & Required<Pick<ConnectOptions, "messageBytesMax">>;
   readonly drainTimeoutMs: number;
+  readonly stopDelayMs: number;
+  readonly requireStages: boolean;
+  /** Set if `serve` applies files to the router. */
+  readonly files?: FilesState | undefined;
   readonly leaseMs: number;
   readonly onLateWrite: OnLateWrite;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
@@ -221,6 +231,12 @@ export function resolveRouterOptions(
       "settings.drainTimeoutMs",
       settings.drainTimeoutMs,
       drainTimeoutMs,
+    ),
+    stopDelayMs: timeOption("settings.stopDelayMs", settings.stopDelayMs, 0, 0),
+    requireStages: booleanOption(
+      "settings.requireStages",
+      settings.requireStages,
+      false,
     ),
     leaseMs: integerOption(
       "settings.leaseMs",

@@ -3,6 +3,7 @@
  * without the types of Deno.
  */
 import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
+import type { Plan } from "../plan/plan.ts";
 import type { AdminHandler } from "./handlers/admin_handler.ts";
 import type { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
 import type { Grants } from "./hosted/grants.ts";
@@ -13,7 +14,20 @@ export interface RouterParts {
   readonly coordinator: SidecarCoordinatorImpl;
   readonly replicated: ReplicatedState;
   readonly grants: Grants;
+  /** Resolves when the router is ready, or knows why it is not. */
+  readonly settled: () => Promise<void>;
 }
 
 /** By their RouterServer. */
 export const routerParts: WeakMap<object, RouterParts> = new WeakMap();
+
+/** What the readiness of a router needs to know of the files of `serve`. */
+export interface FilesState {
+  /** True once each file was applied or refused. */
+  readonly isApplied: boolean;
+  /** The pipelines that were read, but not accepted. */
+  readonly refused: readonly Plan[];
+}
+
+/** By their RouterServer, before it starts. */
+export const filesStates: WeakMap<object, FilesState> = new WeakMap();

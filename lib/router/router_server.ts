@@ -14,7 +14,7 @@ import {
   type RouterServerOptions,
 } from "./router_options.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
-import { routerParts } from "./router_parts.ts";
+import { filesStates, routerParts } from "./router_parts.ts";
 import { RunningRouter } from "./running_router.ts";
 
 /**
@@ -59,7 +59,7 @@ export class RouterServer implements AsyncDisposable {
    */
   async start(): Promise<RouterAddresses> {
     this.#starting ??= RunningRouter.start(
-      this.#options,
+      { ...this.#options, files: filesStates.get(this) },
       (reason) => this.#fail(reason),
       this.#stopping.signal,
     );
@@ -109,8 +109,8 @@ export class RouterServer implements AsyncDisposable {
   }
 
   /**
-   * Takes no new records, waits for those in flight until the deadline, commits offsets, and
-   * closes. Idempotent.
+   * After `stopDelayMs`, takes no new records, waits for those in flight until the deadline, commits
+   * offsets, and closes. Idempotent.
    */
   close(): Promise<void> {
     return this.#closing ??= this.#close(true);

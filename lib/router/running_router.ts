@@ -3,8 +3,9 @@
  * in the order in which records flow. The router takes nothing new, waits for records in flight,
  * commits offsets, leaves its cluster, and closes the disk.
  */
+import { systemClock } from "../base/clock.ts";
 import { log } from "../base/log.ts";
-import { inTime } from "../base/pause.ts";
+import { inTime, pause } from "../base/pause.ts";
 import { isRecovered } from "../metadata/consensus/lineage.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import { HttpServer } from "../monitor/http_server.ts";
@@ -12,6 +13,7 @@ import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import type { DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
+import { dismissAgainMs, leaderlessTimeoutsMax } from "./limits.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
 import type { RouterParts } from "./router_parts.ts";
 import {
@@ -31,6 +33,7 @@ import {
   reachedAt,
   type ResolvedRouterOptions,
 } from "./router_options.ts";
+import { StartChecks } from "./start_checks.ts";
 import { startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
 import { startServices } from "./start_services.ts";
@@ -44,6 +47,7 @@ export class RunningRouter {
   #records: StartedRecords | undefined;
   #services: PublicServices | undefined;
   #readiness: Readiness | undefined;
+  #server: RpcServer | undefined;
   /** Set once the router has started. */
   parts!: RouterParts;
 
@@ -78,9 +82,9 @@ export class RunningRouter {
 
   /** Drains records until the deadline, if given, then stops. */
   async stop(drains = true): Promise<void> {
-    this.#readiness?.drain();
+    this.#readiness?.close();
     if (drains) {
-      const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
+      if (this.#readiness?.wasReady) await this.#leaveBalancer();
       await this.#drain();
       await Promise.all([
         this.#records!.placement?.keys.offer(),
@@ -90,6 +94,16 @@ export class RunningRouter {
       ]);
     }
     await this.#started.close();
+  }
+
+  /** A balancer moves only new connections, so the clients of open ones are asked to connect again. */
+  async #leaveBalancer(): Promise<void> {
+    const endMs = systemClock.monotonicMs() + this.#options.stopDelayMs;
+    for (let leftMs; (leftMs = endMs - systemClock.monotonicMs()) > 0;) {
+      this.#server!.dismissClients();
+      this.#records!.dismissSenders();
+      await pause(Math.min(leftMs, dismissAgainMs));
+    }
   }
 
   async #drain(): Promise<void> {
@@ -146,9 +160,10 @@ export class RunningRouter {
 
     services.addPeers(forPeers);
     const raft = await peers.start(isReachable(options));
-    const readiness = this.#readiness = new Readiness(
-      metadata,
-      services.health,
+    const { tickMs, electionTicks } = options.consensus;
+    const electionMs = leaderlessTimeoutsMax * electionTicks * tickMs;
+    const readiness = this.#readiness = started.add(
+      new Readiness(metadata, services.health, electionMs),
     );
     const http = await this.#listenHttp(records.activity, readiness, {
       ...options,
@@ -163,19 +178,22 @@ export class RunningRouter {
 
     await records.placement?.start();
     started.add(records.counts).start();
-    const server = this.#newServer();
+    const server = this.#server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(options.grpcAddr, "grpcAddr");
     this.#addresses = { grpc, raft, http };
     started.add(options.guard).start(this.#addresses);
+    records.pulls.start(() => reachedAt(grpc, own.url));
+    const checks = started.add(new StartChecks(options, records, readiness));
     this.parts = {
       admin: records.admin,
       coordinator: services.coordinator,
       replicated: node.replicated,
       grants: options.grants,
+      settled: () => checks.settled(),
     };
-    readiness.started();
-    records.pulls.start(() => reachedAt(grpc, own.url));
+    // `serve` applies its files first.
+    if (!options.files) await checks.settled();
   }
 
   #newServer(): RpcServer {

@@ -83,6 +83,7 @@ export interface StartedRecords {
   readonly supervisor: PipelineSupervisor;
   /** For a router without ports, whose caller reads the sources. */
   readonly sources: () => Iterable<LocalSource>;
+  readonly dismissSenders: () => void;
   readonly addressedSources: AddressedSources["list"];
   readonly progress: PullProgress;
   readonly finishSinks: (waitMs: number) => Promise<void>;
@@ -206,6 +207,9 @@ export async function startRecords(
     hosted: targets.lifecycle,
     placement,
     sources: () => targets.hosted.sources(),
+    dismissSenders: () => {
+      for (const source of targets.hosted.sources()) source.dismissSenders();
+    },
     addressedSources: () => targets.addressed.list(),
     progress: replicatedProgress(replicated),
     finishSinks: (waitMs) => targets.hosted.finish(waitMs),

@@ -1,6 +1,6 @@
-/** The router as a command. With a file or a folder, it applies its pipelines at the start and on SIGHUP. */
+/** The router as a command. With a file or a folder, it applies its pipelines at the start, on SIGHUP, and after a change. */
 import { statSync } from "node:fs";
-import { invalidArgument } from "../../../lib/base/errors.ts";
+import { invalidArgument, notAccepted } from "../../../lib/base/errors.ts";
 import { joinNeeds } from "../../../lib/base/permissions.ts";
 import type { Command } from "../../../lib/cli/command.ts";
 import {
@@ -13,9 +13,10 @@ import type { RouterServerOptions } from "../../../lib/router/router_options.ts"
 interface ServeOptions {
   readonly router: RouterServerOptions;
   readonly path: string | undefined;
+  readonly watches: boolean;
 }
 
-const pathKey = "pipelines.path";
+const pathKey = "pipelines.path", watchKey = "pipelines.watch";
 
 export const routerCommand: Command<ServeOptions> = {
   name: "router",
@@ -27,13 +28,18 @@ export const routerCommand: Command<ServeOptions> = {
       const rule = "must name a file or a folder that exists";
       throw invalidArgument(config.placeOf(pathKey), rule, path);
     }
-    return { router: await toRouterOptions(config, read), path };
+    const watches = config.isOn(watchKey);
+    if (watches && path === undefined) {
+      const rule = "it needs a file or a folder of pipelines to watch";
+      throw notAccepted(config.placeOf(watchKey), rule);
+    }
+    return { router: await toRouterOptions(config, read), path, watches };
   },
   needsOf: (config) => {
     const path = config.text(pathKey);
     return joinNeeds(routerNeeds(config), { read: path ? [path] : [] });
   },
-  make: async ({ router: options, path }) => {
+  make: async ({ router: options, path, watches }) => {
     const { RouterServer } = await import(
       "../../../lib/router/router_server.ts"
     );
@@ -44,7 +50,7 @@ export const routerCommand: Command<ServeOptions> = {
     return {
       start: async () => {
         const { grpc, raft, http } = await router.start();
-        await files?.start();
+        await files?.start(watches);
         return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
       },
       run: () => router.run(),

@@ -1,6 +1,9 @@
 /**
  * Applies the files of `serve` to its router. A wrong file changes nothing, and does not stop a router
  * that has pipelines: after a crash they must run again, whatever the folder has by then.
+ *
+ * A watch follows the files, and never the stored pipelines. So routers that see a change at different times
+ * each write once at most, and agree when their files do.
  */
 import {
   asConveyorError,
@@ -8,17 +11,30 @@ import {
   ConveyorError,
 } from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
+import { pause } from "../../../lib/base/pause.ts";
+import { onBeat } from "../../../lib/base/scheduler.ts";
 import type { CallContext } from "../../../lib/net/rpc/handler.ts";
-import { routerParts } from "../../../lib/router/router_parts.ts";
+import type { Plan } from "../../../lib/plan/plan.ts";
+import {
+  type FilesState,
+  filesStates,
+  routerParts,
+} from "../../../lib/router/router_parts.ts";
 import type { RouterServer } from "../../../lib/router/router_server.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { watchLookMs, watchRetryLooks } from "../../limits.ts";
 import { readText } from "../files.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import { isUnchanged } from "../pipelines/pipeline_diff.ts";
 import { applyInside } from "./apply_inside.ts";
+import { filesStamp } from "./files_stamp.ts";
 import { grantAdvice } from "./grant_advice.ts";
 
 const hasHangup = Deno.build.os !== "windows";
 
-export class ServedFiles {
+export class ServedFiles implements FilesState {
+  isApplied = false;
+  refused: readonly Plan[] = [];
   readonly #path: string;
   readonly #router: RouterServer;
   readonly #closed = new AbortController();
@@ -27,26 +43,34 @@ export class ServedFiles {
   /** Resolves when the latest pass has ended. */
   #last: Promise<void> = this.#started.promise;
   #isQueued = false;
+  /** By id, what this router has last applied of its files. */
+  #applied: ReadonlyMap<string, PipelineConfig> = new Map();
+  /** The errors of the latest pass. */
+  #reported = "";
 
   /** From now on, no SIGHUP is missed. */
   constructor(path: string, router: RouterServer) {
     this.#path = path;
     this.#router = router;
+    filesStates.set(router, this);
     const { signal } = this.#closed;
     this.#context = { signal, metadata: {}, peer: "", caller: `serve ${path}` };
     if (hasHangup) Deno.addSignalListener("SIGHUP", this.#onHangup);
   }
 
   /** Applies the files to the started router. Rejects if that fails and leaves it without a pipeline. */
-  async start(): Promise<void> {
-    const errors = await this.#pass();
-    const { replicated } = routerParts.get(this.#router)!;
+  async start(watches: boolean): Promise<void> {
+    const stamp = watches ? await filesStamp(this.#path) : undefined;
+    const errors = (await this.#pass())!;
+    const { replicated, settled } = routerParts.get(this.#router)!;
     if (errors.length > 0 && replicated.state.pipelines.size === 0) {
-      const text = errors.map(({ message }) => message).join("\n");
-      throw new ConveyorError(errors[0]!.code, text);
+      throw new ConveyorError(errors[0]!.code, textOf(errors));
     }
     this.#report(errors);
     this.#started.resolve();
+    this.isApplied = true;
+    if (stamp !== undefined) void this.#watch(stamp);
+    await settled();
   }
 
   /** Idempotent. */
@@ -61,13 +85,34 @@ export class ServedFiles {
     this.#isQueued = true;
     this.#last = this.#last.then(async () => {
       this.#isQueued = false;
-      this.#report(await this.#pass());
+      this.#report((await this.#pass())!);
     });
   };
+
+  /** A change must stay for two looks, so that a file is not read while it is written. */
+  async #watch(tried: string): Promise<void> {
+    const { signal } = this.#closed;
+    let seen = tried, looks = 0;
+    while (await pause(watchLookMs, signal, onBeat()), !signal.aborted) {
+      const before = seen, stamp = seen = await filesStamp(this.#path);
+      // The cause of a refusal can pass: a cluster without a leader, or a missing table.
+      const retries = this.#reported !== "" && ++looks >= watchRetryLooks;
+      if (stamp !== before || stamp === tried && !retries) continue;
+      await (this.#last = this.#last.then(async () => {
+        const errors = await this.#pass(stamp);
+        if (errors === undefined) return;
+        if (stamp !== tried || textOf(errors) !== this.#reported) {
+          this.#report(errors);
+        }
+        [tried, looks] = [stamp, 0];
+      }));
+    }
+  }
 
   #report(errors: readonly ConveyorError[]): void {
     if (this.#closed.signal.aborted) return;
     const path = this.#path;
+    this.#reported = textOf(errors);
     if (errors.length === 0) log.info("Pipeline files applied", { path });
     for (const { message } of errors) {
       log.error("Pipeline file not applied: the stored version stays", {
@@ -77,8 +122,11 @@ export class ServedFiles {
     }
   }
 
-  /** Never rejects. */
-  async #pass(): Promise<readonly ConveyorError[]> {
+  /**
+   * Never rejects. With the `stamp` of a watch, it applies only pipelines that have changed in the files, so an
+   * edit undoes no `disable` of another pipeline. It resolves with undefined if the files change meanwhile.
+   */
+  async #pass(stamp?: string): Promise<readonly ConveyorError[] | undefined> {
     const errors: ConveyorError[] = [];
     try {
       const parts = routerParts.get(this.#router)!;
@@ -87,18 +135,28 @@ export class ServedFiles {
         readText,
         (each) => parts.grants.requireReference(each),
       );
+      if (stamp && stamp !== await filesStamp(this.#path)) return undefined;
+      const applied = new Map<string, PipelineConfig>(), refused: Plan[] = [];
       for (const pipeline of pipelines) {
-        await applyInside(parts, pipeline, this.#context).catch((error) =>
-          errors.push(asConveyorError(error))
-        );
+        const { config, plan } = pipeline, last = this.#applied.get(config.id);
+        try {
+          if (!stamp || !last || !isUnchanged(last, config)) {
+            await applyInside(parts, pipeline, this.#context);
+          }
+          applied.set(config.id, config);
+        } catch (error) {
+          errors.push(asConveyorError(error));
+          refused.push(plan);
+        }
       }
+      [this.#applied, this.refused] = [applied, refused];
       const advice = errors.length > 0 &&
         grantAdvice(pipelines.map(({ plan }) => plan), parts.grants);
       if (advice) errors.push(new ConveyorError(Code.PermissionDenied, advice));
       const ids = new Set(pipelines.map(({ config }) => config.id));
       const others = parts.replicated.state.pipelines.list()
         .map(({ pipelineId }) => pipelineId).filter((id) => !ids.has(id));
-      if (others.length > 0) {
+      if (others.length > 0 && !(stamp && errors.length > 0)) {
         log.warn(
           'Pipelines without a file stay: "apply --prune" removes them',
           {
@@ -111,4 +169,8 @@ export class ServedFiles {
     }
     return errors;
   }
+}
+
+function textOf(errors: readonly ConveyorError[]): string {
+  return errors.map(({ message }) => message).join("\n");
 }

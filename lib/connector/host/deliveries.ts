@@ -6,7 +6,7 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
-import type { Deliver } from "../contract.ts";
+import type { Deliver } from "../listener_contract.ts";
 import {
   busyDeliveryMs,
   busyDeliveryRecords,

@@ -15,7 +15,6 @@ import { Pulse } from "../connection/pulse.ts";
 import type {
   Draft,
   Driver,
-  Listener,
   Reader,
   Recopy,
   SourceTables,
@@ -23,6 +22,7 @@ import type {
   WriteCall,
   Writer,
 } from "../contract.ts";
+import type { Listener } from "../listener_contract.ts";
 import type { Finder } from "../lookup_contract.ts";
 import { resolveDefined } from "../defined_options.ts";
 import type { Connector } from "../definition.ts";
@@ -307,6 +307,10 @@ export class DriverHost implements DriverCalls {
     return found?.ended
       ? { ...found, ended: this.#loaded.hide(found.ended) }
       : found;
+  }
+
+  dismissSenders(): void {
+    this.#reads?.dismissSenders();
   }
 
   skipped(): string | undefined {

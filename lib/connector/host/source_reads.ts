@@ -10,12 +10,12 @@ import type {
   SettledRanges,
 } from "../../records/pull/local_source.ts";
 import type {
-  Listener,
   PipelineTypes,
   Reader,
   ReadEvent,
   ReadStart,
 } from "../contract.ts";
+import type { Listener } from "../listener_contract.ts";
 import { CursorRead } from "../cursor/cursor_read.ts";
 import type { CursorStore } from "../cursor/cursor_store.ts";
 import { type Admission, BatchQueue } from "./batch_queue.ts";
@@ -66,6 +66,10 @@ export class SourceReads {
 
   skipped(): string | undefined {
     return "listen" in this.#source ? undefined : this.#source.skipped?.();
+  }
+
+  dismissSenders(): void {
+    if ("listen" in this.#source) this.#source.dismissSenders?.();
   }
 
   async read(request: Request, signal: AbortSignal): Promise<void> {

@@ -168,6 +168,7 @@ export interface DriverCalls {
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   skipped(): string | undefined;
   sharing(): Promise<Sharing>;
+  dismissSenders(): void;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */
   read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void>;

@@ -15,6 +15,7 @@ export class HttpPort {
   #server: Deno.HttpServer | undefined;
   readonly #cut = new AbortController();
   #openRequests = 0;
+  #keepsAlive = true;
   /** During `close`, resolves when no request is open. */
   #answered: PromiseWithResolvers<void> | undefined;
 
@@ -34,13 +35,20 @@ export class HttpPort {
         ...tls,
         signal: this.#cut.signal,
         onListen: () => {},
-      }, (request) => {
+      }, async (request) => {
         this.#openRequests++;
-        return answer(request);
+        const response = await answer(request);
+        if (!this.#keepsAlive) response.headers.set("connection", "close");
+        return response;
       });
     } catch (error) {
       throw bindError("listen", listen, error);
     }
+  }
+
+  /** From now on, each answer asks its sender to close the connection. */
+  dismissSenders(): void {
+    this.#keepsAlive = false;
   }
 
   /** Ends a request, and releases its body if that was read. */

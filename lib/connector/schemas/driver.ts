@@ -6,13 +6,13 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { RecordField } from "../../data/field.ts";
 import type {
   Driver,
-  Listener,
   PipelineTypes,
   Reader,
   SinkDriver,
   StageContext,
   Writer,
 } from "../contract.ts";
+import type { Listener } from "../listener_contract.ts";
 import {
   DecodedRecords,
   type Decoders,

@@ -22,6 +22,22 @@ export interface ServerOptions extends SessionOptions {
   readonly answerStalledMs?: number;
 }
 
+/** The open sessions of this thread that `dismissClientsAt` has not reached. */
+const sessions = new Set<ServerSession>();
+
+/**
+ * Asks the clients of a port to make their next calls on a new connection. With the highest stream id,
+ * GOAWAY refuses no call that is on its way (RFC 9113, section 6.8).
+ */
+export function dismissClientsAt(port: number): void {
+  for (const session of sessions) {
+    if (session.socket.localPort !== port) continue;
+    sessions.delete(session);
+    if (session.closed || session.destroyed) continue;
+    session.goaway(errorCodes.noError, 2 ** 31 - 1);
+  }
+}
+
 /** Creates a server without TLS. */
 export function createServer(options: ServerOptions): Server {
   return served(net.createServer(), "connection", options);
@@ -60,6 +76,8 @@ class ServerSession extends Session {
     super(socket, { isServer: true, maxConcurrentStreams }, options);
     this.answerStalledMs = options.answerStalledMs ?? answerStalledMs;
     this.#server = server;
+    sessions.add(this);
+    this.once("close", () => sessions.delete(this));
   }
 
   override onRequest(

@@ -8,6 +8,7 @@ import { connect } from "node:net";
 import { formOption, listenForm } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
 import { systemCodeOf } from "../../base/platform.ts";
+import { dismissClientsAt } from "../http2/server.ts";
 import { drainTimeoutMs } from "../limits.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { warnAboutRelease } from "../runtime/deno_release.ts";
@@ -30,6 +31,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #credentials: grpc.ServerCredentials;
   readonly #report: FaultReport;
   readonly #open = new OpenCalls();
+  #port = 0;
   #closing: Promise<void> | undefined;
 
   /** `gate` sees each call before its handler, and can refuse it. */
@@ -98,7 +100,7 @@ export class RpcServer implements AsyncDisposable {
     if (address.startsWith("unix:")) {
       await removeStaleSocket(address.slice("unix:".length));
     }
-    const port = await new Promise<number>((resolve, reject) => {
+    const port = this.#port = await new Promise<number>((resolve, reject) => {
       this.#server.bindAsync(
         address,
         this.#credentials,
@@ -111,6 +113,11 @@ export class RpcServer implements AsyncDisposable {
     return address.startsWith("unix:")
       ? address
       : address.replace(/\d+$/, String(port));
+  }
+
+  /** Asks the present clients to connect again, so that a balancer can move them. No call is refused or ended. */
+  dismissClients(): void {
+    dismissClientsAt(this.#port);
   }
 
   /** Closes the server. Calls in flight are cancelled after `drainMs`. Idempotent. */

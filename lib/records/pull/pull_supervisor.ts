@@ -175,6 +175,12 @@ export class PullSupervisor {
     await this.#lease?.close();
   }
 
+  isReading(source: LocalSource): boolean {
+    return this.#pulls.values().some((pull) =>
+      pull.target.local?.source === source && pull.isReading
+    );
+  }
+
   /** Why sources cannot be pulled now, by source id. */
   troubles(): ReadonlyMap<string, Failure> {
     const troubles = new Map<string, Failure>();

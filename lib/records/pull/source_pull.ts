@@ -120,9 +120,14 @@ export class SourcePull {
     return this.#draining.signal.aborted;
   }
 
+  /** True once the source has answered the present attempt. */
+  get isReading(): boolean {
+    return this.#current?.hasReceived ?? false;
+  }
+
   /** The reason why no records arrive. Undefined while the pull works. */
   get trouble(): ConveyorError | undefined {
-    return this.#current?.hasReceived ? undefined : this.#trouble;
+    return this.isReading ? undefined : this.#trouble;
   }
 
   /** Stops reading. Resolves when all records that were read are settled and acked. Idempotent. */

@@ -72,6 +72,13 @@ export class HostedSource implements LocalSource {
     return this.#connector.call("lag", { sourceId, partitions }, call);
   }
 
+  /** Asks the senders to a port to connect again. A driver that fails has no senders. */
+  dismissSenders(): void {
+    if (this.partitions !== "local") return;
+    const call = { signal: this.#closing.signal, timeoutMs: undefined };
+    this.#connector.call("dismissSenders", undefined, call).catch(() => {});
+  }
+
   /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();

@@ -10,7 +10,10 @@ import {
 } from "../../../lib/connector/builtin/http/definition.ts";
 import { driver as sinkDriver } from "../../../lib/connector/builtin/http/sink.ts";
 import { driver as sourceDriver } from "../../../lib/connector/builtin/http/source.ts";
-import type { Deliver, Listener } from "../../../lib/connector/contract.ts";
+import type {
+  Deliver,
+  Listener,
+} from "../../../lib/connector/listener_contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -1,7 +1,10 @@
 /** An `otlp` source without a router. */
 import { otlpSource } from "../../../lib/connector/builtin/otlp/definition.ts";
 import { driver } from "../../../lib/connector/builtin/otlp/source.ts";
-import type { Deliver, Listener } from "../../../lib/connector/contract.ts";
+import type {
+  Deliver,
+  Listener,
+} from "../../../lib/connector/listener_contract.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 

@@ -15,12 +15,23 @@ Deno.test("Readiness is false at the start, without a leader and during a drain,
   const client = new Loopback().add(service, health.handlers());
   let lead = 1;
   let changed = (): void => {};
-  const readiness = new Readiness({
-    get role() {
-      return { lead, role: "follower" as const };
+  let electionEnds: (() => void) | undefined;
+  const readiness = new Readiness(
+    {
+      get role() {
+        return { lead, role: "follower" as const };
+      },
+      onRoleChange: (listener) => changed = listener,
     },
-    onRoleChange: (listener) => changed = listener,
-  }, health);
+    health,
+    2_000,
+    {
+      after: (_ms, run) => {
+        electionEnds = run;
+        return () => electionEnds = undefined;
+      },
+    },
+  );
   const answers = async (): Promise<string[]> => {
     const statuses = ["", "a"].map((name) =>
       client.unary(service.methods.check, { service: name })
@@ -35,15 +46,24 @@ Deno.test("Readiness is false at the start, without a leader and during a drain,
   const not = ["NotServing", "NotServing"];
   const ready = ["ready", "Serving", "Serving"];
   assertEquals(await answers(), ["the router is starting", ...not]);
-  readiness.started();
+  readiness.waitFor("a port is closed");
+  assertEquals(await answers(), ["a port is closed", ...not]);
+  assertEquals(readiness.wasReady, false);
+  readiness.waitFor(undefined);
   assertEquals(await answers(), ready);
+  for (lead of [0, 3]) {
+    changed();
+    assertEquals(await answers(), ready, "a short election changes nothing");
+  }
+  assertEquals(electionEnds, undefined);
   lead = 0;
   changed();
+  electionEnds!();
   assertEquals(await answers(), ["the cluster has no leader", ...not]);
   lead = 2;
   changed();
   assertEquals(await answers(), ready);
-  readiness.drain();
+  readiness.close();
   changed();
   assertEquals(await answers(), ["the router is draining", ...not]);
 });

@@ -1,12 +1,8 @@
 /** Receives webhooks. A request is answered when its records are settled. */
 import { systemClock } from "../../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../../base/errors.ts";
-import type {
-  Deliver,
-  Listener,
-  SourceDriver,
-  StageContext,
-} from "../../contract.ts";
+import type { SourceDriver, StageContext } from "../../contract.ts";
+import type { Deliver, Listener } from "../../listener_contract.ts";
 import { requireSender } from "../../http/http_credentials.ts";
 import { HttpPort } from "../../http/http_port.ts";
 import { RefusedRequest } from "../../http/refused_request.ts";
@@ -77,6 +73,7 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   };
   return {
     listen: (deliver) => port.listen((request) => answer(request, deliver)),
+    dismissSenders: () => port.dismissSenders(),
     close: () => port.close(),
   };
 }

@@ -50,6 +50,7 @@ export function httpReceiver(
   };
   return {
     listen: (accept) => port.listen((request) => answer(request, accept)),
+    dismissSenders: () => port.dismissSenders(),
     close: () => port.close(),
   };
 }

@@ -88,6 +88,7 @@ export interface Exporter {
 /** A transport of the source. */
 export interface Receiver {
   listen(accept: Accept): void | Promise<void>;
+  dismissSenders(): void;
   close(): void | Promise<void>;
 }
 

@@ -6,7 +6,8 @@ import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
 import { decompressing } from "../../../net/runtime/compressed_calls.ts";
-import type { Deliver, Listener, SourceDriver } from "../../contract.ts";
+import type { SourceDriver } from "../../contract.ts";
+import type { Deliver, Listener } from "../../listener_contract.ts";
 import { digest } from "../../digest.ts";
 import { hasToken } from "../../http/http_credentials.ts";
 import { brokenTextWarning } from "./broken_text.ts";
@@ -33,6 +34,7 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
       : httpReceiver(options, brokenTextWarning(log));
     return {
       listen: (deliver) => receiver.listen(acceptor(deliver, options.split)),
+      dismissSenders: () => receiver.dismissSenders(),
       close: () => receiver.close(),
     };
   },
@@ -129,6 +131,7 @@ function grpcReceiver(
       }
       await server.listen(listen, "listen");
     },
+    dismissSenders: () => server?.dismissClients(),
     close: () => server?.close(otlpDrainMs),
   };
 }
