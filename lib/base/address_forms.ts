@@ -48,6 +48,22 @@ export function bareHost(host: string): string {
   return host.replace(/^\[(.+)\]$/, "$1");
 }
 
+/** A client's address in its usual form. A socket of both families writes IPv4 as `::ffff:10.0.0.7`. */
+export function plainClient(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, "");
+}
+
+/** Also accepts an IP address without a port. `withPort` completes it. */
+export function orBareIp({ rule, fits }: TextForm): TextForm {
+  return { rule, fits: (text) => fits(withPort(text, 0)) };
+}
+
+/** Adds the port to an IP address that has none. */
+export function withPort(address: string, port: number | string): string {
+  const isBare = ipv6.test(address) || /^\d+(\.\d+){3}$/.test(address);
+  return isBare ? `${address}:${port}` : address;
+}
+
 /** The address that a gRPC server listens on. Port 0 selects a free port. */
 export const listenForm: TextForm = {
   rule: 'must be "host:port", "[ipv6]:port" or "unix:/path"',

@@ -5,8 +5,10 @@
 import {
   httpOrOff,
   listenForm,
+  orBareIp,
   routerForm,
   type TextForm,
+  withPort,
 } from "../base/address_forms.ts";
 import { invalidArgument } from "../base/errors.ts";
 import {
@@ -79,15 +81,16 @@ export const serverSettings: readonly Setting[] = [
     flag: "listen-addr",
     short: "l",
     option: "grpcAddr",
-    rule: { kind: "text", form: listenForm },
+    rule: { kind: "text", form: orBareIp(listenForm) },
     fallback: "0.0.0.0:50051",
-    help: "address for sources, services and operators",
+    help:
+      "address for sources, services and operators; the three defaults take IPv6 too",
   },
   {
     key: "cluster.raft_addr",
     flag: "raft-addr",
     option: "raftAddr",
-    rule: { kind: "text", form: listenForm },
+    rule: { kind: "text", form: orBareIp(listenForm) },
     fallback: "0.0.0.0:50052",
     help: "address for the other nodes",
   },
@@ -95,7 +98,7 @@ export const serverSettings: readonly Setting[] = [
     key: "metrics.http_addr",
     flag: "http-addr",
     option: "httpAddr",
-    rule: { kind: "text", form: httpOrOff },
+    rule: { kind: "text", form: orBareIp(httpOrOff) },
     fallback: "0.0.0.0:9464",
     help: "HTTP address for dashboard, metrics and health, or off",
   },
@@ -281,12 +284,12 @@ export async function toRouterOptions(
   config: Configuration,
   read: (key: string) => Promise<string>,
 ): Promise<RouterServerOptions> {
-  const httpAddr = config.text("metrics.http_addr");
+  const httpAddr = addressOf(config, "metrics.http_addr");
   const { server: tls, dial: dialTls } = await tlsOf(config, read);
   return omitUndefined({
     nodeId: config.number("cluster.node_id"),
-    grpcAddr: config.text("grpc.listen_addr"),
-    raftAddr: config.text("cluster.raft_addr"),
+    grpcAddr: addressOf(config, "grpc.listen_addr"),
+    raftAddr: addressOf(config, "cluster.raft_addr"),
     httpAddr: httpAddr === "off" ? "" : httpAddr,
     peers: peersOf(config),
     join: config.list("cluster.join"),
@@ -334,10 +337,12 @@ export function routerNeeds(config: Configuration): Needs {
   ];
   const hasPeers = others.length > 0 ||
     config.text("cluster.advertise_addr") !== undefined;
+  const listened = (key: string): string =>
+    addressOf(config, key) ?? config.textOrDefault(key);
   const addresses = [
-    config.textOrDefault("grpc.listen_addr"),
-    config.textOrDefault("metrics.http_addr"),
-    ...hasPeers ? [config.textOrDefault("cluster.raft_addr")] : [],
+    listened("grpc.listen_addr"),
+    listened("metrics.http_addr"),
+    ...hasPeers ? [listened("cluster.raft_addr")] : [],
     ...others,
   ];
   const directory = [config.textOrDefault("cluster.data_dir")];
@@ -345,6 +350,13 @@ export function routerNeeds(config: Configuration): Needs {
     ...addresses.filter((address) => address !== "off").map(needsOfAddress),
     { read: directory, write: directory },
   );
+}
+
+/** An IP address alone gets the port of the default. */
+function addressOf(config: Configuration, key: string): string | undefined {
+  const { fallback } = serverSettings.find((each) => each.key === key)!;
+  const address = config.text(key);
+  return address && withPort(address, `${fallback}`.split(":")[1]!);
 }
 
 function peersOf(config: Configuration): { [nodeId: number]: string } {

@@ -40,23 +40,24 @@ export class HttpServer implements AsyncDisposable {
   /**
    * Listens on `address`, in the form `host:port`. Port 0 selects a free port. `option` is the name
    * of the option with this address, for errors. Throws Unavailable if the address is in use, and
-   * InvalidArgument if it is malformed.
+   * InvalidArgument if it is malformed. `socketAddress` is bound in place of `address`, and must include it.
    */
   static async listen(
     address: string,
     content: HttpContent,
     option = "address",
+    socketAddress = address,
   ): Promise<HttpServer> {
     formOption(option, address, tcpListenForm);
-    const colon = address.lastIndexOf(":");
-    const hostname = bareHost(address.slice(0, colon));
+    const colon = socketAddress.lastIndexOf(":");
+    const hostname = bareHost(socketAddress.slice(0, colon));
     const bound = Promise.withResolvers<Deno.NetAddr>();
     const closing = new AbortController();
     try {
       const server = Deno.serve(
         {
           hostname,
-          port: Number(address.slice(colon + 1)),
+          port: Number(socketAddress.slice(colon + 1)),
           signal: closing.signal,
           onListen: bound.resolve,
         },

@@ -8,6 +8,7 @@ import {
   listenForm,
   tcpListenForm,
 } from "../base/address_forms.ts";
+import { withIpv6 } from "../base/dual_stack.ts";
 import { invalidArgument } from "../base/errors.ts";
 import {
   booleanOption,
@@ -67,16 +68,16 @@ export interface RouterServerOptions {
    * @default 1
    */
   readonly nodeId?: number;
-  /** Address for sources, services and operators: `host:port`. @default "0.0.0.0:50051" */
+  /** Address for sources, services and operators: `host:port`. @default "0.0.0.0:50051", with IPv6 */
   readonly grpcAddr?: string;
   /**
    * Address for the other nodes: `host:port`. Not used while the node is alone.
-   * @default "0.0.0.0:50052"
+   * @default "0.0.0.0:50052", with IPv6
    */
   readonly raftAddr?: string;
   /**
    * Address for the dashboard, metrics and health checks by HTTP: `host:port`; empty means off.
-   * @default "0.0.0.0:9464"
+   * @default "0.0.0.0:9464", with IPv6
    */
   readonly httpAddr?: string;
   /**
@@ -148,6 +149,10 @@ export interface ResolvedRouterOptions {
   readonly grpcAddr: string;
   readonly raftAddr: string;
   readonly httpAddr: string;
+  /** The address to bind now. A default takes IPv6 too, and an address that the user wrote means only itself. */
+  readonly socketAddress: (
+    name: "grpcAddr" | "raftAddr" | "httpAddr",
+  ) => string;
   /** The first members, sorted by id. For a node that joins: only itself. */
   readonly members: readonly FirstMember[];
   /** URLs of the routers that a new node asks to join. */
@@ -207,6 +212,7 @@ export function resolveRouterOptions(
   return {
     nodeId,
     ...addresses,
+    socketAddress: (name) => options[name] ?? withIpv6(addresses[name]),
     grants: new Grants(isLocal, settings.connectors),
     bounds: boundsOf(settings),
     members,

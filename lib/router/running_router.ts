@@ -8,7 +8,8 @@ import { log } from "../base/log.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { isRecovered } from "../metadata/consensus/lineage.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
-import { HttpServer } from "../monitor/http_server.ts";
+import { type HttpContent, HttpServer } from "../monitor/http_server.ts";
+import { loopbackAdvice } from "../net/access/exposure.ts";
 import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import type { DashboardParts } from "./dashboard/dashboard.ts";
@@ -131,7 +132,9 @@ export class RunningRouter {
       await openKvStore({ ...membership, directory: options.dataDir }),
     );
     const forPeers = this.#newServer();
-    const peers = new PeerServer(forPeers, options.raftAddr, fail);
+    const listen = (address: string, option?: string) =>
+      forPeers.listen(address, option, options.socketAddress("raftAddr"));
+    const peers = new PeerServer({ listen }, options.raftAddr, fail);
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
     const onPeers = () => peers.peersFound();
@@ -180,9 +183,16 @@ export class RunningRouter {
     started.add(records.counts).start();
     const server = this.#server = this.#newServer();
     services.addPublic(server);
-    const grpc = await server.listen(options.grpcAddr, "grpcAddr");
+    const grpc = await server.listen(
+      options.grpcAddr,
+      "grpcAddr",
+      options.socketAddress("grpcAddr"),
+    );
     this.#addresses = { grpc, raft, http };
-    started.add(options.guard).start(this.#addresses);
+    started.add(options.guard).start(
+      this.#addresses,
+      loopbackAdvice(this.#addresses),
+    );
     records.pulls.start(() => reachedAt(grpc, own.url));
     const checks = started.add(new StartChecks(options, records, readiness));
     this.parts = {
@@ -207,16 +217,23 @@ export class RunningRouter {
     readiness: Readiness,
     parts: DashboardParts,
   ): Promise<string | undefined> {
-    const { httpAddr } = this.#options;
+    const { httpAddr, socketAddress } = this.#options;
     if (httpAddr === "") return undefined;
     const { Dashboard } = await import("./dashboard/dashboard.ts");
     const dashboard = this.#started.add(new Dashboard(parts));
-    const server = await HttpServer.listen(httpAddr, {
+    const content: HttpContent = {
       pages: (request) => dashboard.answer(request),
       metrics: activity.metricSources,
       access: this.#options.access,
       unready: () => readiness.reason,
-    }, "httpAddr");
+    };
+    const bound = socketAddress("httpAddr");
+    const server = await HttpServer.listen(
+      httpAddr,
+      content,
+      "httpAddr",
+      bound,
+    );
     return this.#started.add(server).address;
   }
 }

@@ -127,7 +127,7 @@ export function urlPlace(url: string): Place | undefined {
 export const listenFields = {
   listen: required(
     address,
-    "The `host:port`. Each router of a cluster listens on it.",
+    "The `host:port`. Each router of a cluster listens on it. `0.0.0.0` takes IPv6 too.",
   ),
   token: secret(
     optional(headerValue, "Requests need `Authorization: Bearer TOKEN`."),

@@ -1,6 +1,7 @@
 /** The port of a source that takes HTTP requests. When it closes, open requests get time for their answers. */
 import { bareHost } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
+import { withIpv6 } from "../../base/dual_stack.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import type { ValuesOf } from "../option.ts";
 import type { listenFields } from "./http_options.ts";
@@ -27,7 +28,7 @@ export class HttpPort {
   /** `answer` must call `finish` once for each request. */
   listen(answer: (request: Request) => Promise<Response>): void {
     const { listen, tls } = this.#options;
-    const { hostname, port } = new URL(`tcp://${listen}`);
+    const { hostname, port } = new URL(`tcp://${withIpv6(listen)}`);
     try {
       this.#server = Deno.serve({
         hostname: bareHost(hostname),

@@ -2,6 +2,7 @@
  * Checks the role of each gRPC call when its headers arrive, before any message is read. Streams
  * can last for days, so they are checked again when the tokens change.
  */
+import { plainClient } from "../../base/address_forms.ts";
 import type { PeerCertificate } from "node:tls";
 import { Code } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
@@ -87,7 +88,11 @@ export class CallGate {
     const { isRequired } = this.#access;
     this.#warnings.warn(
       isRequired ? "Call refused" : "Call served without its role",
-      { client: call.getPeer().replace(/:\d+$/, ""), path, reason },
+      {
+        client: plainClient(call.getPeer()).replace(/:\d+$/, ""),
+        path,
+        reason,
+      },
     );
     return isRequired ? reason : undefined;
   }

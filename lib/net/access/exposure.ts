@@ -36,6 +36,16 @@ export function exposureWarning(
     `(${exposed.join(", ")}): add ${flags.join(" and ")}`;
 }
 
+/** The end of a router's warning: the flags that keep its ports, and close them to other machines. */
+export function loopbackAdvice({ grpc, raft, http }: Listened): string {
+  const flags = Object.entries({ listen: grpc, raft, http })
+    .filter(([, address]) => isExposed(address))
+    .map(([name, address]) =>
+      `--${name}-addr 127.0.0.1:${address!.split(":").at(-1)}`
+    );
+  return `. To serve only this machine, set ${flags.join(" ")}`;
+}
+
 function isExposed(address: string | undefined): boolean {
   return address !== undefined && !isLocalAddress(address);
 }

@@ -90,14 +90,14 @@ export class Guard {
     return server;
   }
 
-  /** Warns of unprotected addresses now, and of expiring certificates until `close`. */
-  start(addresses: Listened): void {
+  /** Warns of unprotected addresses now, and of expiring certificates until `close`. `advice` is for a process without tokens. */
+  start(addresses: Listened, advice = ""): void {
     const { isRequired, hasTokens } = this.access;
     const warning = exposureWarning(addresses, {
       hasTls: this.#grpc.tls !== undefined,
       tokens: isRequired ? "required" : hasTokens ? "optional" : "none",
     });
-    if (warning !== undefined) log.warn(warning);
+    if (warning !== undefined) log.warn(hasTokens ? warning : warning + advice);
     this.#checkExpiries();
     if (this.#expiries.length === 0) return;
     this.#reminder = setInterval(() => this.#checkExpiries(), expiryReminderMs);

@@ -3,6 +3,7 @@
  * the status InvalidArgument. The server reads no faster than the handler, and writes no faster
  * than the caller reads. Errors become a status in one place.
  */
+import { plainClient } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
@@ -238,7 +239,7 @@ class ServerCallContext implements CallContext {
   }
 
   get peer(): string {
-    return this.#call.getPeer();
+    return plainClient(this.#call.getPeer());
   }
 
   get caller(): string | undefined {

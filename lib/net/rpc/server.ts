@@ -92,9 +92,13 @@ export class RpcServer implements AsyncDisposable {
    * Listens on `address`, in the form `host:port`, `[ipv6]:port` or `unix:/path`. Port 0 selects a
    * free port. `option` is the name of the option with this address, for errors. Resolves with the
    * address to dial. Rejects with Unavailable if the address is in use, and with InvalidArgument if
-   * it is malformed.
+   * it is malformed. `socketAddress` is bound in place of `address`, and must include it.
    */
-  async listen(address: string, option = "address"): Promise<string> {
+  async listen(
+    address: string,
+    option = "address",
+    socketAddress = address,
+  ): Promise<string> {
     warnAboutRelease();
     formOption(option, address, listenForm);
     if (address.startsWith("unix:")) {
@@ -102,7 +106,7 @@ export class RpcServer implements AsyncDisposable {
     }
     const port = this.#port = await new Promise<number>((resolve, reject) => {
       this.#server.bindAsync(
-        address,
+        socketAddress,
         this.#credentials,
         (error, bound) => {
           if (error === null) resolve(bound);

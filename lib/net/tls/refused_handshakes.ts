@@ -6,6 +6,7 @@
  * 2.9.6 does not check the certificate of a resumed session.
  */
 import type { Socket } from "node:net";
+import { plainClient } from "../../base/address_forms.ts";
 import { type Server, TLSSocket } from "node:tls";
 import { systemCodeOf } from "../../base/platform.ts";
 import { RareWarnings } from "../rare_warnings.ts";
@@ -46,7 +47,10 @@ export function logRefusedHandshakes(server: grpc.Server): void {
     const code = String(socket.authorizationError ?? systemCodeOf(error));
     const reason = fault ?? reasonAtServer(code, error.message);
     if (reason === undefined) return;
-    warnings.warn("TLS handshake failed", { client: address, reason });
+    warnings.warn("TLS handshake failed", {
+      client: plainClient(address),
+      reason,
+    });
   };
   factory.createHttp2Server = (credentials) =>
     create(credentials).on("connection", onConnection)

@@ -9,6 +9,7 @@ import {
   tcpListenForm,
   type TextForm,
 } from "../../base/address_forms.ts";
+import { ipv6Twin } from "../../base/dual_stack.ts";
 import {
   Code,
   ConveyorError,
@@ -85,7 +86,8 @@ export class Grants {
     const { hosts } = this.#granted;
     if (hosts.length === 0 || hosts.includes("*")) return undefined;
     return hosts.filter((host) => !forbiddenAddress(host))
-      .flatMap((host) => needsOfAddress(host).net);
+      .flatMap((host) => needsOfAddress(host).net)
+      .flatMap((host) => [host, ipv6Twin(host) ?? []].flat());
   }
 
   /** The folders that a driver must stay in, because links can appear later. Undefined if all are granted. */

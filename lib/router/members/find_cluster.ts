@@ -52,7 +52,7 @@ export async function findCluster(
   wasShutOut: boolean,
   signal: AbortSignal,
 ): Promise<Membership> {
-  const { dataDir, guard, raftAddr, httpAddr } = options;
+  const { dataDir, guard, raftAddr, httpAddr, socketAddress } = options;
   const stored = wasShutOut ? undefined : await storedIdentity(dataDir);
   if (stored) return { identity: stored };
   await using open = new AsyncDisposableStack();
@@ -63,11 +63,12 @@ export async function findCluster(
   open.defer(() => server.close(0));
   server.add(foundingService, { greet: (request) => arrival.greet(request) });
   server.add(raftService, { exchange: noMember });
-  await server.listen(raftAddr, "raftAddr");
+  await server.listen(raftAddr, "raftAddr", socketAddress("raftAddr"));
   if (httpAddr !== "") {
     const unready = () => `the router waits for its cluster: ${arrival.reason}`;
     const content = { metrics: [], unready };
-    open.use(await HttpServer.listen(httpAddr, content, "httpAddr"));
+    const bound = socketAddress("httpAddr");
+    open.use(await HttpServer.listen(httpAddr, content, "httpAddr", bound));
   }
   let nextWordMs = systemClock.monotonicMs() + waitingWordMs;
   log.info("Looking for the cluster", { founders: seat.founders.join() });

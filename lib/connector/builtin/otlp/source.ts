@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
+import { withIpv6 } from "../../../base/dual_stack.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
@@ -129,7 +130,7 @@ function grpcReceiver(
           },
         });
       }
-      await server.listen(listen, "listen");
+      await server.listen(listen, "listen", withIpv6(listen));
     },
     dismissSenders: () => server?.dismissClients(),
     close: () => server?.close(otlpDrainMs),

@@ -1,5 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { exposureWarning } from "../../../../lib/net/access/exposure.ts";
+import {
+  exposureWarning,
+  loopbackAdvice,
+} from "../../../../lib/net/access/exposure.ts";
 
 const bare = { hasTls: false, tokens: "none" } as const;
 
@@ -20,5 +23,12 @@ Deno.test("exposureWarning() names the open addresses and the missing flags", ()
   assertEquals(
     exposureWarning({ grpc, http: "[::]:3" }, { ...bare, tokens: "optional" }),
     "Listening beyond loopback without tokens ([::]:3): add --tokens required",
+  );
+});
+
+Deno.test("loopbackAdvice() names each open address, and keeps its port", () => {
+  assertEquals(
+    loopbackAdvice({ grpc: "0.0.0.0:1", raft: "unix:/a", http: "[::]:3" }),
+    ". To serve only this machine, set --listen-addr 127.0.0.1:1 --http-addr 127.0.0.1:3",
   );
 });
