@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "2ae32776b1487edb6113ffaf1fd9d1bfcf269408782f0dbe61622a1f4760d689";
+  "6c3113eaa83f06774039e51f4287ff5f61c1729504b0b5d3239e155d9c61cdda";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -4,7 +4,7 @@ import { type Metric, single } from "../monitor/sample.ts";
 export interface KnownCluster {
   /** Node id of the leader; 0 if there is none. */
   readonly role: { readonly lead: number };
-  readonly members: readonly unknown[];
+  readonly members: readonly { readonly removed: boolean }[];
   readonly appliedIndex: number;
 }
 
@@ -30,7 +30,11 @@ export function* nodeMetrics(
       "Whether the node is the leader: 1 or 0.",
       role.lead === nodeId ? 1 : 0,
     ],
-    ["members", "Nodes of the cluster.", members.length],
+    [
+      "members",
+      "Nodes of the cluster.",
+      members.filter((it) => !it.removed).length,
+    ],
     [
       "applied_index",
       "Index of the last log entry that the node has applied.",

@@ -206,7 +206,10 @@ export interface RaftBody {
 export interface Hello {
   /** Protocol version of the sender's frames: 1. */
   version: number;
-  /** Id of the sender's cluster. */
+  /**
+   * Id of the sender's cluster. A recovery adds "+" and a random mark, and the
+   * members of the earlier id then count as removed.
+   */
   clusterId: string;
   /** Id of the sender, from 1. */
   nodeId: bigint;

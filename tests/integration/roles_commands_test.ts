@@ -64,7 +64,7 @@ const lines: Readonly<Record<string, readonly Role[]>> = {
 /** These call no router. */
 const local = [
   ...["init", "connectors", "schema", "copy", "peek", "once", "run", "test"],
-  ...["letters export", "token create", "proto", "check-service"],
+  ...["letters export", "token create", "proto", "check-service", "recover"],
 ];
 
 Deno.test("each command is tried with the roles that it refuses", () => {

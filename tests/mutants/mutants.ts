@@ -11,11 +11,13 @@ import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
 import { recordMutants } from "./records.ts";
+import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 
 export const mutants: readonly Mutant[] = [
   ...raftMutants,
   ...memberMutants,
+  ...recoveryMutants,
   ...recordMutants,
   ...replicaMutants,
   ...handoverMutants,

@@ -43,7 +43,8 @@ export const clusterCommands: readonly Command[] = [
   },
   {
     name: "recover",
-    help: "make a cluster from one data directory, after the majority is lost",
+    help:
+      "make a cluster from a router's --data-dir, after the majority is lost",
     flags: [{ name: "yes", help: "do not ask first" }],
     needsDeno: true,
     run: late("./cluster/recover", "recover"),

@@ -48,7 +48,7 @@ export async function frameOf(parts: ViewParts, query: Query): Promise<Frame> {
   if (more > 0) warnings.push(`Further warnings: ${more}`);
   if (metadata.role.lead === 0) {
     warnings.unshift(
-      "The cluster has no leader: a majority of the routers must run",
+      'The cluster has no leader: a majority of the routers must run. If their disks are lost, run "conveyor recover"',
     );
   }
   const deadLetters = letterCount(survey.letters);

@@ -15,7 +15,7 @@ export const answerPollMs = 100;
 /** Time in which a router must take an order. It ignores an older one. */
 export const orderLastsMs = 10_000;
 /** Time for a router to answer. At its start, it first verifies its files. */
-export const answerWaitMs = 120_000;
+export const answerWaitMs = 60_000;
 /** Time between a leader's looks for a second cluster. */
 export const probeMs = 3_000;
 /** Time after the last refusal at which the alert of another history ends. It outlasts a slow look. */

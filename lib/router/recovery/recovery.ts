@@ -137,6 +137,7 @@ function summaryOf(
     "What may be lost:",
     "  Later changes of pipelines. Apply them again.",
     "  Later offsets. Sources send those records again, so they can repeat.",
+    '  Later progress of mirrors. Check each one with "conveyor verify".',
     '  The dead letters of the removed members. "conveyor gaps" will list them.',
   ].join("\n");
 }

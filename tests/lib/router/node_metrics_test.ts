@@ -3,7 +3,8 @@ import { numbers } from "../../../lib/monitor/exposition.ts";
 import { nodeMetrics } from "../../../lib/router/node_metrics.ts";
 
 function metricsOf(lead: number): Record<string, number> {
-  const cluster = { role: { lead }, members: [1, 2, 3], appliedIndex: 70 };
+  const members = [false, true, false, false].map((removed) => ({ removed }));
+  const cluster = { role: { lead }, members, appliedIndex: 70 };
   return Object.fromEntries(
     numbers([() => nodeMetrics(2, cluster, { count: 4, bytes: 900 })]),
   );

@@ -30,6 +30,7 @@ async function findingsOf(description: unknown): Promise<Findings> {
       routers: ["http://router:1"],
       admin: () => ({
         getPipeline: () => Promise.resolve(description),
+        clusterStatus: () => Promise.resolve({ nodes: [] }),
         [Symbol.asyncDispose]: () => Promise.resolve(),
       }),
     },

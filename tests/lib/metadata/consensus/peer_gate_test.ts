@@ -175,3 +175,47 @@ Deno.test("PeerGate forgets the peer that it has not heard from for longest", ()
   refusal(Code.FailedPrecondition, () => incarnations(10, 5));
   incarnations(11, 1);
 });
+
+/** What two gates conclude if the first one dials the second one at `calledAt`. */
+function meeting(
+  dialler: Partial<NodeInfo>,
+  dialled: Partial<NodeInfo>,
+  calledAt = "there:1",
+): string[] {
+  const found = ["", ""];
+  const [from, to] = [{ nodeId: 1, ...dialler }, dialled].map((own, at) => {
+    const port = { nodeInfo: () => ({ ...nodeInfo, ...own }), admit() {} };
+    const gate = new PeerGate(port, new Map([[1, "own"]]));
+    gate.onReplaced = () => found[at] = "stops";
+    gate.onOtherHistory = () => found[at] = "alert";
+    return gate;
+  });
+  const admit = () => to!.admit(from!.hello("messages"), "messages", calledAt);
+  from!.refusedBy("url", assertThrows(admit, ConveyorError));
+  return found;
+}
+
+Deno.test("a member of a replaced cluster stops, whichever side dials and whatever its term", () => {
+  const old = { clusterId: "a", term: 1e12 }, next = { clusterId: "a+1+2" };
+  assertEquals(meeting(old, next), ["stops", ""]);
+  assertEquals(meeting(next, old), ["", "stops"]);
+  // An earlier release stops for this code.
+  const gate = new PeerGate({
+    nodeInfo: () => ({ ...nodeInfo, ...next }),
+    admit() {},
+  });
+  const unknown = helloOf(1, { ...old, nodeId: 9 });
+  refusal(Code.FailedPrecondition, () => gate.admit(unknown, "messages"));
+});
+
+Deno.test("both sides raise an alert for another history, but not for a stranger that dials by mistake", () => {
+  const both = ["alert", "alert"], none = ["", ""], other = { clusterId: "b" };
+  assertEquals(meeting({ storeId: "new" }, {}), both);
+  assertEquals(meeting(other, {}), both);
+  assertEquals(
+    meeting({ clusterId: "a+1" }, { clusterId: "a+2" }, "x:1"),
+    both,
+  );
+  assertEquals(meeting(other, {}, "elsewhere:1"), none);
+  assertEquals(meeting({ ...other, address: "" }, {}), none);
+});
