@@ -43,8 +43,7 @@ export const clusterCommands: readonly Command[] = [
   },
   {
     name: "recover",
-    help:
-      "make a cluster from a router's --data-dir, after the majority is lost",
+    help: "after a lost majority, make a cluster from --data-dir",
     flags: [{ name: "yes", help: "do not ask first" }],
     needsDeno: true,
     run: late("./cluster/recover", "recover"),
