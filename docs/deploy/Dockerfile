@@ -1,10 +1,16 @@
-# A router, and ctl. Build it in a checkout:
+# A router, and the command `conveyor`. Build it in a checkout, with Docker or Buildah:
 #   docker build -f docs/deploy/Dockerfile -t conveyor .
-FROM denoland/deno:2.9.6
+FROM docker.io/denoland/deno:2.9.6
 
-# `cutover` runs pg_dump, which must not be older than the servers.
-RUN apt-get update \
-  && apt-get install --yes --no-install-recommends postgresql-client \
+# `cutover` runs pg_dump, which must not be older than the servers. If Debian lacks that version,
+# its script adds PostgreSQL's own repository.
+ARG POSTGRES=18
+RUN install="apt-get install --yes --no-install-recommends" \
+  && apt-get update \
+  && $install ca-certificates postgresql-client-common \
+  && { apt-get install --simulate postgresql-client-$POSTGRES >/dev/null 2>&1 \
+    || /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y; } \
+  && $install postgresql-client-$POSTGRES \
   && rm -rf /var/lib/apt/lists/*
 
 WORKDIR /app
@@ -12,19 +18,23 @@ COPY deno.json deno.lock package.json mod.ts server.ts ./
 COPY clients clients
 COPY lib lib
 COPY proto proto
-# With the libraries of all connectors, so that a container downloads nothing.
+# With the libraries of all connectors, and the bundler for functions, which Deno fetches at its first
+# use. So a container downloads nothing.
 RUN deno run -A lib/pack/deno.ts cache --quiet --frozen \
+  && deno bundle --quiet --no-config --no-lock data:text/javascript, \
+  && printf '#!/bin/sh\nexec deno run --allow-all --config=/app/deno.json /app/clients/ctl/conveyor.ts "$@"\n' >/usr/local/bin/conveyor \
+  && chmod 755 /usr/local/bin/conveyor \
   && install --directory --owner=deno --group=deno /data
 
 USER deno
 VOLUME /data
 EXPOSE 50051 50052 9464
 
-# Each setting has a variable: CONVEYOR_NODE_ID, CONVEYOR_PEERS, …
+# Each setting has a variable: CONVEYOR_PIPELINES, CONVEYOR_LOG_FORMAT, …
 ENV CONVEYOR_DATA_DIR=/data
 
 # The image has no curl.
-HEALTHCHECK --start-period=60s --start-interval=1s \
+HEALTHCHECK --start-period=60s --interval=5s \
   CMD ["deno", "eval", "Deno.exit((await fetch('http://127.0.0.1:9464/readyz')).ok ? 0 : 1)"]
 
 # The entry point of the base image runs Deno with these arguments. Only functions and cutover need --allow-run,
