@@ -1,6 +1,15 @@
-# Three routers; any one may be lost. Needs Kubernetes 1.28, and the image of the Dockerfile.
+# Three routers without tokens; any one may be lost. Needs Kubernetes 1.28, and the image of the Dockerfile.
 #   kubectl apply -f docs/deploy/kubernetes.yaml
-# Clients name all three: http://conveyor-1.conveyor:50051,http://conveyor-2.conveyor:50051,…
+# Clients dial http://conveyor-clients:50051, or name routers: http://conveyor-1.conveyor:50051,…
+# `deno task manifest` renders this file from the chart.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: conveyor
+spec:
+  maxUnavailable: 1 # the founders need their majority
+  selector: { matchLabels: { app: conveyor } }
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,8 +17,7 @@ metadata:
   labels: { app: conveyor }
 spec:
   clusterIP: None # a name for each router: conveyor-1.conveyor
-  # A router is ready once it has a leader, and routers elect a leader once they find each other.
-  # So their names must resolve before they are ready, or no leader is ever found.
+  # Routers must find each other to become ready, so their names must resolve before that.
   publishNotReadyAddresses: true
   selector: { app: conveyor }
   ports:
@@ -17,13 +25,17 @@ spec:
     - { name: raft, port: 50052 }
     - { name: http, port: 9464 }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+# One address for clients. It leads only to routers that are ready.
+apiVersion: v1
+kind: Service
 metadata:
-  name: conveyor
+  name: conveyor-clients
+  labels: { app: conveyor }
 spec:
-  maxUnavailable: 1 # two of three are a majority
-  selector: { matchLabels: { app: conveyor } }
+  selector: { app: conveyor }
+  ports:
+    - { name: grpc, port: 50051 }
+    - { name: http, port: 9464 }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -33,9 +45,9 @@ metadata:
 spec:
   serviceName: conveyor
   replicas: 3
-  ordinals: { start: 1 } # pod conveyor-1 is node 1
-  # By default the second pod starts once the first is ready. The first is never ready alone, since
-  # one of three routers elects no leader. Updates still go pod by pod.
+  ordinals: { start: 1 }
+  # By default the second pod starts once the first is ready, but the founders need each other for
+  # that. Updates still go pod by pod.
   podManagementPolicy: Parallel
   selector: { matchLabels: { app: conveyor } }
   template:
@@ -43,7 +55,7 @@ spec:
       labels: { app: conveyor }
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 60 # above CONVEYOR_DRAIN_TIMEOUT_MS
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1993 # "deno" in the image
@@ -51,6 +63,8 @@ spec:
         fsGroup: 1993
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      # The stop delay, the drain, and time to hand dead letters over.
+      terminationGracePeriodSeconds: 60
       topologySpreadConstraints: # one router a machine, if there are enough
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -58,16 +72,32 @@ spec:
           labelSelector: { matchLabels: { app: conveyor } }
       containers:
         - name: router
-          image: conveyor # where your registry has it
+          image: "conveyor"
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
-            - name: CONVEYOR_NODE_ID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            - name: CONVEYOR_PEERS
-              value: 1=conveyor-1.conveyor:50052,2=conveyor-2.conveyor:50052,3=conveyor-3.conveyor:50052
-            - { name: CONVEYOR_DRAIN_TIMEOUT_MS, value: "30000" }
-            - { name: CONVEYOR_LOG_FORMAT, value: json }
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: "CONVEYOR_ADVERTISE_ADDR"
+              value: "$(POD_NAME).conveyor:50052"
+            - name: "CONVEYOR_DRAIN_TIMEOUT_MS"
+              value: "30000"
+            - name: "CONVEYOR_FOUNDERS"
+              value: "conveyor-1.conveyor:50052,conveyor-2.conveyor:50052,conveyor-3.conveyor:50052"
+            - name: "CONVEYOR_LOG_FORMAT"
+              value: "json"
+            - name: "CONVEYOR_REQUIRE_STAGES"
+              value: "true"
+            - name: "CONVEYOR_STOP_DELAY_MS"
+              value: "5000"
           ports:
             - { name: grpc, containerPort: 50051 }
             - { name: raft, containerPort: 50052 }
@@ -84,13 +114,7 @@ spec:
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 2
-          resources:
-            requests: { cpu: 500m, memory: 512Mi }
-            limits: { memory: 2Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            timeoutSeconds: 2
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }

@@ -1,5 +1,6 @@
 /** What the files in `docs/deploy/` say about the router is true. */
 import { hash } from "node:crypto";
+import { basename } from "node:path";
 import { assert, assertEquals } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
 import { parse, parseAllDocuments } from "yaml";
@@ -13,7 +14,7 @@ import {
 import { variableOf } from "../../lib/cli/setting.ts";
 import { drainTimeoutMs } from "../../lib/net/limits.ts";
 import { pinnedDenoRelease } from "../../lib/net/runtime/deno_release.ts";
-import { checkout } from "../../lib/pack/package_files.ts";
+import { checkout, filesAt, readSource } from "../../lib/pack/package_files.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -22,12 +23,8 @@ import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const root = new URL("../../", import.meta.url);
-const folder = new URL("docs/deploy/", root);
 const files = new Map(
-  Array.from(
-    Deno.readDirSync(folder),
-    ({ name }) => [name, Deno.readTextFileSync(new URL(name, folder))],
-  ),
+  filesAt("docs/deploy").map((path) => [basename(path), readSource(path)]),
 );
 
 function file(name: string): string {
@@ -40,7 +37,10 @@ function all(pattern: RegExp, text: string): string[] {
 }
 
 Deno.test("Deployment files set variables that exist", () => {
-  const known = new Set([...serverSettings.map(variableOf), "CONVEYOR_ROUTER"]);
+  const known = new Set([
+    ...serverSettings.map(variableOf),
+    ...["CONVEYOR_ROUTER", "CONVEYOR_BEARER_TOKEN", "CONVEYOR_TLS_SERVER_NAME"],
+  ]);
   const named = [...files.values()].flatMap((text) =>
     all(/\b(CONVEYOR_[A-Z_]+)/g, text)
   );
@@ -51,31 +51,45 @@ Deno.test("Deployment files set variables that exist", () => {
 Deno.test("Deployment files name files that exist, and the pinned Deno", async () => {
   const dockerfile = file("Dockerfile");
   assertEquals(all(/^FROM (.+)$/gm, dockerfile), [
-    `denoland/deno:${pinnedDenoRelease}`,
+    `docker.io/denoland/deno:${pinnedDenoRelease}`,
   ]);
   const copied = all(/^COPY (.+) \S+$/gm, dockerfile).join(" ").split(" ");
-  const scripts = [...files.values()].flatMap((text) =>
-    all(/[\s"]([\w/]+\.ts)\b/g, text)
-  );
+  const scripts = ["Dockerfile", "compose.yaml", "conveyor.service"].flatMap((
+    name,
+  ) => all(/(?:[\s"]|\/app\/)(\w[\w/]+\.ts)\b/g, file(name)));
   assert(copied.length > 0 && scripts.length > 0);
   for (const path of [...copied, ...scripts]) {
     await Deno.stat(new URL(path, root));
   }
 });
 
-Deno.test("Each pod of the StatefulSet knows its number and finds the others", async () => {
-  const [service, , set] = parseAllDocuments(file("kubernetes.yaml")).map((
-    document,
-  ) => document.toJS());
+Deno.test("The image has the bundler, and a pg_dump for the server of compose.yaml", () => {
+  assert(/&& deno bundle /.test(file("Dockerfile")));
+  assertEquals(all(/^ARG POSTGRES=(\d+)$/gm, file("Dockerfile")), [
+    parse(file("compose.yaml")).services.postgres.image.split(":")[1],
+  ]);
+});
+
+Deno.test("Each pod of the StatefulSet knows its address and finds the others", async () => {
+  const objects = parseAllDocuments(file("kubernetes.yaml"))
+    .map((document) => document.toJS());
+  const set = objects.find(({ kind }) => kind === "StatefulSet");
+  const service = objects.find(({ spec }) => spec.clusterIP === "None");
   const { template, ordinals, replicas, serviceName } = set.spec;
   assertEquals(serviceName, service.metadata.name);
   const [container] = template.spec.containers;
-  const pods = Array.from({ length: replicas }, (_, at) => ordinals.start + at);
-  for (const pod of pods) {
-    const environment = new Map<string, string>(
+  const pods = Array.from(
+    { length: replicas },
+    (_, at) => `${set.metadata.name}-${ordinals.start + at}`,
+  );
+  // Running clusters have stored these addresses.
+  const founders = [1, 2, 3].map((id) => `conveyor-${id}.conveyor:50052`);
+  assertEquals(pods.map((pod) => `${pod}.${serviceName}:50052`), founders);
+  for (const [at, pod] of pods.entries()) {
+    const environment = new Map<string, string | undefined>(
       container.env.map(({ name, value }: { name: string; value?: string }) => [
         name,
-        value ?? String(pod), // from the label with the ordinal of the pod
+        value?.replace("$(POD_NAME)", pod),
       ]),
     );
     const values = readEnvironment(
@@ -86,18 +100,11 @@ Deno.test("Each pod of the StatefulSet knows its number and finds the others", a
       new Configuration(serverSettings, [values]),
       Deno.readTextFile,
     );
-    assertEquals(options.nodeId, pod);
-    assertEquals(
-      options.peers,
-      Object.fromEntries(
-        pods.map((
-          id,
-        ) => [id, `${set.metadata.name}-${id}.${serviceName}:50052`]),
-      ),
-    );
+    assertEquals(options.founders, founders);
+    assertEquals(options.advertiseAddr, founders[at]);
     assert(
       template.spec.terminationGracePeriodSeconds * 1_000 >
-        options.settings!.drainTimeoutMs!,
+        options.settings!.drainTimeoutMs! + options.settings!.stopDelayMs!,
     );
   }
 });

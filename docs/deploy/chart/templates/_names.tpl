@@ -1,0 +1,18 @@
+{{/* The name of the StatefulSet and of its headless Service. All other names begin with it. */}}
+{{- define "conveyor.name" -}}
+{{ .Release.Name }}{{ if not (contains "conveyor" .Release.Name) }}-conveyor{{ end }}
+{{- end }}
+
+{{/* What follows the name of a pod in its address. */}}
+{{- define "conveyor.domain" -}}
+{{ include "conveyor.name" . }}{{ if not .Values.shortNames }}.{{ .Release.Namespace }}.svc{{ end }}
+{{- end }}
+
+{{- define "conveyor.tokensSecret" -}}
+{{ .Values.tokens.secret | default (print (include "conveyor.name" .) "-tokens") }}
+{{- end }}
+
+{{/* Empty if the routers serve no files. */}}
+{{- define "conveyor.pipelinesConfigMap" -}}
+{{ if .Values.pipelines }}{{ include "conveyor.name" . }}-pipelines{{ else }}{{ .Values.pipelinesConfigMap }}{{ end }}
+{{- end }}

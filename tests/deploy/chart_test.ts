@@ -1,0 +1,129 @@
+/** What the chart renders, and what it refuses. `kubernetes/` runs it. */
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { parse, parseAllDocuments } from "yaml";
+import { Configuration } from "../../lib/cli/configuration.ts";
+import { readEnvironment } from "../../lib/cli/resolve_config.ts";
+import { serverSettings } from "../../lib/cli/server_settings.ts";
+import { parseTokensFile, tokenKey } from "../../lib/net/access/tokens_file.ts";
+import { helmMissing } from "../connectors/servers/helm.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { helm, manifestPath, renderManifest } from "./manifest.ts";
+
+function test(name: string, fn: () => void): void {
+  testOrSkip(helmMissing, name, () => Promise.try(fn));
+}
+
+/** The objects of the release "shop" by "KIND/NAME", and the settings of its first router. */
+function render(values: object = {}) {
+  const objects = Object.fromEntries(
+    parseAllDocuments(helm(["template", "-n", "data", "shop"], values))
+      .map((each) => each.toJS())
+      .map((each) => [`${each.kind}/${each.metadata.name}`, each]),
+  );
+  const set = objects["StatefulSet/shop-conveyor"].spec;
+  const env = new Map<string, string | undefined>();
+  for (const { name, value } of set.template.spec.containers[0].env) {
+    assert(!env.has(name), name);
+    env.set(name, value?.replace("$(POD_NAME)", "shop-conveyor-1"));
+  }
+  const settings = new Configuration(serverSettings, [
+    readEnvironment(serverSettings, (name) => env.get(name)),
+  ]);
+  return { objects, set, settings };
+}
+
+const files = { "pipeline.yaml": "id: a\n", "a.ts": "'${env:A}' <&> {{n}}\n" };
+const everything = {
+  founders: 5,
+  autoscaler: { enabled: true },
+  pipelines: files,
+  ports: { hooks: 8080 },
+  secrets: { env: { PG_URL: { name: "db", key: "url" } }, files: ["db"] },
+  grants: { hosts: ["db:5432"], env: ["SHOP_*"], dirs: ["/out"] },
+  tls: { secret: "certificate" },
+  once: { load: { schedule: "0 3 * * *", files } },
+  podMonitor: { enabled: true, labels: { release: "prometheus" } },
+  env: { CONVEYOR_LOG_FORMAT: "text", CONVEYOR_METRICS_TOKEN: "required" },
+  tolerations: [{ operator: "Exists" }],
+};
+
+test("kubernetes.yaml is current; if not, run: deno task manifest", () => {
+  assertEquals(Deno.readTextFileSync(manifestPath), renderManifest());
+});
+
+test("The chart passes Helm's lint, also with the values of the manual", () => {
+  const manual = Deno.readTextFileSync("docs/deploy.md");
+  const example = parse(/^# shop\.yaml[^`]+/m.exec(manual)![0]);
+  for (const values of [example, everything]) {
+    helm(["lint", "--strict"], values);
+  }
+});
+
+test("By default the routers need tokens, and the chart draws one for each role", () => {
+  const { objects, settings } = render();
+  assertEquals(settings.text("access.tokens"), "required");
+  const { tokens, ...drawn } = objects["Secret/shop-conveyor-tokens"].data;
+  const callers = parseTokensFile("tokens", atob(tokens));
+  assertEquals(callers.size, 5);
+  for (const [role, token] of Object.entries<string>(drawn)) {
+    assertEquals(callers.get(tokenKey(atob(token)))?.role, role);
+  }
+});
+
+test("With a Secret of the user, each rendering is the same", () => {
+  const values = { ...everything, tokens: { secret: "mine" } };
+  assertEquals(render(values).objects, render(values).objects);
+});
+
+test("The values reach the routers, with the grants that they imply", () => {
+  const { objects, set, settings } = render(everything);
+  assertEquals(
+    ["env", "dirs", "hosts"].map((kind) => settings.list(`connectors.${kind}`)),
+    [
+      ["SHOP_*", "PG_URL"],
+      ["/out", "/secrets"],
+      ["db:5432", "0.0.0.0:8080", "[::]:8080"],
+    ],
+  );
+  const founders = settings.list("cluster.founders");
+  assertEquals(founders.length, 5);
+  assertEquals(founders[0], "shop-conveyor-1.shop-conveyor.data.svc:50052");
+  assertEquals(settings.text("cluster.advertise_addr"), founders[0]);
+  assertEquals(settings.text("log.format"), "text");
+  assertEquals(objects["ConfigMap/shop-conveyor-pipelines"].data, files);
+
+  assertEquals(set.replicas, undefined, "the autoscaler owns the number");
+  const scaler = objects["HorizontalPodAutoscaler/shop-conveyor"];
+  assertEquals(scaler.spec.minReplicas, 5);
+  const job = objects["CronJob/shop-conveyor-once-load"].spec.jobTemplate;
+  assert(job.spec.template.metadata.labels.app !== "shop-conveyor");
+
+  const dockerfile = Deno.readTextFileSync("docs/deploy/Dockerfile");
+  assertEquals(
+    set.template.spec.containers[0].args,
+    JSON.parse(/^CMD (.+)$/m.exec(dockerfile)![1]!.replace("/tmp", "$&,/out")),
+  );
+});
+
+test("A wrong value is refused with its name", () => {
+  const cases: [values: object, words: string][] = [
+    [{ replica: 5 }, "'replica' not allowed"],
+    [{ founders: 2 }, "'/founders': value must be one of 1, 3, 5"],
+    [{ replicas: 2 }, "replicas must be at least founders (3), found 2"],
+    [{ autoscaler: { minReplicas: 1 } }, "minReplicas must be at least"],
+    [{ founders: 5, autoscaler: { enabled: true, maxReplicas: 4 } }, "maxRep"],
+    [{ replicas: 4, autoscaler: { enabled: true } }, "with the autoscaler"],
+    [{ resources: null, autoscaler: { enabled: true } }, "requests.cpu"],
+    [{ ports: { hooks: 9464 } }, "ports.hooks must have"],
+    [{ pipelines: { "lib/a.ts": "" } }, "lib/a.ts"],
+    [{ pipelines: files, pipelinesConfigMap: "mine" }, "cannot both be set"],
+    [{ grants: { hosts: ["postgres://db"] } }, "/grants/hosts/0"],
+    [{ tokens: { mode: "disabled", secret: "mine" } }, "tokens.secret"],
+    [{ tokens: null }, "tokens"],
+    [{ once: { a: { schedule: "@daily", files: {} } } }, "pipeline.yaml"],
+  ];
+  for (const [values, words] of cases) {
+    assertThrows(() => render(values), Error, words);
+  }
+  assertThrows(() => helm(["template", "a.b"]), Error, "The release name");
+});
