@@ -1,0 +1,62 @@
+/** Builds the Dockerfile with Buildah, on a stand-in for Deno's image. Layers are kept between runs. */
+import { hash } from "node:crypto";
+import { home, sh, succeeds } from "./programs.ts";
+
+export const buildah =
+  `buildah --root ${home}/images --runroot /run/buildah --storage-driver overlay`;
+
+/** Like Deno's entry point, it passes the words of `deno` to Deno, and runs other programs as they are. */
+const entry = `#!/bin/sh
+command -v "$1" >/dev/null || set -- deno "$@"
+exec "$@"`;
+
+/** The image of this checkout, or of a release. Resolves with its name. */
+export async function buildImage(release?: string): Promise<string> {
+  const name = `localhost/conveyor:${release ?? "new"}`;
+  const folder = release ? `/var/tmp/${release}` : ".";
+  if (release) {
+    // The releases have a flag that Buildah refuses.
+    await sh(`mkdir -p ${folder}
+      git archive ${release} -- . ':!tests' | tar -x -C ${folder}
+      sed -i 's/ --start-interval=1s//' ${folder}/docs/deploy/Dockerfile`);
+  }
+  await sh(`cd ${folder}
+    ${buildah} build --layers --pull-never --from ${await buildBase()} -f docs/deploy/Dockerfile -t ${name} .
+    ${buildah} rm --all; ${buildah} rmi --prune`);
+  return name;
+}
+
+/** The process that holds the namespaces of a pod. */
+export async function buildPause(): Promise<string> {
+  await sh(`work=$(${buildah} from scratch)
+    cp --parents --dereference /bin/sleep $(ldd /bin/sleep | grep -o '/[^ ]*') $(${buildah} mount $work)
+    ${buildah} config --entrypoint '["/bin/sleep", "infinity"]' $work
+    ${buildah} commit --quiet --rm $work localhost/pause:1`);
+  return "localhost/pause:1";
+}
+
+/** It has the npm packages that the build would download, but nothing that Deno makes of them. */
+async function buildBase(): Promise<string> {
+  const inputs = [
+    Deno.version.deno,
+    entry,
+    await sh(`find ${home}/deno/npm -maxdepth 4 -type d | sort`),
+  ];
+  const name = `localhost/base:${hash("sha1", inputs.join())}`;
+  if (await succeeds(`${buildah} inspect --type image ${name}`)) return name;
+  await sh(
+    `${buildah} rm --all; ${buildah} rmi --all --force
+    work=$(${buildah} from scratch); root=$(${buildah} mount $work)
+    cp --archive ${home}/debian/. $root
+    install ${Deno.execPath()} $root/usr/bin/deno
+    cat >$root/usr/local/bin/entry; chmod 755 $root/usr/local/bin/entry
+    install --directory --owner 1993 --group 1993 $root/deno-dir
+    cp --recursive ${home}/deno/npm $root/deno-dir
+    ${buildah} config --env DENO_DIR=/deno-dir/ --env DENO_USE_CGROUPS=1 \
+      --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin \
+      --entrypoint '["/usr/bin/tini", "--", "entry"]' $work
+    ${buildah} commit --quiet --rm $work ${name}`,
+    entry,
+  );
+  return name;
+}

@@ -1,0 +1,106 @@
+/** From the manifest of the last release to today's, and on to the chart. */
+import { assertEquals } from "@std/assert";
+import { parseAllDocuments } from "yaml";
+import { until } from "../../fixtures/time/until.ts";
+import { apply, type Cluster } from "./cluster.ts";
+import { loseOne } from "./fault_steps.ts";
+import { sh } from "./programs.ts";
+import { Routers } from "./routers.ts";
+import { Site } from "./site.ts";
+import { hooksPort, Traffic } from "./traffic.ts";
+
+const manifest = "docs/deploy/kubernetes.yaml";
+/** The last release whose manifest has `CONVEYOR_PEERS`. */
+const release = "7948727";
+
+export async function update(cluster: Cluster): Promise<void> {
+  await using site = await prepare(cluster, "released");
+  const { routers } = site;
+  const old = await sh(`git show ${release}:${manifest}`);
+  await applyManifest(site, old, await cluster.loadRelease(release));
+  await applyPipelines(site);
+  // The old routers have no stop delay.
+  await site.expect("outage", async () => {
+    await applyManifest(site, Deno.readTextFileSync(manifest), cluster.image);
+  });
+  assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);
+  await loseOne(site);
+  await sh(`kubectl delete namespace ${routers.namespace} --wait=false`);
+}
+
+/** Helm takes the objects of the manifest over, and then tokens come in two upgrades. */
+export async function adopt(cluster: Cluster): Promise<void> {
+  await using site = await prepare(cluster, "adopted");
+  const { routers } = site;
+  await applyManifest(site, Deno.readTextFileSync(manifest), cluster.image);
+  await applyPipelines(site);
+  await site.expect("planned", async () => {
+    await routers.upgrade(
+      { shortNames: true, tokens: { mode: "optional" } },
+      "--take-ownership --force-conflicts",
+    );
+    await routers.settled();
+    await routers.upgrade({ tokens: { mode: "required" } });
+    await routers.settled();
+  });
+  assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);
+  await sh(`kubectl delete namespace ${routers.namespace} --wait=false`);
+}
+
+async function prepare(cluster: Cluster, namespace: string): Promise<Site> {
+  const routers = new Routers(namespace, "conveyor", "conveyor");
+  const site = await Site.prepare(cluster, routers);
+  routers.values = { ...routers.values, pipelines: {}, secrets: { env } };
+  return site;
+}
+
+const env = {
+  PG_URL: { name: "db", key: "url" },
+  COPY_URL: { name: "db", key: "copy" },
+};
+
+/** With the edits that a user makes: the image, secrets, grants, and a port for webhooks. */
+async function applyManifest(
+  { routers, traffic }: Site,
+  text: string,
+  image: string,
+): Promise<void> {
+  const objects = parseAllDocuments(text).map((each) => each.toJS())
+    .filter(({ metadata }) => metadata.name !== "conveyor-clients");
+  const set = objects.find(({ kind }) => kind === "StatefulSet");
+  const [container] = set.spec.template.spec.containers;
+  container.image = image;
+  container.resources.requests.cpu = "250m";
+  container.env.push(
+    ...Object.entries(env).map(([name, secretKeyRef]) => ({
+      name,
+      valueFrom: { secretKeyRef },
+    })),
+    { name: "CONVEYOR_CONNECTOR_ENV", value: Object.keys(env).join() },
+    {
+      name: "CONVEYOR_CONNECTOR_HOSTS",
+      value: `${traffic.host},0.0.0.0:${hooksPort}`,
+    },
+  );
+  const clients = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "conveyor-clients" },
+    spec: {
+      selector: { app: "conveyor" },
+      ports: [{ name: "hooks", port: hooksPort }],
+    },
+  };
+  await apply([...objects, clients], `--namespace ${routers.namespace}`);
+  await routers.settled();
+}
+
+async function applyPipelines(site: Site): Promise<void> {
+  const files = Traffic.files("${env:PG_URL}");
+  await site.routers.exec(
+    1,
+    "deno run -A clients/ctl/main.ts apply -f -",
+    Object.values(files).join("---\n"),
+  );
+  await until(async () => await site.traffic.server.count("ticks") > 40, 500);
+}
