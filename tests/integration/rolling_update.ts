@@ -28,7 +28,7 @@ import { allOf } from "../fixtures/store/backups.ts";
 import { until } from "../fixtures/time/until.ts";
 
 /** Routers reach only this machine. */
-const deno = [
+export const deno = [
   "--allow-net=127.0.0.1,localhost,[::1]",
   ...["--allow-read", "--allow-write", "--allow-env", "--allow-sys"],
 ];
@@ -37,7 +37,7 @@ const deno = [
 const patienceMs = 30_000;
 
 /** Pushes records, with pauses, until it is stopped. */
-class Load {
+export class Load {
   readonly acked: Set<bigint> = new Set();
   readonly written: Set<bigint> = new Set();
   given = 0n;
