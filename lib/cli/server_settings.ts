@@ -29,6 +29,7 @@ import {
   functionsMax,
   hostedStagesMax,
   removeAfterMs,
+  removeAfterMsMin,
   routerMessageBytesMin,
 } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
@@ -128,7 +129,7 @@ export const serverSettings: readonly Setting[] = [
     key: "cluster.remove_after_ms",
     flag: "remove-after-ms",
     option: "settings.removeAfterMs",
-    rule: integer(1_000, timeoutMsMax, "ms"),
+    rule: integer(removeAfterMsMin, timeoutMsMax, "ms"),
     fallback: removeAfterMs,
     help: "with founders: time after which a router that is away is removed",
   },

@@ -72,6 +72,8 @@ export const joinRetryMs = 200;
 export const waitingWordMs = 10_000;
 /** Default time after which the leader removes a router that is away, if the cluster has founders. */
 export const removeAfterMs = 600_000;
+/** With less, a router could be removed before it has started. */
+export const removeAfterMsMin = 5_000;
 /** Election timeouts for which all founders must be empty before the first one begins a cluster. */
 export const foundingElections = 3;
 /** Election timeouts for which a starting founder waits for its vote. Then it works without. */

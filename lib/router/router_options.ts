@@ -55,7 +55,11 @@ import {
 import type { ConnectorWorkers } from "./hosted/connector_workers.ts";
 import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
 import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
-import { removeAfterMs, routerMessageBytesMin } from "./limits.ts";
+import {
+  removeAfterMs,
+  removeAfterMsMin,
+  routerMessageBytesMin,
+} from "./limits.ts";
 import { type OnLateWrite, onLateWrites } from "./on_late_write.ts";
 import type { FilesState } from "./router_parts.ts";
 
@@ -222,6 +226,7 @@ export function resolveRouterOptions(
       "settings.removeAfterMs",
       settings.removeAfterMs,
       removeAfterMs,
+      removeAfterMsMin,
     ),
     dataDir: requiredString("dataDir", options.dataDir ?? "./data"),
     consensus: resolveConsensusOptions(settings.consensus),

@@ -13,7 +13,7 @@ Deno.test({
   sanitizeOps: false,
   sanitizeResources: false,
 }, async () => {
-  await using pods = new Pods(4, ["--remove-after-ms", "3000"]);
+  await using pods = new Pods(4);
   const says = (number: number, text: string) =>
     until(async () => (await pods.readiness(number)).includes(text));
   const path = `${pods.folder}/out.jsonl`, sent: string[] = [];
@@ -44,42 +44,45 @@ Deno.test({
   await pods.hasMembers(4, "1@1 2@2 3@3 4@4-");
   await push(4);
 
-  // It is removed after a scale-down.
   assertEquals(await pods.pod(4).stop(), 0);
-  await pods.hasMembers(2, "1@1 2@2 3@3");
 
   // An empty first founder takes its member's place.
   const bringBack = await pods.loseVolume(1);
   await until(async () =>
-    /away for \d+ s; stays, because it has a vote/.test(
+    /stays, because it has a vote[^]*will be removed in 10 min/.test(
       await pods.ctl(2, "nodes"),
     )
   );
   await pods.start(1);
-  await pods.hasMembers(1, "2@2 3@3 5@1");
+  await pods.hasMembers(1, "2@2 3@3 4@4-? 5@1");
   await push(1);
   await bringBack();
 
   // A directory of a removed node joins again.
   await pods.start(1);
-  await pods.hasMembers(1, "2@2 3@3 6@1");
+  await pods.hasMembers(1, "2@2 3@3 4@4-? 6@1");
   await push(1);
 
   // Two empty founders begin no second cluster.
   await pods.pod(3).kill();
   await pods.loseVolume(1);
   const bringSecondBack = await pods.loseVolume(2);
-  for (const number of [1, 2]) pods.pod(number).start();
+  const removesSoon = ["--remove-after-ms", "5000"];
+  for (const number of [1, 2]) pods.pod(number).start({}, removesSoon);
   await says(1, "must answer, because it may have the cluster's data");
-  pods.pod(3).start();
+  pods.pod(3).start({}, removesSoon);
   await says(1, "conveyor recover");
   assert(await pods.readiness(3) !== "ready\n");
   await bringSecondBack();
-  await pods.start(2);
+  pods.pod(2).start({}, removesSoon);
   await pods.pod(1).ready();
-  await pods.hasMembers(1, "2@2 3@3 7@1");
   assertMatch(await pods.ctl(1, "status"), /orders/);
   await push(1);
 
+  // The leader removes the router that was scaled away.
+  await until(async () => {
+    const nodes = await pods.nodes(1);
+    return nodes.length === 3 && nodes.every(({ node_id }) => node_id !== "4");
+  });
   assertEquals((await Deno.readTextFile(path)).trimEnd().split("\n"), sent);
 });
