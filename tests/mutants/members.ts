@@ -81,7 +81,7 @@ const bugs: readonly [
   ],
 ];
 
-export const memberMutants: readonly Mutant[] = bugs.map((
+const simulated: readonly Mutant[] = bugs.map((
   [name, filter, file, from, to],
 ) => ({
   name: `members: ${name}`,
@@ -89,3 +89,14 @@ export const memberMutants: readonly Mutant[] = bugs.map((
   job: "simulation/pods/pods",
   filter,
 }));
+
+export const memberMutants: readonly Mutant[] = [...simulated, {
+  name: "members: forwards a change that it has decided as the leader",
+  edits: [{
+    file: "lib/metadata/consensus/requests.ts",
+    from: 'if (this.#node.status().role !== "leader") return',
+    to: "if (false) return",
+  }],
+  job: "lib/metadata/consensus/driver",
+  filter: "forwards no change",
+}];

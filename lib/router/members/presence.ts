@@ -23,6 +23,8 @@ export interface PresenceParts extends Omit<StewardParts, "seat"> {
   readonly fail: (reason: Error) => void;
 }
 
+const patienceLooks = ownVoteElections * memberLooksPerElection;
+
 export class Presence {
   readonly steward: Steward;
   readonly #parts: PresenceParts & StewardParts;
@@ -67,14 +69,16 @@ export class Presence {
   async seated(signal: AbortSignal): Promise<void> {
     const { seat, metadata, identity, isNew } = this.#parts;
     const { founders, address } = seat;
-    let looks = ownVoteElections * memberLooksPerElection;
-    for (;; await pause(this.#lookMs, signal, seat.timers)) {
+    for (let waited = 0;; await pause(this.#lookMs, signal, seat.timers)) {
       signal.throwIfAborted();
       const { voters } = metadata.status();
+      if (++waited % patienceLooks === 0) {
+        log.warn("Waiting until the founders vote", { voters: voters.join() });
+      }
       if (isNew() && voters.length < founders.length) continue;
       const lacksVote = founders.includes(address) &&
         !voters.includes(identity.nodeId);
-      if (!lacksVote || looks-- === 0) return;
+      if (!lacksVote || waited >= patienceLooks) return;
     }
   }
 
@@ -91,7 +95,7 @@ export class Presence {
         failures = 0;
       } catch (error) {
         // Single failures are usual while the lead moves.
-        if (++failures === ownVoteElections * memberLooksPerElection) {
+        if (++failures === patienceLooks) {
           log.warn("Cannot change the members, trying again", {
             reason: messageOf(error),
           });

@@ -1,6 +1,10 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ConveyorError } from "../../../lib/base/errors.ts";
-import { joinUrls, membersOf } from "../../../lib/router/first_members.ts";
+import {
+  founderUrls,
+  joinUrls,
+  membersOf,
+} from "../../../lib/router/first_members.ts";
 import type { RouterServerOptions } from "../../../lib/router/router_options.ts";
 
 const tls = { cert: "a certificate", key: "its key" };
@@ -63,4 +67,30 @@ Deno.test("joinUrls() use TLS if the node does", () => {
   assertEquals(joinUrls({ join: ["a:1"], settings: { grpc: { tls } } }), [
     "https://a:1",
   ]);
+});
+
+Deno.test("founderUrls() takes 1, 3 or 5 addresses, and no option that gives an id", () => {
+  assertEquals(
+    founderUrls({ founders: ["a:1"], settings: { grpc: { tls } } }),
+    [
+      "https://a:1",
+    ],
+  );
+  const founders = ["a:1", "b:1", "c:1"], together = "must not be set together";
+  const refused: [RouterServerOptions, string][] = [
+    [{ founders: ["a:1", "b:1"] }, '"founders": must be 1, 3 or 5 different'],
+    [{ founders: ["a:1", "b:1", "http://a:1"] }, "must be 1, 3 or 5 different"],
+    [{ founders: ["0.0.0.0:1"] }, "an address that the other nodes can dial"],
+    [{ founders, nodeId: 1 }, `"nodeId": ${together}`],
+    [{ founders, peers: { 1: "a:1" } }, `"peers": ${together}`],
+    [{ founders, join: ["a:1"] }, `"join": ${together}`],
+  ];
+  for (const [options, text] of refused) {
+    assertThrows(() => founderUrls(options), ConveyorError, text);
+  }
+  assertThrows(
+    () => membersOf({ founders }, 1),
+    ConveyorError,
+    "advertiseAddr",
+  );
 });

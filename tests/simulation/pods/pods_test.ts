@@ -193,3 +193,13 @@ Deno.test("founders that start together begin one cluster, and are numbered as i
     assertEquals(site.pods.map(({ up }) => up?.identity.nodeId), [1, 2, 3]);
   }
 });
+
+Deno.test("a disk keeps its id at another address, and its vote goes to the founder", async () => {
+  const site = new Site(testSeed, 3, 1), [, second, , fourth] = site.pods;
+  await heals(site, site.founders);
+  exchange(fourth!, exchange(second!));
+  fourth!.start();
+  await site.pass(10_000, () => fourth!.up?.isReady === true);
+  await heals(site, site.pods);
+  assertEquals(site.pods.map(({ up }) => up?.identity.nodeId), [1, 4, 3, 2]);
+});

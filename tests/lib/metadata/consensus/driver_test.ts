@@ -1,5 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { applySliceAnswers } from "../../../../lib/metadata/limits.ts";
+import { draft } from "../../../../lib/metadata/raft/message.ts";
 import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
   MetadataCluster,
@@ -97,4 +98,27 @@ Deno.test("Driver of a single node answers a read that has waited for another on
   disk.resolve();
   await settled();
   assertEquals(answers, 2);
+});
+
+Deno.test("Driver forwards no change of the members to a leader that has just replaced it", async () => {
+  await using cluster = await MetadataCluster.start(
+    3,
+    () => new ListMachine(),
+    silent,
+  );
+  const [old, next] = [cluster.metadata(1), cluster.metadata(2)];
+  await until(() => old.role.role === "leader");
+  await settled();
+  for (const other of [2, 3]) cluster.cut(other, 1);
+  cluster.node(2).peer.receive([draft("MsgTimeoutNow", 1, 2, old.term)]);
+  await until(() => next.role.role === "leader");
+  await settled();
+  assertEquals(old.role.role, "leader");
+  // The node learns of its successor in the turn in which it has the change.
+  cluster.node(1).peer.receive([draft("MsgHeartbeat", 2, 1, next.term)]);
+  await assertRejects(() =>
+    old.changeMembership([{ type: "addLearner", nodeId: 4 }], "http://late:1")
+  );
+  await settled();
+  assertEquals(next.status().learners, []);
 });
