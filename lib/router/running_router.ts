@@ -86,6 +86,7 @@ export class RunningRouter {
     this.#readiness?.close();
     if (drains) {
       if (this.#readiness?.wasReady) await this.#leaveBalancer();
+      const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
       await this.#drain();
       await Promise.all([
         this.#records!.placement?.keys.offer(),
