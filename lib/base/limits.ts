@@ -39,6 +39,8 @@ export const heapTrimMs = 60_000;
 export const heapSlackBytes = 12 * 1024 * 1024;
 /** A server that has grown by this much returns the free memory of glibc. */
 export const mallocSlackBytes = 2 * 1024 * 1024;
+/** Above this share of the memory limit, a server checks its memory at each beat, and trims after each growth. */
+export const tightMemoryShare = 0.7;
 /** A trim stops the thread for 2 ms for each MiB that is alive. So a heap that uses more than this is left to V8. */
 export const heapTrimBytesMax = 128 * 1024 * 1024;
 

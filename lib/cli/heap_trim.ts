@@ -11,7 +11,9 @@ import {
   heapSlackBytes,
   heapTrimBytesMax,
   heapTrimMs,
+  tightMemoryShare,
 } from "../base/limits.ts";
+import { memoryBounds } from "../base/memory_limit.ts";
 import { onBeat } from "../base/scheduler.ts";
 import { openMallocTrim } from "./malloc_trim.ts";
 
@@ -39,12 +41,19 @@ export function keepHeapTrimmed(): Disposable {
   const malloc = openMallocTrim();
   // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;
+  const tightRss = memoryBounds().limitBytes * tightMemoryShare;
+  let leastRss = Infinity;
   const look = (): void => {
     const memory = Deno.memoryUsage();
-    if (needsTrim(memory, last, performance.now())) {
+    leastRss = Math.min(leastRss, memory.rss);
+    // V8 knows nothing of the limit, and lets 64 MiB of dead buffers collect.
+    const isTight = memory.rss >= Math.max(tightRss, leastRss + heapSlackBytes);
+    if (isTight || needsTrim(memory, last, performance.now())) {
       trimHeap();
       last = heapNow();
+      leastRss = Deno.memoryUsage().rss;
     }
+    if (memory.rss >= tightRss) quickLooks = 1;
     if (malloc?.look(memory.rss)) quickLooks = heapLookMs / beatMs;
     cancel = onBeat().after(quickLooks-- > 0 ? beatMs : heapLookMs, look);
   };

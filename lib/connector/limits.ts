@@ -16,3 +16,5 @@ export const targetKeyWaitMs = 250;
 export const peekRecordsMax = 1_000;
 /** Bytes of payloads after which `peek` reads no further record. */
 export const peekBytesMax = 16 * 1024 * 1024;
+/** Bytes that a source with a port may hold, even if other sources have all the room. Above them, senders must try again. */
+export const backlogFreeBytes = 256 * 1024;

@@ -4,6 +4,7 @@
  */
 import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { memoryBounds } from "../base/memory_limit.ts";
 import { processPermits } from "../base/permissions.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { secretHider } from "../base/secret_hider.ts";
@@ -66,9 +67,11 @@ export class FunctionProcess {
     output: FunctionConsole,
     kind: ProcessKind = plain,
   ) {
-    this.#settings = settings;
+    // Above the memory limit, the kernel could end the router with the function.
+    const memoryMib = Math.min(settings.memoryMib, memoryBounds().heapMib);
+    this.#settings = { ...settings, memoryMib };
     this.#kind = kind;
-    this.#child = spawn(settings, kind);
+    this.#child = spawn(this.#settings, kind);
     this.#input = this.#child.stdin.getWriter();
     this.#output = this.#child.stdout.getReader({ mode: "byob" });
     this.#printed = output.forward(
@@ -189,9 +192,16 @@ export class FunctionProcess {
       return { isTimeout: true, message };
     }
     const message = code === LimitExit.memory || await this.#printed
-      ? `the function used more than its memory_mib of ${this.#settings.memoryMib}`
+      ? `the function used more than ${this.#bound}`
       : `the function's process ended with ${signal ?? `exit code ${code}`}`;
     return { isTimeout: false, message };
+  }
+
+  get #bound(): string {
+    const { memoryMib } = this.#settings;
+    return memoryMib === memoryBounds().heapMib
+      ? `the ${memoryMib} MiB that the router's memory limit leaves`
+      : `its memory_mib of ${memoryMib}`;
   }
 }
 

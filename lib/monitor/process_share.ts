@@ -4,6 +4,8 @@
  */
 import process from "node:process";
 import type { Clock } from "../base/clock.ts";
+import { groupLimit } from "../base/memory_bounds.ts";
+import { permittedText } from "../base/memory_limit.ts";
 
 /** The limits of a process. */
 export interface ProcessBounds {
@@ -70,7 +72,7 @@ export function processUse(): ProcessUse {
 }
 
 /**
- * The limits of this process. They come from the files of control groups (version 2), if these can
+ * The limits of this process. They come from the files of control groups, if these can
  * be read.
  */
 export function processBounds(
@@ -79,12 +81,12 @@ export function processBounds(
   const { hardwareConcurrency } = navigator;
   const [quota, period] = read("/sys/fs/cgroup/cpu.max")?.split(" ") ?? [];
   const granted = Number(quota) / Number(period);
-  const limit = Number(read("/sys/fs/cgroup/memory.max") ?? NaN);
+  const limit = groupLimit(read);
   return {
     cpus: granted > 0
       ? Math.min(granted, hardwareConcurrency)
       : hardwareConcurrency,
-    memoryBytes: limit > 0 ? limit : machineMemory(),
+    memoryBytes: limit < Infinity ? limit : machineMemory(),
   };
 }
 
@@ -92,19 +94,6 @@ function machineMemory(): number | undefined {
   const kind = "systemMemoryInfo";
   if (!isPermitted({ name: "sys", kind })) return undefined;
   return Deno.systemMemoryInfo().total;
-}
-
-/**
- * Reads a file. Undefined if it does not exist or is not permitted. Never asks for permission at
- * the terminal.
- */
-function permittedText(path: string): string | undefined {
-  if (!isPermitted({ name: "read", path })) return undefined;
-  try {
-    return Deno.readTextFileSync(path);
-  } catch {
-    return undefined;
-  }
 }
 
 function isPermitted(descriptor: Deno.PermissionDescriptor): boolean {

@@ -120,6 +120,8 @@ export const closedStreamsRemembered = 1_024;
  * sending.
  */
 export const connectionUnreadBytesMax = 128 * 1024 * 1024;
+/** A call that holds no more than this is never ended to save memory. */
+export const heldFreeBytes = 16 * 1024;
 /** Unread answers of a client. Above this, the server refuses its next requests. */
 export const connectionUnsentBytesMax = 256 * 1024 * 1024;
 /** Bytes of a connection that wait in the socket. Above this, messages wait. */

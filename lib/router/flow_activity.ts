@@ -8,7 +8,6 @@ import type { ServiceActivity } from "./handlers/registry_handler.ts";
 import { activitiesOf, statusOf } from "./handlers/stage_status.ts";
 import { numbers } from "../monitor/exposition.ts";
 import type { MetricSource } from "../monitor/sample.ts";
-import { flowMetrics } from "../records/flow/flow_metrics.ts";
 import type { SidecarActivity } from "./sidecar_activity.ts";
 import type { LetterCount } from "../records/dead_letters/letter.ts";
 import type { CallsInFlight } from "./calls_in_flight.ts";
@@ -36,7 +35,6 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   /** All metrics of the node. */
   readonly metricSources: readonly MetricSource[];
 
-  /** `metrics` are the metrics of the node that the flow does not have. */
   constructor(
     flow: Flow,
     calls: CallsInFlight,
@@ -48,7 +46,7 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
     this.#calls = calls;
     this.#pulls = pulls;
     this.#other = other;
-    this.metricSources = [...metrics, () => flowMetrics(flow)];
+    this.metricSources = metrics;
   }
 
   stageStatuses(

@@ -14,6 +14,8 @@ import { openKvDeadLetters } from "../records/dead_letters/open_kv_dead_letters.
 import { readsSnapshot } from "../plan/snapshot_checks.ts";
 import { storedPlan } from "../plan/stored_plan.ts";
 import { SinkLetters } from "../records/dead_letters/sink_letters.ts";
+import { logBounds } from "../records/flow/bounds_log.ts";
+import { flowMetrics } from "../records/flow/flow_metrics.ts";
 import { Flow } from "../records/flow/flow.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
 import type { LocalSource } from "../records/pull/local_source.ts";
@@ -132,6 +134,7 @@ export async function startRecords(
     isClosure: (name) => options.local?.instances?.has(name) ?? false,
     spans: spans && started.add(spans),
   }, options.flow);
+  logBounds(options.flow);
   targets.addresses.onChange = () => flow.servicesChanged();
   started.add(new TroubleLog(flow, systemScheduler));
   if (!options.local) started.add(logOpenGaps(state, time));
@@ -193,6 +196,7 @@ export async function startRecords(
     () => guard.metrics(),
     () => letters.expiry.metrics(),
     () => nodeMetrics(nodeId, metadata, letters),
+    () => flowMetrics(flow, targets.host.workers.backlog),
     () => [node.histories.metric()],
   ]);
   return {

@@ -30,6 +30,7 @@ import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import { Flow } from "../records/flow/flow.ts";
+import { logBounds } from "../records/flow/bounds_log.ts";
 import { flowMetrics } from "../records/flow/flow_metrics.ts";
 import { resolveFlowOptions } from "../records/flow/flow_options.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
@@ -151,6 +152,7 @@ export class RunningSidecar {
       systemRandom,
     );
     this.#spans = exporterOf("sidecar", sidecarId);
+    logBounds(options.flow);
     this.#flow = new Flow({
       services: this.#table,
       deadLetters,

@@ -6,6 +6,8 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
+import { pullBatchBytes } from "../../records/limits.ts";
+import { Backlog, payloadBytes } from "../backlog.ts";
 import type { Deliver } from "../listener_contract.ts";
 import {
   busyDeliveryMs,
@@ -28,13 +30,25 @@ export class Deliveries {
   readonly #unsettled: PassingMap<number, Delivery> = new PassingMap();
   #count = 0;
   #bytes = 0;
-  #batch: BatchBuilder | undefined;
+  /** The batches that wait for the flow. One batch would double its buffer again and again. */
+  readonly #batches: BatchBuilder[] = [];
+  /** The index of their first record. */
+  #sent = 0;
+  readonly #backlog: Backlog;
+  /** The bytes of those batches, and of the one on its way to the flow. */
+  #waitingBytes = 0;
+  #onItsWay = { bytes: 0, records: 0 };
   #isOpen: boolean;
   #wake: () => void = () => {};
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** `position` is above all numbers that the router knows. After `signal`, deliveries are refused. */
-  constructor(position: bigint, signal: AbortSignal) {
+  constructor(
+    position: bigint,
+    signal: AbortSignal,
+    backlog: Backlog = new Backlog(),
+  ) {
+    this.#backlog = backlog;
     // With the time in µs, a restarted router does not use a number again.
     const time = BigInt(systemClock.nowMs()) * 1_000n;
     this.#first = position > time ? position : time;
@@ -47,10 +61,15 @@ export class Deliveries {
     if (records.length === 0) return Promise.resolve([]);
     if (
       this.#unsettled.size >= deliveredRecordsMax ||
-      this.#bytes >= deliveredBytesMax
+      this.#bytes >= deliveredBytesMax ||
+      !this.#backlog.fits(this.#waitingBytes, payloadBytes(records))
     ) return Promise.reject(tooMany());
-    if (this.#batch === undefined) this.#wakeSoon();
-    const batch = this.#batch ??= new BatchBuilder();
+    const last = this.#batches.at(-1);
+    if (last === undefined) this.#wakeSoon();
+    if (!last || last.byteLength() >= pullBatchBytes / 2) {
+      this.#batches.push(new BatchBuilder());
+    }
+    const batch = this.#batches.at(-1)!;
     const delivery: Delivery = {
       answer: Promise.withResolvers(),
       reasons: [],
@@ -66,18 +85,22 @@ export class Deliveries {
     }
     delivery.bytes = batch.byteLength(batch.count - records.length);
     this.#bytes += delivery.bytes;
+    this.#wait(delivery.bytes, records.length);
     return delivery.answer.promise;
   };
 
-  /** Waits for records, and returns them with the number of the first. Undefined at the end of the read. */
+  /** Waits for records, and returns them with the number of the first. The earlier ones must be in the flow. Undefined at the end of the read. */
   async next(): Promise<{ batch: BatchBuilder; first: bigint } | undefined> {
-    while (this.#isOpen && this.#batch === undefined) {
+    this.#arrived();
+    while (this.#isOpen && this.#batches.length === 0) {
       await new Promise<void>((resolve) => this.#wake = resolve);
     }
     if (!this.#isOpen) return undefined;
-    const batch = this.#batch!;
-    this.#batch = undefined;
-    return { batch, first: this.#first + BigInt(this.#count - batch.count) };
+    const batch = this.#batches.shift()!;
+    const first = this.#first + BigInt(this.#sent);
+    this.#sent += batch.count;
+    this.#onItsWay = { bytes: batch.byteLength(), records: batch.count };
+    return { batch, first };
   }
 
   /** Settles ranges, as CursorLedger does. With a `reason`, their records can never be accepted. */
@@ -110,7 +133,21 @@ export class Deliveries {
     else this.#timer = setTimeout(this.#wake, busyDeliveryMs);
   }
 
+  #wait(bytes: number, records: number): void {
+    this.#waitingBytes += bytes;
+    this.#backlog.add(bytes, records);
+  }
+
+  #arrived(): void {
+    this.#wait(-this.#onItsWay.bytes, -this.#onItsWay.records);
+    this.#onItsWay = { bytes: 0, records: 0 };
+  }
+
   #stop(): void {
+    this.#arrived();
+    for (const batch of this.#batches.splice(0)) {
+      this.#wait(-batch.byteLength(), -batch.count);
+    }
     clearTimeout(this.#timer);
     this.#isOpen = false;
     this.#wake();

@@ -11,6 +11,7 @@ import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import type { ReadRequest } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
+import { Backlog } from "../backlog.ts";
 import { Pulse } from "../connection/pulse.ts";
 import type {
   Draft,
@@ -364,6 +365,7 @@ export class DriverHost implements DriverCalls {
       gaps: gapsOf(this.#router),
       log: stage.log,
       types: stage.types,
+      backlog: new Backlog(setup.backlog),
       // The call fails only if the link is closed, which also aborts all reads.
       admit: (batches) => this.#router.call("admit", batches).catch(() => {}),
       offer: (batches) => this.#router.notify("offer", batches),

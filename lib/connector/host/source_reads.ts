@@ -9,6 +9,7 @@ import type {
   ReadRequest,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
+import type { Backlog } from "../backlog.ts";
 import type {
   PipelineTypes,
   Reader,
@@ -30,6 +31,7 @@ export interface SourceParts extends Admission {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
   readonly log: Log;
+  readonly backlog: Backlog;
   readonly types?: PipelineTypes | undefined;
 }
 
@@ -169,12 +171,15 @@ export class SourceReads {
     request: Request,
     signal: AbortSignal,
   ): Promise<void> {
+    const { backlog } = this.#parts;
     if (this.#deliveries === undefined) {
-      await source.listen((records) =>
-        this.#deliveries?.deliver(records) ?? Promise.reject(notTaken())
+      await source.listen(
+        (records) =>
+          this.#deliveries?.deliver(records) ?? Promise.reject(notTaken()),
+        backlog,
       );
     }
-    const deliveries = new Deliveries(request.position, signal);
+    const deliveries = new Deliveries(request.position, signal, backlog);
     this.#deliveries = deliveries;
     if (signal.aborted) return;
     this.#reads.set(request.read, deliveries);

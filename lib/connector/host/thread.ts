@@ -5,6 +5,7 @@
  */
 import { Worker as NodeWorker } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
+import { memoryBounds } from "../../base/memory_limit.ts";
 import { pollVariables } from "../../base/poll.ts";
 import { workerHeapMibMax, workerYoungMib } from "./limits.ts";
 
@@ -41,7 +42,10 @@ export function startThread(
     env: pollVariables(),
     resourceLimits: {
       maxYoungGenerationSizeMb: setup.youngMib ?? workerYoungMib,
-      maxOldGenerationSizeMb: workerHeapMibMax,
+      maxOldGenerationSizeMb: Math.min(
+        workerHeapMibMax,
+        memoryBounds().heapMib,
+      ),
     },
   });
   thread.on("error", (error) => failed(messageOf(error)));

@@ -11,6 +11,7 @@ import type {
   SentBatch,
   SettledRanges,
 } from "../../records/pull/local_source.ts";
+import type { BacklogCounts } from "../backlog.ts";
 import type {
   Draft,
   MirrorFeed,
@@ -66,6 +67,7 @@ export interface DriverSetup extends StageName, DriverName {
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
   readonly runId?: string | undefined;
+  readonly backlog?: BacklogCounts;
 }
 
 /** The number of partitions that routers share, or "local" for a source that runs on each. */

@@ -3,6 +3,7 @@ import { bareHost } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
 import { withIpv6 } from "../../base/dual_stack.ts";
 import { inTime, pause } from "../../base/pause.ts";
+import type { Backlog } from "../backlog.ts";
 import type { ValuesOf } from "../option.ts";
 import type { listenFields } from "./http_options.ts";
 import { answerSendMs, lastAnswersMs } from "./limits.ts";
@@ -26,7 +27,11 @@ export class HttpPort {
   }
 
   /** `answer` must call `finish` once for each request. */
-  listen(answer: (request: Request) => Promise<Response>): void {
+  listen(
+    answer: (request: Request) => Promise<Response>,
+    backlog: Backlog,
+  ): void {
+    this.bodies.backlog = backlog;
     const { listen, tls } = this.#options;
     const { hostname, port } = new URL(`tcp://${withIpv6(listen)}`);
     try {
@@ -52,9 +57,7 @@ export class HttpPort {
     this.#keepsAlive = false;
   }
 
-  /** Ends a request, and releases its body if that was read. */
-  finish(body: Uint8Array | undefined): void {
-    if (body) this.bodies.release(body);
+  finish(): void {
     if (--this.#openRequests === 0) this.#answered?.resolve();
   }
 

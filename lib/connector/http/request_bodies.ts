@@ -1,6 +1,8 @@
 /** Reads the bodies of requests within their limits. All requests share one timer. */
 import { type Clock, systemClock } from "../../base/clock.ts";
 import { type Scheduler, systemScheduler } from "../../base/scheduler.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
+import { Backlog } from "../backlog.ts";
 import { joined } from "../connection/node_buffer.ts";
 import {
   openRequestBytesMax,
@@ -18,13 +20,14 @@ interface Upload {
 }
 
 export class RequestBodies {
+  /** Counts the open bodies. */
+  backlog: Backlog = new Backlog();
   readonly #bytesMax: number;
   readonly #time: Clock & Scheduler;
   /** In the order of their deadlines. */
   readonly #uploads: Set<Upload> = new Set();
-  /** The size after decompression of each open body that was compressed. */
-  readonly #plainBytes = new Map<Uint8Array, number>();
-  #openBytes = 0;
+  /** The decompressed form of each open body that was compressed. */
+  readonly #plain = new Map<Uint8Array, Uint8Array>();
   #cancelTimer: (() => void) | undefined;
   #isClosed = false;
 
@@ -49,7 +52,7 @@ export class RequestBodies {
       };
       this.#bytesOf(request, upload).then((body) => {
         if (!this.#uploads.delete(upload)) return;
-        this.#openBytes += body.length - upload.reservedBytes;
+        this.backlog.add(body.length - upload.reservedBytes);
         resolve(body);
       }, (error) => {
         this.#refuse(upload, error instanceof RefusedRequest ? error : late());
@@ -61,18 +64,22 @@ export class RequestBodies {
 
   /** Rejects with a RefusedRequest. The result also counts as open, until the `release` of `body`. */
   async decompress(body: Uint8Array, coding: string): Promise<Uint8Array> {
-    const plain = (await decompressor(coding, this.#bytesMax))(body);
+    const expand = await decompressor(coding, this.#bytesMax);
+    this.#requireRoom(body.length, 0);
+    const plain = expand(body);
     if (plain === body) return body;
-    this.#open(plain.length);
-    this.#plainBytes.set(body, plain.length);
+    this.#requireRoom(body.length, plain.length);
+    this.backlog.add(plain.length);
+    this.#plain.set(body, plain);
     return plain;
   }
 
+  /** Frees the body and its decompressed form. Nobody may read them afterwards. */
   release(body: Uint8Array): void {
-    this.#openBytes -= body.length;
-    if (this.#plainBytes.size === 0) return;
-    this.#openBytes -= this.#plainBytes.get(body) ?? 0;
-    this.#plainBytes.delete(body);
+    const plain = this.#plain.get(body);
+    if (plain && this.#plain.delete(body)) this.release(plain);
+    this.backlog.add(-body.length);
+    releaseBytes(body);
   }
 
   /** Refuses the bodies that have not arrived, and all later ones. */
@@ -87,6 +94,8 @@ export class RequestBodies {
     const length = Number(headers.get("content-length"));
     const isSmall = length > 0 && length <= smallBodyBytesMax &&
       length <= this.#bytesMax && headers.get("transfer-encoding") === null;
+    // A sender cannot take room by announcing a length, but it is refused before its body is read.
+    if (!isSmall && length <= this.#bytesMax) this.#requireRoom(0, length);
     if (!isSmall) return this.#stream(request, upload);
     this.#reserve(upload, length);
     return request.bytes();
@@ -95,31 +104,42 @@ export class RequestBodies {
   async #stream({ body }: Request, upload: Upload): Promise<Uint8Array> {
     if (body === null) return new Uint8Array(0);
     const reader = upload.reader = body.getReader();
-    for (const chunks: Uint8Array[] = [];;) {
-      const { done, value } = await reader.read();
-      if (done || !this.#uploads.has(upload)) return joined(chunks);
-      this.#reserve(upload, value.length);
-      chunks.push(value);
+    const chunks: Uint8Array[] = [];
+    try {
+      for (;;) {
+        const { done, value } = await reader.read();
+        if (done || !this.#uploads.has(upload)) break;
+        this.#reserve(upload, value.length);
+        // A small piece would keep the whole buffer into which it was read.
+        const isSmall = 2 * value.length < value.buffer.byteLength;
+        chunks.push(isSmall ? value.slice() : value);
+      }
+      return chunks.length === 1 ? chunks.pop()! : joined(chunks);
+    } finally {
+      chunks.forEach(releaseBytes);
     }
   }
 
   #reserve(upload: Upload, bytes: number): void {
     const bytesMax = this.#bytesMax;
     if (upload.reservedBytes + bytes > bytesMax) throw tooLarge(bytesMax);
-    this.#open(bytes);
+    this.#requireRoom(upload.reservedBytes, bytes);
+    this.backlog.add(bytes);
     upload.reservedBytes += bytes;
   }
 
-  #open(bytes: number): void {
-    if (this.#openBytes + bytes > openRequestBytesMax) {
-      throw new RefusedRequest(429, "Too many requests are open");
-    }
-    this.#openBytes += bytes;
+  /** `own` is what the request holds already. */
+  #requireRoom(own: number, more: number): void {
+    const { backlog } = this;
+    if (
+      backlog.bytes + more > openRequestBytesMax ||
+      !backlog.fits(backlog.bytes - own, own + more)
+    ) throw new RefusedRequest(429, "Too many requests are open");
   }
 
   #refuse(upload: Upload, refusal: RefusedRequest): void {
     if (!this.#uploads.delete(upload)) return;
-    this.#openBytes -= upload.reservedBytes;
+    this.backlog.add(-upload.reservedBytes);
     // Releasing the lock rejects the open read.
     upload.reader?.releaseLock();
     upload.reject(refusal);

@@ -4,6 +4,7 @@
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { RecordField } from "../../data/field.ts";
+import { payloadBytes } from "../backlog.ts";
 import type {
   Driver,
   PipelineTypes,
@@ -118,8 +119,15 @@ export function withEncoding(
 function decodeAll(source: Reader | Listener, records: DecodedRecords): void {
   if ("listen" in source) {
     const listen = source.listen.bind(source);
-    source.listen = (deliver) =>
-      listen(async (given) => await deliver(await records.list(given)));
+    source.listen = (deliver, backlog) =>
+      listen((given) => {
+        // The records can wait for the registry.
+        const bytes = payloadBytes(given);
+        backlog.add(bytes);
+        return records.list(given).finally(() => backlog.add(-bytes)).then(
+          deliver,
+        );
+      }, backlog);
   } else {
     const read = source.read.bind(source);
     source.read = (start) => records.events(read(start), start.signal);

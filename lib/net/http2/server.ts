@@ -1,4 +1,5 @@
 /** The server side of connections. It replaces the servers of node:http2 for grpc-js. */
+import type { Buffer } from "node:buffer";
 import net from "node:net";
 import type { Server, Socket } from "node:net";
 import tls from "node:tls";
@@ -9,6 +10,7 @@ import {
   handshakeTimeoutMs,
 } from "../limits.ts";
 import { codedError } from "./errors.ts";
+import { HeldBytes, type HoldingCall } from "./held_bytes.ts";
 import { errorCodes, frameFlags } from "./protocol/codes.ts";
 import type { ReceivedHeaders, SentHeaders } from "./protocol/header_fields.ts";
 import type { StreamState } from "./protocol/stream_state.ts";
@@ -20,6 +22,8 @@ export interface ServerOptions extends SessionOptions {
   readonly settings?: { readonly maxConcurrentStreams?: number };
   /** Time without progress after which a complete answer is dropped, in ms. @default 300000 */
   readonly answerStalledMs?: number;
+  /** Received bytes of all calls that are not read. Above this, calls are ended. @default Infinity */
+  readonly heldBytesMax?: number;
 }
 
 /** The open sessions of this thread that `dismissClientsAt` has not reached. */
@@ -58,8 +62,12 @@ export function createSecureServer(
 }
 
 function served(server: Server, event: string, options: ServerOptions): Server {
+  const { heldBytesMax = Infinity } = options;
+  const held = heldBytesMax < Infinity
+    ? new HeldBytes(heldBytesMax)
+    : undefined;
   server.on(event, (socket: Socket) => {
-    server.emit("session", new ServerSession(server, socket, options));
+    server.emit("session", new ServerSession(server, socket, options, held));
   });
   // grpc-js disables the timeout. Keepalive ends dead sessions instead.
   return Object.assign(server, { setTimeout: () => server });
@@ -69,13 +77,20 @@ function served(server: Server, event: string, options: ServerOptions): Server {
 class ServerSession extends Session {
   readonly answerStalledMs: number;
   readonly #server: Server;
+  readonly held: HeldBytes | undefined;
 
-  constructor(server: Server, socket: Socket, options: ServerOptions) {
+  constructor(
+    server: Server,
+    socket: Socket,
+    options: ServerOptions,
+    held?: HeldBytes,
+  ) {
     const maxConcurrentStreams = options.settings?.maxConcurrentStreams ??
       concurrentStreamsMax;
     super(socket, { isServer: true, maxConcurrentStreams }, options);
     this.answerStalledMs = options.answerStalledMs ?? answerStalledMs;
     this.#server = server;
+    this.held = held;
     sessions.add(this);
     this.once("close", () => sessions.delete(this));
   }
@@ -94,8 +109,16 @@ class ServerSession extends Session {
   }
 }
 
+const noRoom = {
+  "grpc-status": "14",
+  "grpc-message": "Too many messages wait: send this one again later",
+};
+
 /** A call that a server answers. */
-class ServerStream extends Stream {
+class ServerStream extends Stream implements HoldingCall {
+  readonly #held: HeldBytes | undefined;
+  /** The size of the latest message. */
+  #lastBytes = 0;
   readonly #stalledMs: number;
   #hasHeaders = false;
   #waitsForTrailers = false;
@@ -104,6 +127,38 @@ class ServerStream extends Stream {
   constructor(session: ServerSession, state: StreamState) {
     super(session, state);
     this.#stalledMs = session.answerStalledMs;
+    this.#held = session.held;
+    if (this.#held) this.once("close", () => this.#held!.forget(this));
+  }
+
+  override onData(bytes: Buffer): void {
+    this.#lastBytes = bytes.length;
+    super.onData(bytes);
+  }
+
+  /** The reader of a paused call still has a message that it has not used. */
+  onContent(): void {
+    if (!this.#held || this.destroyed) return;
+    const { unread, assembler } = this.state;
+    const waiting = this.isPaused ? this.#lastBytes + unread : 0;
+    this.#held.note(this, waiting + (assembler?.heldBytes ?? 0));
+  }
+
+  override resume(): this {
+    super.resume();
+    this.onContent();
+    return this;
+  }
+
+  /** Ends the call with UNAVAILABLE, after which every client tries again. A status cannot interrupt an answer. */
+  shed(): void {
+    if (this.destroyed) return;
+    if (this.writableEnded || this.state.outgoing.length > 0) {
+      return this.close(errorCodes.enhanceYourCalm);
+    }
+    if (this.#hasHeaders) return this.sendTrailers(noRoom);
+    const headers = { ":status": 200, "content-type": "application/grpc" };
+    this.respond({ ...headers, ...noRoom }, { endStream: true });
   }
 
   /**

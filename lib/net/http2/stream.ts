@@ -6,6 +6,7 @@
 import type { Buffer } from "node:buffer";
 import { EventEmitter } from "node:events";
 import process from "node:process";
+import { returnBytes } from "../../base/byte_pool.ts";
 import { codedError, streamError } from "./errors.ts";
 import { errorCodes, frameFlags, type StreamError } from "./protocol/codes.ts";
 import type { ReceivedHeaders } from "./protocol/header_fields.ts";
@@ -50,6 +51,10 @@ export abstract class Stream extends EventEmitter implements StreamEvents {
     this.state = state;
     state.events = this;
     session.streams.set(this.number, this);
+  }
+
+  get isPaused(): boolean {
+    return !this.#isFlowing;
   }
 
   pause(): this {
@@ -210,13 +215,15 @@ export abstract class Stream extends EventEmitter implements StreamEvents {
     this.destroyed = this.closed = this.state.isClosed = true;
     this.rstCode = code;
     const { connection } = this.session;
-    for (const { length } of this.#unread) {
-      connection.release(this.state, length);
+    for (const bytes of this.#unread) {
+      connection.release(this.state, bytes.length);
+      returnBytes(bytes);
     }
     this.#unread = [];
     const { outgoing } = this.state;
     this.state.outgoing = [];
     return () => {
+      this.state.assembler?.drop();
       if (outgoing.length > 0) {
         const reason = error ??
           codedError("ERR_STREAM_DESTROYED", "The stream is over");

@@ -34,17 +34,19 @@ export class RpcServer implements AsyncDisposable {
   #port = 0;
   #closing: Promise<void> | undefined;
 
-  /** `gate` sees each call before its handler, and can refuse it. */
+  /** `gate` sees each call before its handler, and can refuse it. Above `heldBytesMax` of unread messages, calls are ended. */
   constructor(
     options: RpcServerOptions | undefined,
     report: FaultReport,
     gate?: grpc.ServerInterceptor,
+    heldBytesMax: number = Infinity,
   ) {
     const limits = resolveRpcServerOptions(options);
     this.#credentials = credentialsFor(options?.tls);
     this.#report = report;
     this.#server = new grpc.Server({
       ...limits,
+      ...{ heldBytesMax },
       interceptors: gate ? [gate] : [],
     });
     if (options?.tls !== undefined) logRefusedHandshakes(this.#server);

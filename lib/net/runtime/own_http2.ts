@@ -88,10 +88,19 @@ function sessionOptions(): SessionOptions {
 }
 
 /** grpc-js cannot be given another HTTP/2. So node:http2 is changed while `create` runs, which never waits. */
-function withHttp2For<T>(options: object, create: () => T): T {
+function withHttp2For<T>(
+  options: Pick<ServerOptions, "heldBytesMax">,
+  create: () => T,
+): T {
   if (!isOwnConnection(options)) return create();
   const { connect, createServer, createSecureServer } = http2;
-  Object.assign(http2, ownHttp2);
+  const { heldBytesMax = Infinity } = options;
+  Object.assign(http2, ownHttp2, {
+    createServer: (given: ServerOptions) =>
+      ownHttp2.createServer({ ...given, heldBytesMax }),
+    createSecureServer: (given: ServerOptions) =>
+      ownHttp2.createSecureServer({ ...given, heldBytesMax }),
+  });
   try {
     return create();
   } finally {

@@ -72,6 +72,14 @@ export class ServerFailure extends ConveyorError {
   }
 }
 
+/** The error for a pushed batch that the memory limit leaves no room for. */
+export function tooManyWait(): ConveyorError {
+  return new ConveyorError(
+    Code.Unavailable,
+    "Cannot accept records: too many wait for room. Send them again later",
+  );
+}
+
 /** The error for a request that arrives while the router stops. `what` names the request. */
 export function stopping(what: string): ConveyorError {
   return new ConveyorError(

@@ -129,8 +129,9 @@ export class Flow implements AsyncDisposable {
     readonly bytes: number;
     readonly partitions: number;
   } {
-    const { records, bytes } = this.#context.budget;
-    return { records, bytes, partitions: this.#sources.partitions };
+    const { records, bytes, waitingBytes } = this.#context.budget;
+    const { partitions } = this.#sources;
+    return { records, bytes: bytes + waitingBytes, partitions };
   }
 
   /** Opens a stream of a source. Throws Unavailable while the flow drains. */

@@ -78,9 +78,14 @@ const stageMetrics: readonly (readonly [
   ],
 ];
 
-/** Reads the current value of every metric. */
-export function* flowMetrics(flow: Flow): Generator<Metric, void, void> {
-  const { records, bytes, partitions } = flow.inFlight;
+/** Reads the current value of every metric. `backlog` is what the ports of sources hold for the flow. */
+export function* flowMetrics(
+  flow: Flow,
+  backlog = { records: 0, bytes: 0 },
+): Generator<Metric, void, void> {
+  const { inFlight } = flow, { partitions } = inFlight;
+  const records = inFlight.records + backlog.records;
+  const bytes = inFlight.bytes + backlog.bytes;
   yield gauge("records_under_way", "Records that are not settled.", records);
   yield gauge("bytes_under_way", "Bytes of unsettled records.", bytes);
   yield gauge(

@@ -13,13 +13,15 @@ import {
 } from "../limits.ts";
 import type { BudgetLimits } from "./acks/budget.ts";
 import { invalidArgument } from "../../base/errors.ts";
+import { memoryBounds } from "../../base/memory_limit.ts";
+import type { MemoryBounds } from "../../base/memory_bounds.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
 
 /** Limits of records in flight, credit and offsets. */
 export interface FlowOptions {
-  /** Unsettled records of all sources. @default 1000000 */
+  /** Unsettled records of all sources. @default 1000000, or less under a memory limit */
   readonly bufferRecordsMax?: number;
-  /** Bytes of these records, and of the records made of them. @default 536870912 */
+  /** Bytes of these records, and of the records made of them. @default 536870912, or less under a memory limit */
   readonly bufferBytesMax?: number;
   /**
    * Unsettled records of one source. At most bufferRecordsMax. @default 100000, or bufferRecordsMax if that is lower
@@ -44,6 +46,9 @@ export interface FlowOptions {
 /** All options, with defaults filled in. */
 export interface ResolvedFlowOptions {
   readonly bounds: BudgetLimits;
+  /** Infinity without a memory limit. */
+  readonly waitingBytesMax: number;
+  readonly batchBytesMax: number;
   readonly creditWindowRecords: number;
   readonly creditTtlMs: number;
   readonly refusedHoldMs: number;
@@ -54,10 +59,11 @@ export interface ResolvedFlowOptions {
 
 /**
  * Fills in the defaults. Throws InvalidArgument for a value out of range. The limit of one source cannot exceed the
- * limit for all. Its default is lowered if necessary.
+ * limit for all. Its default is lowered if necessary. The defaults follow `memory`, but leave room for a given option.
  */
 export function resolveFlowOptions(
   options: FlowOptions = {},
+  memory: MemoryBounds = memoryBounds(),
 ): ResolvedFlowOptions {
   const count = (
     name: keyof FlowOptions,
@@ -75,9 +81,27 @@ export function resolveFlowOptions(
     const rule = `must be at most "${total}", which is ${max}`;
     throw invalidArgument(name, rule, value);
   };
-  const recordsMax = count("bufferRecordsMax", bufferRecordsMax, 2 ** 30);
-  const bytesMax = count("bufferBytesMax", bufferBytesMax);
+  // One source gets at most half of the total.
+  const bytes = Math.max(memory.bufferBytes, 2 * count("sourceBytesMax", 1));
+  const bytesMax = count("bufferBytesMax", Math.min(bufferBytesMax, bytes));
+  const isShort = memory.bufferBytes < bufferBytesMax;
+  const records = Math.max(
+    isShort
+      ? Math.ceil(bufferRecordsMax * bytesMax / bufferBytesMax)
+      : Infinity,
+    2 * count("sourceRecordsMax", sourceRecordsMax),
+  );
+  const recordsMax = count(
+    "bufferRecordsMax",
+    Math.min(bufferRecordsMax, records),
+    2 ** 30,
+  );
   return {
+    waitingBytesMax: memory.waitingBytes,
+    // A batch that the bytes of a source cannot fill would wait for its linger each time.
+    batchBytesMax: isShort && bytesMax < sourceBytesMax
+      ? Math.ceil(bytesMax / 8)
+      : Infinity,
     bounds: {
       recordsMax,
       bytesMax,

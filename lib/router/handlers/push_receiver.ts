@@ -5,6 +5,9 @@
  * records are settled, so that no ack is lost.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { memoryBounds } from "../../base/memory_limit.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
+import { tooManyWait } from "../../records/flow/failure.ts";
 import type { SourceListener } from "../../records/flow/admission/source_listener.ts";
 import type { SourceSession } from "../../records/flow/admission/source_session.ts";
 import { producerPingMs, pushAnswersBytesMax } from "../limits.ts";
@@ -48,6 +51,9 @@ export interface PushWire {
 }
 
 export type PushCall = Pick<CallContext, "signal" | "answersPing">;
+
+/** The messages of all streams that wait for `caughtUp`. */
+let catchingUpBytes = 0;
 
 /** Connects the messages of one stream with the session of its source. */
 export class PushReceiver implements SourceListener {
@@ -143,7 +149,7 @@ export class PushReceiver implements SourceListener {
         const batch = this.#wire.batchIn(message);
         if (!batch || isMoreThan(batch, message)) this.#note(message);
         if (batch) {
-          if (session.unclaimed) await this.#caughtUp();
+          if (session.unclaimed) await this.#catchUp(message);
           session.accept(message, batch.start, batch.end);
         }
         while (!this.#closed && !this.#mayRead) await this.#woken();
@@ -153,6 +159,17 @@ export class PushReceiver implements SourceListener {
         await this.#woken();
       }
     }
+  }
+
+  /** Many streams can begin at once, each with a large message. */
+  async #catchUp(message: Uint8Array): Promise<void> {
+    const { length } = message;
+    if (catchingUpBytes > memoryBounds().waitingBytes) {
+      releaseBytes(message);
+      throw tooManyWait();
+    }
+    catchingUpBytes += length;
+    await this.#caughtUp().finally(() => catchingUpBytes -= length);
   }
 
   #note(message: Uint8Array): void {

@@ -7,10 +7,12 @@
  */
 import { fileURLToPath } from "node:url";
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { memoryBounds } from "../../base/memory_limit.ts";
 import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import { Backlog, sharedCounts } from "../../connector/backlog.ts";
 import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../../connector/host/link.ts";
 import {
@@ -60,13 +62,26 @@ export class ConnectorWorkers {
   readonly #groupMax: number = Math.min(
     Math.ceil(navigator.hardwareConcurrency / 2),
     groupWorkersMax,
+    memoryBounds().workers,
   );
+  readonly #backlogs: BigInt64Array = sharedCounts();
   readonly #youngMib: number | undefined;
 
   constructor(grants: Pick<Grants, "workerHosts">, youngMib?: number) {
     this.#youngMib = youngMib;
     this.#hosts = grants.workerHosts;
     if (this.#hosts) requireWorkerPermissions();
+  }
+
+  /** What the ports of all sources hold for the flow. */
+  get backlog(): { readonly bytes: number; readonly records: number } {
+    const count = (at: number) => Number(Atomics.load(this.#backlogs, at));
+    return { bytes: count(0), records: count(1) };
+  }
+
+  openBacklog(): Backlog {
+    const bytesMax = memoryBounds().bufferBytes;
+    return new Backlog({ all: this.#backlogs, bytesMax });
   }
 
   /** The Worker for one more stage of a group. */

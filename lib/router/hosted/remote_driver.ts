@@ -6,6 +6,7 @@ import { inTime } from "../../base/pause.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import type { Backlog } from "../../connector/backlog.ts";
 import {
   connectorNamed,
   definitionOf,
@@ -95,6 +96,7 @@ export class RemoteDriver implements Tenant {
   readonly openWrites: PassingMap<number, OpenWrite> = new PassingMap();
   readonly pool: string | undefined;
   readonly #worker: ConnectorWorker;
+  readonly #backlog: Backlog;
   readonly #link: Link<RouterCalls, DriverCalls>;
   readonly #explain: (message: string) => string;
   readonly #loaded: Promise<void>;
@@ -218,7 +220,8 @@ export class RemoteDriver implements Tenant {
     });
     const { dirs } = grants, folder = definitionOf(stage.name)!.name;
     const runId = host.local?.run.id;
-    const setup = { ...stage, folder, nodeId, secrets, dirs, runId };
+    const { counts: backlog } = this.#backlog = workers.openBacklog();
+    const setup = { ...stage, folder, nodeId, secrets, dirs, runId, backlog };
     this.#loaded = this.#link.call("load", setup)
       .then(() => {
         this.#isLoaded = this.#worker.hasLoaded = true;
@@ -297,6 +300,7 @@ export class RemoteDriver implements Tenant {
   #end(reason: string): ConveyorError {
     this.#endedBy ??= new ConveyorError(Code.Unavailable, reason);
     this.#link.close(this.#endedBy);
+    this.#backlog.close();
     this.#acks.release();
     this.#worker.remove(this);
     return this.#endedBy;

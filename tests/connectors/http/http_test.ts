@@ -4,6 +4,7 @@ import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { retryAfterMs } from "../../../lib/base/retry_after.ts";
+import { Backlog } from "../../../lib/connector/backlog.ts";
 import {
   httpSink,
   httpSource,
@@ -69,9 +70,12 @@ async function webhook(given: object, deliver?: Deliver) {
   const records: Parameters<Deliver>[0][number][] = [];
   await source.listen(
     deliver ?? ((more) => {
-      records.push(...more);
+      records.push(
+        ...more.map((it) => ({ ...it, payload: it.payload!.slice() })),
+      );
       return Promise.resolve([]);
     }),
+    new Backlog(),
   );
   return {
     port,

@@ -11,6 +11,7 @@ import {
   httpSink,
   httpSource,
 } from "../../../lib/connector/builtin/http/definition.ts";
+import { Backlog } from "../../../lib/connector/backlog.ts";
 import { driver as sinkDriver } from "../../../lib/connector/builtin/http/sink.ts";
 import { driver as sourceDriver } from "../../../lib/connector/builtin/http/source.ts";
 import type { Listener } from "../../../lib/connector/listener_contract.ts";
@@ -74,7 +75,7 @@ async function sourceOf(signature: object, given = {}) {
       });
     }
     return Promise.resolve([]);
-  });
+  }, new Backlog());
   return {
     url: `http://${listen}`,
     records,

@@ -1,4 +1,5 @@
 /** An `otlp` source without a router. */
+import { Backlog } from "../../../lib/connector/backlog.ts";
 import { otlpSource } from "../../../lib/connector/builtin/otlp/definition.ts";
 import { driver } from "../../../lib/connector/builtin/otlp/source.ts";
 import type {
@@ -16,7 +17,7 @@ export async function listening(given: object, deliver: Deliver) {
   });
   const stage = stageOf();
   const source = await driver.open(options, stage) as Listener;
-  await source.listen(deliver);
+  await source.listen(deliver, new Backlog());
   return {
     port,
     logged: stage.logged,

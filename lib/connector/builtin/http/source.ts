@@ -26,7 +26,8 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   const port = new HttpPort(options);
   const signatures = options.signature && new Signatures(options.signature);
   const typing = options.types && new RequestTyping(options.types, stage);
-  const answer = async (request: Request, deliver: Deliver) => {
+  // The body and its records end with this function, because the answer can take long.
+  const take = async (request: Request, deliver: Deliver) => {
     let body: Uint8Array | undefined;
     try {
       const { headers, url } = request;
@@ -56,23 +57,34 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
         signed?.id,
       );
       const records = typing ? await typing.typed(read, path) : read;
-      const reasons = records.length > 0 ? await deliver(records) : [];
+      const count = records.length;
+      return { count, settled: count > 0 ? deliver(records) : [] };
+    } finally {
+      if (body) port.bodies.release(body);
+    }
+  };
+  const answer = async (request: Request, deliver: Deliver) => {
+    try {
+      const taken = await take(request, deliver);
+      if (taken instanceof Response) return taken;
+      const reasons = await taken.settled;
       // Slack would show the body of the answer to its user.
       if (options.signature?.scheme === "slack" && reasons.length === 0) {
         return new Response();
       }
-      const accepted = records.length - reasons.length;
+      const accepted = taken.count - reasons.length;
       return reasons.length === 0
         ? Response.json({ accepted })
         : Response.json({ accepted, error: reasons[0] }, { status: 422 });
     } catch (error) {
       return refusalOf(error);
     } finally {
-      port.finish(body);
+      port.finish();
     }
   };
   return {
-    listen: (deliver) => port.listen((request) => answer(request, deliver)),
+    listen: (deliver, backlog) =>
+      port.listen((request) => answer(request, deliver), backlog),
     dismissSenders: () => port.dismissSenders(),
     close: () => port.close(),
   };

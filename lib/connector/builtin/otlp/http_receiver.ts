@@ -21,6 +21,7 @@ export function httpReceiver(
     const { headers } = request;
     const encoding = encodingOf(headers);
     let body: Uint8Array | undefined;
+    const release = (): void => body &&= void port.bodies.release(body);
     const onLeft = (left: () => void): void =>
       abortSignalOf(request).addEventListener("abort", left);
     try {
@@ -35,21 +36,21 @@ export function httpReceiver(
         signal,
         () => encoding.read(requests[signal], plain, note),
       );
-      return response(
-        encoding,
-        answers[signal],
-        await accept(signal, read, onLeft),
-      );
+      const accepted = accept(signal, read, onLeft);
+      release();
+      return response(encoding, answers[signal], await accepted);
     } catch (error) {
       const { message } = asConveyorError(error);
       const words = encode(status, { message });
       return response(encoding ?? json, status, words, statusOf(error));
     } finally {
-      port.finish(body);
+      release();
+      port.finish();
     }
   };
   return {
-    listen: (accept) => port.listen((request) => answer(request, accept)),
+    listen: (accept, backlog) =>
+      port.listen((request) => answer(request, accept), backlog),
     dismissSenders: () => port.dismissSenders(),
     close: () => port.close(),
   };

@@ -4,6 +4,7 @@ import { WireReader } from "../../../../proto/wire.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import { Misfit } from "../../../formats/misfit.ts";
+import type { Backlog } from "../../backlog.ts";
 import type { WriteCall } from "../../contract.ts";
 import type { Signal } from "./definition.ts";
 
@@ -87,7 +88,7 @@ export interface Exporter {
 
 /** A transport of the source. */
 export interface Receiver {
-  listen(accept: Accept): void | Promise<void>;
+  listen(accept: Accept, backlog: Backlog): void | Promise<void>;
   dismissSenders(): void;
   close(): void | Promise<void>;
 }

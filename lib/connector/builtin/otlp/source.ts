@@ -7,6 +7,7 @@ import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { RpcServer } from "../../../net/rpc/server.ts";
 import { decompressing } from "../../../net/runtime/compressed_calls.ts";
+import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
 import type { SourceDriver } from "../../contract.ts";
 import type { Deliver, Listener } from "../../listener_contract.ts";
 import { digest } from "../../digest.ts";
@@ -34,7 +35,8 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
       ? grpcReceiver(options, log)
       : httpReceiver(options, brokenTextWarning(log));
     return {
-      listen: (deliver) => receiver.listen(acceptor(deliver, options.split)),
+      listen: (deliver, backlog) =>
+        receiver.listen(acceptor(deliver, options.split), backlog),
       dismissSenders: () => receiver.dismissSenders(),
       close: () => receiver.close(),
     };
@@ -43,16 +45,21 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
 
 function acceptor(deliver: Deliver, split: boolean): Accept {
   const openKeys = new OpenKeys();
-  return async (signal, payload, onLeft) => {
-    const success = new Uint8Array(0);
-    if (payload.length === 0) return success;
+  // The records end with this function, because the answer can take long.
+  const take = (signal: Signal, payload: Uint8Array) => {
     const itemsEach = split ? 1 : countItems(signal, payload);
     const { records, release } = split
       ? keyedItems(signal, payload, openKeys)
       : { records: [requestRecord(signal, payload, itemsEach)] };
+    return { itemsEach, release, settled: deliver(records) };
+  };
+  return async (signal, payload, onLeft) => {
+    const success = new Uint8Array(0);
+    if (payload.length === 0) return success;
+    const { itemsEach, release, settled } = take(signal, payload);
     let isAnswered = false;
     if (release) onLeft(() => isAnswered || release());
-    const reasons = await deliver(records).catch((error) => {
+    const reasons = await settled.catch((error) => {
       release?.();
       // Every exporter retries after Unavailable. After ResourceExhausted, many drop their data.
       throw new ConveyorError(Code.Unavailable, messageOf(error));
@@ -103,7 +110,7 @@ function grpcReceiver(
 ): Receiver {
   let server: RpcServer | undefined;
   return {
-    async listen(accept) {
+    async listen(accept, backlog) {
       // The port may have been in use at the last attempt.
       await server?.close();
       server = new RpcServer(
@@ -111,17 +118,20 @@ function grpcReceiver(
         (path, error) =>
           log.error("Request failed", { path, error: messageOf(error) }),
         decompressing(grpcCoding("zstd", messageBytesMax)),
+        backlog.counts.bytesMax / 4,
       );
       for (const signal of signals) {
         const methods = { export: exportMethod(signal) };
         server.add<Methods>({ name: serviceNames[signal], methods }, {
           export: (request, call) => {
             if (hasToken(call.metadata["authorization"]?.[0], token)) {
-              return accept(
+              const accepted = accept(
                 signal,
                 request,
                 (listener) => call.signal.addEventListener("abort", listener),
               );
+              releaseBytes(request);
+              return accepted;
             }
             throw new ConveyorError(
               Code.Unauthenticated,

@@ -37,6 +37,16 @@ export class ArrivingBytes {
     return end;
   }
 
+  /** The size of the buffer. */
+  get room(): number {
+    return this.#bytes.length;
+  }
+
+  /** Frees the buffer of a message that will not be completed. */
+  drop(): void {
+    returnBytes(this.#bytes);
+  }
+
   get isComplete(): boolean {
     return this.#at === this.#length;
   }

@@ -24,6 +24,17 @@ export class MessageAssembler {
   /** Missing bytes of a large message. */
   #passed = 0;
 
+  /** The memory that an incomplete message takes. */
+  get heldBytes(): number {
+    if (this.#passed > 0) return this.#length - this.#passed;
+    return this.#message?.room ?? 0;
+  }
+
+  drop(): void {
+    this.#message?.drop();
+    this.#message = undefined;
+  }
+
   /**
    * Processes the range from `from` to `to` of `chunk`. Each complete message is passed on with its
    * prefix. Large messages are passed on in pieces, because the reader knows its limit.

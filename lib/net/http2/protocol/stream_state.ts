@@ -12,6 +12,8 @@ export interface StreamEvents {
   onResponse(headers: ReceivedHeaders, isEnd: boolean): void;
   /** A gRPC message, a part of a large message, or other content. */
   onData(bytes: Buffer): void;
+  /** More of a gRPC call has arrived, perhaps without completing a message. */
+  onContent?(): void;
   /** The peer has ended its side. */
   onEnd(trailers: ReceivedHeaders | undefined): void;
   /** All written content is sent, and `end` was called. */
@@ -56,7 +58,7 @@ export class StreamState {
   hasHandler = false;
   /** Number of received bytes that are not read yet. */
   unread = 0;
-  #assembler: MessageAssembler | undefined;
+  assembler: MessageAssembler | undefined;
   /** Missing bytes according to `content-length`. */
   #contentLeft: number | undefined;
 
@@ -69,7 +71,7 @@ export class StreamState {
   expect(headers: ReceivedHeaders): void {
     const type = headers["content-type"];
     if (typeof type === "string" && type.startsWith("application/grpc")) {
-      this.#assembler = new MessageAssembler();
+      this.assembler = new MessageAssembler();
     }
     const length = headers["content-length"];
     if (length !== undefined) this.#contentLeft = Number(length);
@@ -83,7 +85,9 @@ export class StreamState {
   /** Processes content: the range from `from` to `to` of `chunk`. */
   take(chunk: Uint8Array, from: number, to: number): void {
     if (this.#contentLeft !== undefined) this.#contentLeft -= to - from;
-    if (this.#assembler) this.#assembler.take(chunk, from, to, this.events);
-    else this.events.onData(copyOf(chunk, from, to));
+    const { assembler } = this;
+    if (!assembler) return this.events.onData(copyOf(chunk, from, to));
+    assembler.take(chunk, from, to, this.events);
+    this.events.onContent?.();
   }
 }

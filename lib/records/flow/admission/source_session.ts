@@ -159,8 +159,11 @@ export class SourceSession implements BatchSender, Producer {
   accept(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     const { context, sources, pipelineId } = this.#host;
     if (context.isDraining) throw stopping("accept records");
+    // A stream can still hold messages after its end. They get no answer, so their source sends them again.
+    if (this.closed) return context.ports.release(bytes);
     const view = context.views.records.take();
     const badTexts = readBatch(view, bytes, start, end);
+    this.#batches.requireRoom(view, end - start);
     const { count, ids } = view;
     const [sourceId] = ids.sourceIds;
     const isPulled = this.#pulledFrom !== undefined;
@@ -229,6 +232,9 @@ export class SourceSession implements BatchSender, Producer {
         for (const { run, stage } of entries) run.enter(stage, buffer, records);
       }
       buffer.release();
+    } else if (batch.open > 0 && this.#source) {
+      // Copies of records in flight keep their batch too.
+      batch.countBytes(this.#source.account, bytes);
     }
     if (batch.count === 0) tracker.queueAcks(batch);
     context.flushAcks();

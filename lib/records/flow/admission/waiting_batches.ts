@@ -8,6 +8,7 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type BadTexts, isBadText } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireError } from "../../../../proto/wire.ts";
+import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
 
@@ -44,6 +45,19 @@ export class WaitingBatches {
 
   get all(): readonly WaitingBatch[] {
     return this.#batches;
+  }
+
+  /** Throws Unavailable if a pushed batch would have to wait, and too many bytes wait already. */
+  requireRoom(view: RecordView, bytes: number): void {
+    const { context, sources, pipelineId } = this.#host;
+    const { budget, options, releaseBatch } = context;
+    if (this.#isPulled || budget.waitingBytes <= options.waitingBytesMax) {
+      return;
+    }
+    const source = sources.get(view.ids.firstSourceId, pipelineId);
+    if (source === undefined || budget.fits(source.account, bytes)) return;
+    releaseBatch(view);
+    throw tooManyWait();
   }
 
   add(batch: WaitingBatch): void {

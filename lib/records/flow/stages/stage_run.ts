@@ -57,7 +57,10 @@ export class StageRun implements LaneStage, FlushedStage {
   ) {
     this.counters = counters;
     this.run = run;
-    this.settings = settings;
+    const { batch } = settings, bytesMax = run.context.options.batchBytesMax;
+    this.settings = batch.bytesMax > bytesMax
+      ? { ...settings, batch: { ...batch, bytesMax } }
+      : settings;
     this.hasTimeout = settings.kind !== "relay" &&
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
+import { Backlog } from "../../../../lib/connector/backlog.ts";
 import { Deliveries } from "../../../../lib/connector/host/deliveries.ts";
 import {
   busyDeliveryRecords,
@@ -67,4 +68,18 @@ Deno.test("Deliveries sends the requests of a busy source too, and leaves no tim
     new Set(ends.map(({ status }) => status)),
     new Set(["rejected"]),
   );
+});
+
+Deno.test("Deliveries counts requests until the flow has them, and refuses more than its backlog takes", async () => {
+  const backlog = new Backlog({ bytesMax: 5_000_000 });
+  const deliveries = new Deliveries(0n, new AbortController().signal, backlog);
+  const send = () => deliveries.deliver([{ payload: new Uint8Array(1e6) }]);
+  const answers = Promise.allSettled([send(), send(), send()]);
+  await assertRejects(send, ConveyorError, "Too many records");
+  const { first } = (await deliveries.next())!;
+  assertEquals((await deliveries.next())!.first, first + 1n);
+  assertEquals(Math.round(backlog.bytes / 1e6), 2);
+  deliveries.close();
+  await answers;
+  assertEquals(backlog.bytes, 0);
 });

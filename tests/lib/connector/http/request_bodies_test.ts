@@ -43,7 +43,11 @@ Deno.test("RequestBodies counts a body until it is released or refused", async (
   await assertRejects(small, Error, "Too many");
   await assertRejects(() => bodies.read(requestOf(all)), Error, "Too many");
   bodies.release(body);
-  assertEquals((await bodies.read(requestOf(all))).length, all.length);
+  assertEquals(body.length, 0, "its memory is freed");
+  const next = await bodies.read(
+    requestOf(new Uint8Array(openRequestBytesMax)),
+  );
+  assertEquals(next.length, openRequestBytesMax);
   bodies.close();
   await assertRejects(small, Error, "stopping");
 });

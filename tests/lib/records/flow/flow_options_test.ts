@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
+import { boundsWithin } from "../../../../lib/base/memory_bounds.ts";
 import { resolveFlowOptions } from "../../../../lib/records/flow/flow_options.ts";
 
 Deno.test("resolveFlowOptions() lowers the default for one source to the limit for all", () => {
@@ -31,4 +32,23 @@ Deno.test("resolveFlowOptions() refuses a limit for one source above the limit f
     'Cannot accept "sourceBytesMax": must be at most "bufferBytesMax", which is 536870912, found 1099511627776',
   );
   resolveFlowOptions({ sourceRecordsMax: 10, bufferRecordsMax: 10 });
+});
+
+Deno.test("resolveFlowOptions() follows a memory limit, unless an option is given", () => {
+  const mib = 2 ** 20;
+  const within = (limitMib: number, options = {}) => {
+    const { bounds, batchBytesMax } = resolveFlowOptions(
+      options,
+      boundsWithin(limitMib * mib),
+    );
+    const bytes = [bounds.bytesMax, bounds.sourceBytesMax, batchBytesMax];
+    return [bounds.recordsMax, ...bytes.map((each) => each / mib)];
+  };
+  const released = [1_000_000, 512, 128, Infinity];
+  assertEquals(within(Infinity), released);
+  assertEquals(within(4_096), released);
+  assertEquals(within(512), [200_000, 64, 64, 8]);
+  assertEquals(within(512, { bufferBytesMax: 512 * mib }), released);
+  assertEquals(within(512, { sourceBytesMax: 400 * mib })[2], 400);
+  assertEquals(within(512, { sourceRecordsMax: 900_000 })[0], 1_000_000);
 });

@@ -6,7 +6,7 @@ import {
   validPipeline,
 } from "../../../fixtures/flow/pipelines.ts";
 import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
-import { orders } from "../../../fixtures/flow/world_source.ts";
+import { order, orders } from "../../../fixtures/flow/world_source.ts";
 
 const straight = validPipeline({
   stages: [stage("orders", "source"), stage("archive", "sink")],
@@ -55,4 +55,25 @@ Deno.test("Flow sends records through a transform to a sink", () => {
   const answers = world.calls.length;
   assertEquals(world.released.size, 2 + answers, "batches and answers");
   world.flow.close();
+});
+
+Deno.test("Flow counts the bytes of waiting batches and of copies, but not of a batch after its stream's end", () => {
+  const world = new FlowWorld({ bufferBytesMax: 7_000 });
+  world.flow.setPipeline(straight);
+  const kilobytes = () => Math.floor(world.flow.inFlight.bytes / 1_000);
+  const push = (sequence: number, source = world.source()) => {
+    source.push([order(sequence, { payload: new Uint8Array(1_000) })]);
+    return source;
+  };
+  const [, , , waiting] = [1, 1, 2, 3].map((sequence) => push(sequence));
+  assertEquals(waiting!.session.waitingBatches.length, 1);
+  assertEquals(kilobytes(), 4);
+  waiting!.session.close();
+  push(4, waiting);
+  assertEquals(kilobytes(), 3);
+  world.serve("archive", writesAll);
+  world.time.pass(60_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2]);
+  assertEquals(world.flow.inFlight.bytes, 0);
+  void world.flow.close();
 });

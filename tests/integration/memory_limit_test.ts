@@ -1,0 +1,117 @@
+/**
+ * Goal: a router stays within its memory limit while senders press on a dead sink, and loses nothing. Method: the
+ * router is told of a limit, and gets 1 MB bodies at two pipelines, and pushes. The kernel reports its peak.
+ */
+import { Buffer } from "node:buffer";
+import { gzipSync } from "node:zlib";
+import { assert, assertEquals } from "@std/assert";
+import { SourceClient } from "../../clients/mod.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { until } from "../fixtures/time/until.ts";
+
+const mib = 2 ** 20, limitMib = 256;
+const bodyOf = (name: string) => Buffer.from(name.padEnd(1_000_000));
+
+/** The sender's number chooses between a declared length, chunks and gzip. */
+async function post(port: number, n: number): Promise<number> {
+  const plain = bodyOf(`post ${n}`);
+  const answer = await fetch(`http://127.0.0.1:${port}`, {
+    method: "POST",
+    ...[{ body: plain }, { body: ReadableStream.from([plain]) }, {
+      body: gzipSync(plain, { level: 1 }),
+      headers: { "content-encoding": "gzip" },
+    }][n % 3],
+  });
+  await answer.body?.cancel();
+  return answer.status;
+}
+
+Deno.test("a router with a memory limit refuses senders before a dead sink, and then delivers all that it took", async () => {
+  const [sinkPort, metrics] = [freePort(), `127.0.0.1:${freePort()}`];
+  const ports = [freePort(), freePort()];
+  await using router = await HostedRouter.start({
+    http: metrics,
+    env: { CONVEYOR_MEMORY_LIMIT_BYTES: `${limitMib * mib}` },
+  });
+  const sink = { url: `http://127.0.0.1:${sinkPort}`, format: "raw" };
+  const sources = [
+    ...ports.map((at) => ({
+      connector: { http: { listen: `127.0.0.1:${at}` } },
+    })),
+    { source: "pushed" },
+  ];
+  for (const [n, source] of sources.entries()) {
+    await router.apply(JSON.stringify({
+      id: `p${n}`,
+      enabled: true,
+      stages: [{ id: "in", ...source }, {
+        id: "out",
+        connector: { http: sink },
+      }],
+      edges: ["in -> out"],
+    }));
+  }
+  const isOpen = (port: number) =>
+    fetch(`http://127.0.0.1:${port}`).then((it) => it.text()).then(
+      () => true,
+      () => false,
+    );
+  for (const port of ports) await until(() => isOpen(port));
+  const mibUnderWay = async () => {
+    const text = await (await fetch(`http://${metrics}/metrics`)).text();
+    return Number(/^conveyor_bytes_under_way (\d+)/m.exec(text)![1]) / mib;
+  };
+
+  let refused = 0;
+  const posts = Array.from({ length: 120 }, async (_, n) => {
+    const status = await post(ports[n % 2]!, n);
+    if (status === 429) refused++;
+    else assertEquals(status, 200);
+    return status === 200 ? [`post ${n}`] : [];
+  });
+  // Each request is refused, or counted.
+  await until(async () =>
+    Math.round(await mibUnderWay() * mib / 1_000_000) === 120 - refused
+  );
+  assert(refused >= 80, `${refused} refused`);
+
+  await using clients = new AsyncDisposableStack();
+  const pushes = Array.from({ length: 60 }, async (_, n) => {
+    const client = clients.use(
+      await SourceClient.connect(router.url, "pushed"),
+    );
+    const [outcome] = await client.push([{
+      id: { partition: n, sequenceNumber: 1n },
+      payload: bodyOf(`push ${n}`),
+    }]);
+    assertEquals(outcome!.error, "");
+    return [`push ${n}`];
+  });
+  await until(async () => await mibUnderWay() >= 120 - refused + 8);
+  assert(await mibUnderWay() < 64);
+
+  const arrived = new Set<string>();
+  await using _sink = Deno.serve(
+    { hostname: "127.0.0.1", port: sinkPort, onListen: () => {} },
+    async (request) => {
+      const body = await request.text();
+      assertEquals(body.length, 1_000_000);
+      arrived.add(body.trimEnd());
+      return new Response();
+    },
+  );
+  const acked = (await Promise.all([...posts, ...pushes])).flat();
+  assertEquals(arrived, new Set(acked));
+  assertEquals(await post(ports[0]!, 120), 200);
+  await until(async () => await mibUnderWay() === 0);
+
+  const said = router.process.lines.filter((it) => /memory limit/.test(it));
+  assertEquals(said.length, 1);
+  // The peak counts the pages of Deno's program too, which the kernel can drop.
+  const status = await Deno.readTextFile(`/proc/${router.process.pid}/status`);
+  const mibOf = (name: string) =>
+    Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)![1]) / 1_024;
+  const peakMib = mibOf("VmHWM") - mibOf("RssFile");
+  assert(peakMib < limitMib, `${peakMib} MiB`);
+});
