@@ -147,6 +147,7 @@ export async function startRecords(
       flow: options.flow,
       intake: flow,
       leaseMs: options.leaseMs,
+      dealsEvenly: options.founders.length > 0,
       dataDir: options.dataDir,
       lateWrites: lateWritesOf({
         ...targets.host,

@@ -603,6 +603,8 @@ export interface TellSidecar {
 export interface RegisterNode {
   /** The router for the state. The state itself sets `expired`. */
   node?: RouterNode | undefined;
+  /** Makes the cluster deal partitions evenly, from this command on. */
+  dealsEvenly?: boolean | undefined;
 }
 
 /** A registered router. */
@@ -922,6 +924,8 @@ export interface RouterNodes {
   nodes: RouterNode[];
   /** Number of the command that last changed the list. */
   generation: number;
+  /** Whether the cluster deals partitions evenly. */
+  dealsEvenly?: boolean | undefined;
 }
 
 /** The end of a snapshot. */

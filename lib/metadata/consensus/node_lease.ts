@@ -30,6 +30,8 @@ export interface NodeLeaseParts {
   readonly nodeId: number;
   /** @default 3000 */
   readonly leaseMs?: number;
+  /** True if the cluster should deal partitions evenly. Routers of earlier versions cannot join it then. */
+  readonly dealsEvenly?: boolean;
   /** Address of its services. It may change when other nodes join. */
   readonly address: () => string;
   /** Called when `held` has changed. */
@@ -205,7 +207,7 @@ export class NodeLease {
     ttlMs: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { replicated, nodeId, clock, changed } = this.#parts;
+    const { replicated, nodeId, clock, changed, dealsEvenly } = this.#parts;
     const address = this.#parts.address(), sentMs = clock.monotonicMs();
     // The leader may count with the new length before its answer arrives.
     term.address = "";
@@ -218,7 +220,7 @@ export class NodeLease {
     };
     await replicated.change(
       "register its lease",
-      { registerNode: { node } },
+      { registerNode: { node, ...dealsEvenly && { dealsEvenly } } },
       signal,
     );
     const isNew = term !== this.#term;

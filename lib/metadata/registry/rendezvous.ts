@@ -50,3 +50,19 @@ export function chooseByRendezvous<C extends Candidate>(
   }
   return best;
 }
+
+/**
+ * The candidate that gets partition `number` of `key`, if partitions are dealt in rounds. In each round,
+ * every candidate gets one. So shares differ by one at most, however many partitions there are.
+ */
+export function dealByRendezvous<C extends Candidate>(
+  key: number,
+  number: number,
+  candidates: readonly C[],
+): C | undefined {
+  const left = [...candidates];
+  for (let at = number - number % left.length; at < number; at++) {
+    left.splice(left.indexOf(chooseByRendezvous(hashPair(key, at), left)!), 1);
+  }
+  return chooseByRendezvous(hashPair(key, number), left);
+}

@@ -52,6 +52,7 @@ const introduced: Levels = {
   "createPipeline.homes": 4,
   "deletePipeline.author": 3,
   "joinGroup.handsOver": 1,
+  "registerNode.dealsEvenly": 6,
   releasePartitions: 1,
   reportExclusions: 4,
   resetOffsets: 1,

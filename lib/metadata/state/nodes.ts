@@ -1,6 +1,7 @@
 /**
  * The live nodes of the router, and the partitions of sources that each of them pulls. Rendezvous
- * hashing gives each partition to one node, and moves few partitions if a node joins or leaves. The
+ * hashing gives each partition to one node, and moves few partitions if a node joins or leaves. A
+ * cluster that deals evenly moves more of them, but leaves no node with twice the work of another. The
  * generation is the number of the command that last changed which nodes live. A node commits the
  * offsets that it pulled under its generation, and commits under an older generation are refused.
  */
@@ -9,6 +10,7 @@ import { routerNodesMax } from "../limits.ts";
 import type { HeldLease } from "../registry/lease.ts";
 import {
   chooseByRendezvous,
+  dealByRendezvous,
   hashPair,
   hashText,
 } from "../registry/rendezvous.ts";
@@ -58,6 +60,8 @@ export class Nodes implements Aggregate, NodesView {
   #nodes: readonly Readonly<RouterNode>[] = [];
   #live: readonly Readonly<RouterNode & { hash: number }>[] = [];
   #generation = 0;
+  /** A registration sets it for good. A restore keeps it, because the members must support it. */
+  dealsEvenly = false;
 
   get generation(): number {
     return this.#generation;
@@ -68,8 +72,10 @@ export class Nodes implements Aggregate, NodesView {
   }
 
   pullOwner(sourceId: string, partition: number): PullOwner | undefined {
-    const key = hashPair(hashText(sourceId), partition);
-    const owner = chooseByRendezvous(key, fittest(this.#live, sourceId));
+    const source = hashText(sourceId), nodes = fittest(this.#live, sourceId);
+    const owner = this.dealsEvenly
+      ? dealByRendezvous(source, partition, nodes)
+      : chooseByRendezvous(hashPair(source, partition), nodes);
     return owner && { nodeId: owner.nodeId, generation: this.#generation };
   }
 
@@ -93,7 +99,7 @@ export class Nodes implements Aggregate, NodesView {
     }));
   }
 
-  register({ node }: RegisterNode, { index }: AppliedAt): Outcome {
+  register({ node, dealsEvenly }: RegisterNode, { index }: AppliedAt): Outcome {
     const bad = badNode(node);
     if (bad) return bad;
     const { nodeId, leaseTtlMs: ttlMs } = node!;
@@ -101,6 +107,7 @@ export class Nodes implements Aggregate, NodesView {
     if (!known && this.#nodes.length >= routerNodesMax) {
       return noRoomFor("node_id", "nodes", routerNodesMax);
     }
+    if (dealsEvenly) this.dealsEvenly = true;
     const { exclusions } = known ?? {};
     const entered = {
       ...node!,
@@ -161,12 +168,15 @@ export class Nodes implements Aggregate, NodesView {
 
   freeze(): SnapshotEntries {
     if (this.#generation === 0) return [];
-    const generation = this.#generation;
-    return [{ nodes: { nodes: this.#nodes, generation } }];
+    const nodes = { nodes: this.#nodes, generation: this.#generation };
+    return [{
+      nodes: this.dealsEvenly ? { ...nodes, dealsEvenly: true } : nodes,
+    }];
   }
 
   load({ nodes }: SnapshotEntry): boolean {
     if (!nodes) return false;
+    this.dealsEvenly = nodes.dealsEvenly === true;
     this.#set(nodes.nodes, nodes.generation);
     return true;
   }

@@ -180,6 +180,7 @@ export class State {
     const { events, replacedBy } = outcome;
     if (replacedBy) {
       const { tables, commands } = replacedBy;
+      tables.nodes.dealsEvenly = this.#tables.nodes.dealsEvenly;
       // Numbers are never used twice, because generations must rise forever.
       this.#replace({ tables, commands: Math.max(commands, index) });
     }

@@ -46,6 +46,7 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly clusterId: string;
   readonly leases: Pick<LeaseKeeper, "renew">;
   readonly leaseMs?: number;
+  readonly dealsEvenly?: boolean;
   readonly dataDir?: string;
   readonly intake:
     & PullPorts["intake"]

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { encodeCommand } from "../../../../lib/metadata/state/command.ts";
 import type { StateEvent } from "../../../../lib/metadata/state/types.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import { Machine, nodeNamed } from "../../../fixtures/state/machine.ts";
@@ -43,6 +44,51 @@ Deno.test("Nodes.register() adds nodes in order of their id, each with a lease",
   machine.run({ registerNode: nodeNamed(2, "restarted") });
   assertEquals(nodes.list().length, 3);
   assertEquals(nodes.generation, machine.index);
+});
+
+function dealing(ids: readonly number[], machine = withNodes(...ids)): Machine {
+  machine.run({ registerNode: { ...nodeNamed(ids[0]!), dealsEvenly: true } });
+  return machine;
+}
+
+Deno.test("Nodes.pullOwner() deals any number of partitions evenly, once a registration has asked for it", () => {
+  for (const ids of [[1], [1, 2, 3], [1, 2, 3, 7, 8, 20, 21]]) {
+    const machine = dealing(ids);
+    machine.run({ registerNode: nodeNamed(1, "restarted") });
+    const counts = new Map(ids.map((id) => [id, 0]));
+    for (const owner of owners(machine)) {
+      counts.set(owner, counts.get(owner)! + 1);
+      assert(Math.max(...counts.values()) - Math.min(...counts.values()) <= 1);
+    }
+  }
+  // Commits in the log were checked against these owners, so they never change.
+  assertEquals(owners(dealing([1, 2, 3])).slice(0, 9).join(""), "213132321");
+});
+
+Deno.test("Nodes deal as before under an earlier level", () => {
+  const machine = withNodes(1, 2, 3), before = owners(machine);
+  const registerNode = { ...nodeNamed(1), dealsEvenly: true };
+  machine.state.apply(encodeCommand({ registerNode }), { atMs: 0, level: 5 });
+  assertEquals(owners(machine), before);
+});
+
+Deno.test("a snapshot keeps the way of dealing, and a backup does not change it", () => {
+  const [even, hashed] = [dealing([1, 2, 3]), withNodes(1, 2, 3)];
+  const [evenly, byHash] = [owners(even), owners(hashed)];
+  const copy = new Machine();
+  restore(copy.state, even.state.snapshot());
+  assertEquals(owners(copy), evenly);
+  const restoreBackup = (machine: Machine, of: Machine): void => {
+    const restoreId = "r", parts = [...of.state.snapshot()];
+    machine.run({ beginRestore: { restoreId } });
+    parts.forEach((data, part) =>
+      machine.run({ restorePart: { restoreId, part, data } })
+    );
+    machine.run({ finishRestore: { restoreId, parts: parts.length } });
+  };
+  restoreBackup(copy, hashed);
+  restoreBackup(hashed, even);
+  assertEquals([owners(copy), owners(hashed)], [evenly, byHash]);
 });
 
 Deno.test("Nodes.pullOwner() spreads partitions over live nodes, and moves only those of a node that is gone", () => {
