@@ -146,6 +146,7 @@ export const peerDialTimeoutMsMax = 5 * 60_000;
 export const peerDialTimerMs = 250;
 /**
  * Node ids whose last incarnation is remembered. The one with the oldest contact is removed first.
+ * With more store ids than this, those of removed nodes are dropped.
  */
 export const knownPeersMax = 1_000;
 /** Bytes of snapshots sent to one peer per second, so that appends are not delayed. */
@@ -206,6 +207,12 @@ export const checkpointOffsetsMax = 65_536;
 export const sidecarsMax = 100_000;
 /** Services of a sidecar. More are InvalidArgument. */
 export const sidecarServicesMax = 256;
+/**
+ * Removed members that stay listed, from `compactMembersLevel` on. All members must drop the same ones, so
+ * another value needs a new command level.
+ */
+export const removedMembersMax = 1_000;
+export const compactMembersLevel = 6;
 /** Registered routers. One more is ResourceExhausted. */
 export const routerNodesMax = 1_000;
 

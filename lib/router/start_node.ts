@@ -71,10 +71,10 @@ export async function startNode(
     },
   });
   started.add(node).failed.then(fail);
+  met.isRemoved = (id) => node.metadata.isRemoved(id);
   const histories = new OtherHistories(systemClock);
   gate!.onOtherHistory = (what, nodeId) => {
-    const member = node.metadata.members.find(({ id }) => id === nodeId);
-    if (!member?.removed) histories.note(what);
+    if (!node.metadata.isRemoved(nodeId ?? 0)) histories.note(what);
   };
   const replicated = new ReplicatedState(node.metadata, state);
   const leases = new LeaseKeeper(

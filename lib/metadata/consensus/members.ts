@@ -2,9 +2,11 @@
  * Addresses of the members, and ids of removed nodes. They are replicated beside the membership
  * that Raft itself keeps. An id is never used again. Otherwise a node that returns with an empty
  * disk could vote twice in a term that it has forgotten. The address of a removed node is kept,
- * because its vote is needed until a joint membership ends.
+ * because its vote is needed until a joint membership ends. Only the removed nodes with the highest
+ * ids stay listed, and every unknown id below those counts as removed.
  */
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { removedMembersMax } from "../limits.ts";
 import type { ConfChange } from "../raft/types.ts";
 import { asV2 } from "../raft/conf_change.ts";
 
@@ -20,18 +22,33 @@ export interface Member {
 /** Members by id, after the last applied change. */
 export class Members {
   readonly #members = new Map<number, Member>();
+  #list: readonly Member[] = [];
+  /** Unknown ids below this one count as removed. */
+  #removedBelow = 0;
 
   constructor(members: readonly Member[] = []) {
     for (const member of members) this.#members.set(member.id, member);
+    this.#changed();
   }
 
-  /** All present and former members, in the order of their ids. */
+  /** The present and the latest former members, in the order of their ids. */
   list(): readonly Member[] {
-    return [...this.#members.values()].sort((a, b) => a.id - b.id);
+    return this.#list;
   }
 
   get(id: number): Member | undefined {
-    return this.#members.get(id);
+    return this.#members.get(id) ??
+      (id > 0 && id < this.#removedBelow
+        ? { id, address: "", removed: true }
+        : undefined);
+  }
+
+  /** Drops the entries that `get` does not need to tell that a node was removed. */
+  compact(): void {
+    for (const { id, removed } of this.#list) {
+      if (removed && id < this.#removedBelow) this.#members.delete(id);
+    }
+    this.#changed();
   }
 
   /**
@@ -39,7 +56,7 @@ export class Members {
    */
   refusal(change: ConfChange, address: string): ConveyorError | undefined {
     for (const { type, nodeId } of asV2(change).changes) {
-      const member = this.#members.get(nodeId);
+      const member = this.get(nodeId);
       if (member?.removed) {
         return new ConveyorError(
           Code.AlreadyExists,
@@ -75,5 +92,13 @@ export class Members {
         removed: type === "removeNode",
       });
     }
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#list = [...this.#members.values()].sort((a, b) => a.id - b.id);
+    this.#removedBelow =
+      this.#list.filter(({ removed }) => removed).at(-removedMembersMax)?.id ??
+        0;
   }
 }

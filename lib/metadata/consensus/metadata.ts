@@ -93,6 +93,11 @@ export class Metadata<Event> {
     return this.#parts.replicated.members.list();
   }
 
+  /** True also for a node that `members` no longer lists. */
+  isRemoved(nodeId: number): boolean {
+    return this.#parts.replicated.members.get(nodeId)?.removed === true;
+  }
+
   /** Index of the last entry in the state of this node. */
   get appliedIndex(): number {
     return this.#parts.driver.applied;

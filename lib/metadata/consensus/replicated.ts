@@ -4,6 +4,7 @@
  * machine sees never decreases, even if the clock of a leader does.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { compactMembersLevel } from "../limits.ts";
 import type { ConfChange, Entry } from "../raft/types.ts";
 import { decodeConfChange } from "../raft/conf_change.ts";
 import { decodeEnvelope, requestKey } from "./envelope.ts";
@@ -150,6 +151,7 @@ export class Replicated<Event> {
 
   #applyChange(change: ConfChange): EntryApplied<Event> {
     const context = decodeMembershipContext(change.context);
+    if (this.#level >= compactMembersLevel) this.#members.compact();
     this.#members.apply(change, context?.address ?? "");
     return {
       kind: "membership",

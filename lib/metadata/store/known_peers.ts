@@ -3,6 +3,7 @@
  * directory. A node id belongs to one store for good. A new store under the same id has lost the
  * promises of the first one, so a majority that includes it would not be valid.
  */
+import { knownPeersMax } from "../limits.ts";
 import { usable } from "./kv_file.ts";
 import { readFile, replaceFile } from "./replace_file.ts";
 import { StorageError } from "./storage_error.ts";
@@ -13,7 +14,9 @@ export class KnownPeers {
   readonly #place: string;
   readonly #path: string;
   /** By node id. */
-  readonly #ids: Map<number, string>;
+  #ids: Map<number, string>;
+  /** A removed node is refused with any store, so its entry can go. */
+  isRemoved: (nodeId: number) => boolean = () => false;
 
   private constructor(place: string, path: string, ids: Map<number, string>) {
     this.#place = place;
@@ -61,13 +64,17 @@ export class KnownPeers {
    * fails; the entry is then not added.
    */
   set(nodeId: number, storeId: string): void {
-    const ids = new Map([...this.#ids, [nodeId, storeId]]);
+    const isFull = this.#ids.size >= knownPeersMax;
+    const kept = [...this.#ids].filter(([id]) =>
+      !isFull || !this.isRemoved(id)
+    );
+    const ids = new Map([...kept, [nodeId, storeId]]);
     try {
       this.#write(ids);
     } catch (error) {
       throw writeFailed(`"met" of ${this.#place}`, error);
     }
-    this.#ids.set(nodeId, storeId);
+    this.#ids = ids;
   }
 
   #write(ids: ReadonlyMap<number, string>): void {

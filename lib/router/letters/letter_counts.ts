@@ -25,6 +25,7 @@ import {
   lettersText,
   type Report,
   reportCommand,
+  reporters,
   reportOf,
 } from "./letter_reports.ts";
 
@@ -76,8 +77,9 @@ export class LetterCounts {
 
   /** Stores the gaps for the dead letters and files that removed routers have taken with them. */
   async reportRemoved(): Promise<void> {
-    for (const { id, removed } of this.#parts.replicated.metadata.members) {
-      const report = removed ? this.#reportOf(id) : undefined;
+    const { state, metadata } = this.#parts.replicated;
+    for (const id of reporters(state)) {
+      const report = metadata.isRemoved(id) ? this.#reportOf(id) : undefined;
       if (!report?.count) continue;
       await this.#keepGaps(id, report, "was removed with");
       await this.#save(id, { ...report, count: 0, pipelines: [] });

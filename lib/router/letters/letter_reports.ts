@@ -35,6 +35,12 @@ export function reportOf(
   return report.clusterId === foundingId(clusterId) ? report : undefined;
 }
 
+/** The ids of the routers that have ever reported. */
+export function reporters(state: State): number[] {
+  return state.checkpoints.under(`${checkpointId}/`)
+    .map(({ serviceId }) => Number(serviceId.slice(checkpointId.length + 1)));
+}
+
 export function reportCommand(
   nodeId: number,
   report: Report,

@@ -5,6 +5,7 @@
  * first to the new voter and then from the old one, so the cluster never has fewer voters for it.
  */
 import type { Member } from "../../metadata/consensus/members.ts";
+import { removedMembersMax } from "../../metadata/limits.ts";
 import type { ConfChangeSingle } from "../../metadata/raft/types.ts";
 
 /** A present member, as the leader sees it. */
@@ -67,7 +68,10 @@ export function freeId(
   address: string,
 ): number {
   const place = founders.indexOf(address) + 1;
-  if (place > 0 && !members.some(({ id }) => id === place)) return place;
+  // A list of this length may have dropped the id.
+  const isFree = members.length < removedMembersMax &&
+    !members.some(({ id }) => id === place);
+  if (place > 0 && isFree) return place;
   return Math.max(founders.length, members.at(-1)?.id ?? 0) + 1;
 }
 

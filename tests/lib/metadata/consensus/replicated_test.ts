@@ -186,3 +186,38 @@ Deno.test("Replicated.restoring() refuses a damaged header, and keeps its state"
   assertEquals(error.code, Code.FailedPrecondition);
   assertEquals(target.answerTo(id(1).toHex()), new Uint8Array([1]));
 });
+
+Deno.test("from level 6 on, the list of members stays short, and no removed id can return", async () => {
+  for (const [level, listed] of [[5, 1_101], [6, 1_002]] as const) {
+    const machine = () => Object.assign(new Counter(), { level });
+    const founder = { id: 1, address: "http://a:1", removed: false };
+    const replicated = new Replicated(machine(), [founder]);
+    const envelope = { requestId: id(1), atMs: 0, command: id(1), level };
+    replicated.apply({ ...command(1, 1, 0), data: encodeEnvelope(envelope) });
+    const changeOf = (type: "addLearner" | "removeNode", nodeId: number) => ({
+      version: 2,
+      transition: "auto",
+      changes: [{ type, nodeId }],
+      context: encodeMembershipContext({ requestId: id(2), address: "b" }),
+    } as const);
+    for (let nodeId = 2, index = 2; nodeId <= 1_101; nodeId++) {
+      for (const type of ["addLearner", "removeNode"] as const) {
+        const change = encodeConfChange(changeOf(type, nodeId));
+        replicated.apply({ index: index++, term: 1, ...change });
+      }
+    }
+    const copy = new Replicated(machine());
+    await restore(copy, replicated.snapshot());
+    for (const { members } of [replicated, copy]) {
+      assertEquals([members.list().length, members.get(1)], [listed, founder]);
+      const refusals = [2, 1_101, 1_102].map((nodeId) =>
+        members.refusal(changeOf("addLearner", nodeId), "b")?.code
+      );
+      assertEquals(refusals, [
+        Code.AlreadyExists,
+        Code.AlreadyExists,
+        undefined,
+      ]);
+    }
+  }
+});

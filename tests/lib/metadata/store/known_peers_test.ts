@@ -51,3 +51,14 @@ Deno.test("KnownPeers.set() fails if it cannot write the file", async () => {
     assertEquals(met.get(2), undefined);
   });
 });
+
+Deno.test("KnownPeers drops only removed nodes when it is full", async () => {
+  await inMemoryDirectory(async (directory) => {
+    const lines = Array.from({ length: 1_000 }, (_, at) => `${at + 1} a\n`);
+    await Deno.writeTextFile(`${directory}/met`, lines.join(""));
+    const met = await KnownPeers.open(directory);
+    met.isRemoved = (id) => id !== 2;
+    met.set(1_001, "b");
+    assertEquals(await Deno.readTextFile(`${directory}/met`), "2 a\n1001 b\n");
+  });
+});

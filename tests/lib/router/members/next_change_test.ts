@@ -58,4 +58,6 @@ Deno.test("freeId gives a founder its place once, and no id twice", () => {
   assertEquals(freeId(had(1), founders, "c"), 3);
   assertEquals(freeId(had(1), founders, "d"), 4);
   assertEquals(freeId(had(1, 2, 3, 7), founders, "b"), 8);
+  const latest = Array.from({ length: 1_000 }, (_, at) => 50 + at);
+  assertEquals(freeId(had(1, ...latest), founders, "b"), 1_050);
 });
