@@ -30,6 +30,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       raft: run("tests/bench/raft_bench.ts"),
       registry: run("tests/bench/registry_bench.ts"),
       replicas: run("tests/bench/replicas_bench.ts"),
+      scale: run("tests/bench/scale_bench.ts"),
       state: run("--v8-flags=--expose-gc", "tests/bench/state_bench.ts"),
       steady: run("tests/bench/steady_bench.ts"),
     },

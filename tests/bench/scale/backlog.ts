@@ -1,0 +1,85 @@
+/** A cluster reads a backlog from Kafka through a function, and writes the results to another topic. */
+import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import type { KafkaServer } from "../../connectors/servers/kafka.ts";
+import { pause } from "../../../lib/base/pause.ts";
+import { amountOf, checkNumbers, orders } from "../jobs/orders.ts";
+import { startPods } from "./cluster.ts";
+import { CpuShares } from "./cpu_shares.ts";
+
+export interface Backlog {
+  readonly kafka: KafkaServer;
+  readonly records: number;
+  /** The share of a core that each router gets, with its function. */
+  readonly share: number;
+}
+
+export const partitions = 24;
+const stallMsMax = 60_000;
+
+/** The results are small, so that the broker leaves the cores to the routers. */
+const toCents =
+  "export default (record) => ({ ...record, json: { cents: record.json.amount * 100 } });";
+
+export async function fillTopic({ kafka, records }: Backlog): Promise<void> {
+  const size = records / partitions;
+  await kafka.createTopic("orders", partitions);
+  for (let n = 0; n < partitions; n++) {
+    await kafka.produce("orders", orders(n * size, (n + 1) * size), n);
+  }
+}
+
+/** Records a second, from a third of the backlog to its last record. So the busiest router decides. */
+export async function backlogRate(
+  { kafka, records, share }: Backlog,
+  routers: number,
+): Promise<number> {
+  const topic = crypto.randomUUID(), brokers = [kafka.address];
+  await kafka.createTopic(topic, 1);
+  await using open = new AsyncDisposableStack();
+  const consumer = new Consumer({
+    ...kafka.client,
+    groupId: topic,
+    deserializers: stringDeserializers,
+  });
+  open.defer(() => consumer.close(true));
+  const pods = open.use(await startPods(routers));
+  const shares = open.use(new CpuShares());
+  for (const { process } of pods.all) shares.limit(process.pid, share);
+  await pods.apply(
+    1,
+    JSON.stringify({
+      id: "cents",
+      enabled: true,
+      stages: [
+        { id: "in", connector: { kafka: { brokers, topic: "orders" } } },
+        { id: "convert", function: toCents },
+        { id: "out", connector: { kafka: { brokers, topic } } },
+      ],
+      edges: ["in -> convert -> out"],
+    }),
+  );
+  const topics = [topic], samples = [{ done: 0, atMs: performance.now() }];
+  while (samples.at(-1)!.done < records) {
+    await pause(100);
+    const done = Number(
+      (await consumer.listOffsets({ topics })).get(topic)![0],
+    );
+    const atMs = performance.now(), last = samples.at(-1)!;
+    if (done > last.done) samples.push({ done, atMs });
+    else if (atMs - last.atMs > stallMsMax) {
+      throw new Error(`The job stopped at ${done} of ${records} records`);
+    }
+  }
+  const values: string[] = [];
+  const messages = await consumer.consume({ topics, mode: "earliest" });
+  for await (const { value } of messages) {
+    if (values.push(value!) === records) break;
+  }
+  checkNumbers(values, "cents", {
+    count: records,
+    sum: 100 * amountOf(records),
+  });
+  const first = samples.find(({ done }) => done >= records / 3)!;
+  const last = samples.at(-1)!;
+  return (last.done - first.done) * 1_000 / (last.atMs - first.atMs);
+}

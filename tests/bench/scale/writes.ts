@@ -1,0 +1,57 @@
+/** The time of a metadata write in a cluster, and what its routers use while they are idle. */
+import { assertEquals } from "@std/assert";
+import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
+import { pause } from "../../../lib/base/pause.ts";
+import type { RouterNode } from "../../fixtures/routers/router_cluster.ts";
+import { percentile } from "../load.ts";
+import { cpuMsOf, pssOf } from "../process_usage.ts";
+import { startPods } from "./cluster.ts";
+
+export interface RouterFigures {
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  /** Of one core. */
+  readonly idlePercent: number;
+  readonly mib: number;
+}
+
+/** `other` is a learner if the cluster has one, and else a follower. */
+export type WriteFigures = Record<"leader" | "other", RouterFigures>;
+
+const writes = 2_000;
+const idleMs = 5_000;
+
+export async function measureWrites(routers: number): Promise<WriteFigures> {
+  await using pods = await startPods(routers);
+  const { address } = (await pods.nodes(1)).find(({ role }) =>
+    /leader/i.test(role)
+  )!;
+  const leader = pods.all.find(({ raft }) => address.endsWith(raft))!;
+  const both = [leader, pods.all.findLast((pod) => pod !== leader)!];
+  // The first writes are spent on compilation.
+  for (const pod of both) await writeTimes(pod);
+  const times = [await writeTimes(both[0]!), await writeTimes(both[1]!)];
+  const beforeMs = both.map(({ process }) => cpuMsOf(process.pid));
+  await pause(idleMs);
+  const [first, second] = both.map(({ process: { pid } }, at) => ({
+    p50Ms: percentile(times[at]!, 0.5),
+    p99Ms: percentile(times[at]!, 0.99),
+    idlePercent: 100 * (cpuMsOf(pid) - beforeMs[at]!) / idleMs,
+    mib: pssOf(pid) / 2 ** 20,
+  }));
+  return { leader: first!, other: second! };
+}
+
+/** One client commits offsets, one after the other. The times are sorted. */
+async function writeTimes({ url }: RouterNode): Promise<number[]> {
+  await using client = await CheckpointClient.connect(url);
+  const sourceId = crypto.randomUUID(), times: number[] = [];
+  for (let offset = 1n; offset <= writes; offset++) {
+    const beganMs = performance.now();
+    await client.commitOffset(sourceId, 0, offset);
+    times.push(performance.now() - beganMs);
+  }
+  const stored = await client.committedPositions(sourceId);
+  assertEquals(stored.get(0)?.offset, BigInt(writes));
+  return times.sort((a, b) => a - b);
+}
