@@ -55,6 +55,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "this.#pipelines.set(pipeline);",
   }],
 }, {
+  name: "flow keeps a batch that arrives after the end of its stream",
+  job: "lib/records/flow/flow",
+  filter: "after its stream's end",
+  edits: [{
+    file: "lib/records/flow/admission/source_session.ts",
+    from: "if (this.closed) return context.ports.release(bytes);",
+    to: "",
+  }],
+}, {
   name: "flow gives differing results to records with equal ids in order",
   job: "lib/records/flow/calls/equal_ids",
   edits: [{
