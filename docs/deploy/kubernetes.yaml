@@ -86,6 +86,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: CONVEYOR_MEMORY_LIMIT_BYTES
+              valueFrom: { resourceFieldRef: { resource: limits.memory } }
             - name: "CONVEYOR_ADVERTISE_ADDR"
               value: "$(POD_NAME).conveyor:50052"
             - name: "CONVEYOR_DRAIN_TIMEOUT_MS"

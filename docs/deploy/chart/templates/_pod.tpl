@@ -29,6 +29,10 @@ securityContext:
 
 {{/* `own` has the chart's variables. The values can replace them. */}}
 {{- define "conveyor.env" }}
+{{- if not (hasKey (.values.env | default dict) "CONVEYOR_MEMORY_LIMIT_BYTES") }}
+- name: CONVEYOR_MEMORY_LIMIT_BYTES
+  valueFrom: { resourceFieldRef: { resource: limits.memory } }
+{{- end }}
 {{- range $name, $value := mergeOverwrite .own .values.env }}
 {{- if not (hasKey ($.values.secrets.env | default dict) $name) }}
 - name: {{ quote $name }}
