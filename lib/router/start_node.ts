@@ -43,7 +43,7 @@ export interface StartedNode extends RouterPlace {
 }
 
 export async function startNode(
-  { nodeId, consensus, dataDir, dial, grpc }: ResolvedRouterOptions,
+  { nodeId, consensus, dataDir, dial, founders, grpc }: ResolvedRouterOptions,
   { store, membership: { members, stores }, onPeers, fail }: NodeParts,
   started: StartedParts,
 ): Promise<StartedNode> {
@@ -67,6 +67,7 @@ export async function startNode(
         peerDeadMs: peerDeadElections * consensus.electionTicks *
           consensus.tickMs,
         onPeers,
+        scheme: founders[0]?.split(":")[0],
       });
     },
   });

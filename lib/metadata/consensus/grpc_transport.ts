@@ -24,6 +24,8 @@ export interface GrpcTransportOptions extends Dial {
   readonly snapshotBytesPerSecond?: number;
   /** Called when there are other nodes. They must be able to reach this one. */
   readonly onPeers?: () => void;
+  /** Replaces the scheme of each address, because TLS may have been turned on or off since it was stored. */
+  readonly scheme?: string | undefined;
 }
 
 /** The gRPC transport of one node. */
@@ -33,6 +35,7 @@ export class GrpcTransport implements RaftTransport {
   readonly #connect: PeerAddress["connect"];
   readonly #bytesPerSecond: number;
   readonly #onPeers: (() => void) | undefined;
+  readonly #scheme: string | undefined;
   readonly #links = new Map<number, PeerLink>();
   readonly #senders = new Map<number, SnapshotSender>();
   /** Streams and transfers that have not ended yet, including those of removed peers. */
@@ -54,6 +57,7 @@ export class GrpcTransport implements RaftTransport {
       1,
     );
     this.#onPeers = options.onPeers;
+    this.#scheme = options.scheme;
     this.#connect = {
       ...options.tls ? { tls: options.tls } : {},
       ...options.bearerToken ? { bearerToken: options.bearerToken } : {},
@@ -65,8 +69,14 @@ export class GrpcTransport implements RaftTransport {
     gate.onAdmitted = (nodeId) => this.#links.get(nodeId)?.connected();
   }
 
-  setPeers(peers: ReadonlyMap<number, string>): void {
+  setPeers(stored: ReadonlyMap<number, string>): void {
     if (this.#closed) return;
+    const peers = new Map(
+      Array.from(stored, ([peer, url]) => [
+        peer,
+        url.replace(/^https?/, this.#scheme ?? "$&"),
+      ]),
+    );
     if (peers.size > 0) this.#onPeers?.();
     for (const [peer, link] of this.#links) {
       if (peers.get(peer) === link.url) continue;

@@ -8,6 +8,7 @@ import { ctl } from "../../fixtures/process/ctl.ts";
 import { ServerProcess } from "../../fixtures/process/server_process.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
 import { Pods } from "../../fixtures/routers/pods.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 Deno.test({
   name:
@@ -45,4 +46,30 @@ Deno.test({
   await Deno.remove(`${pods.pod(3).dataDir}/raft.kv`);
   await pods.start(3);
   await pods.hasMembers(3, "1@2 4@1 6@4- 7@3");
+});
+
+Deno.test({
+  name: "a cluster turns TLS on and off, if all its routers restart together",
+  sanitizeOps: false,
+  sanitizeResources: false,
+}, async () => {
+  await using pods = new Pods(3);
+  const files = "tests/fixtures/net/tls/address";
+  const ca = ["--tls-ca", `${files}.pem`];
+  const tls = ["--tls-cert", `${files}.pem`, "--tls-key", `${files}.key`];
+  await pods.start(1, 2, 3);
+  for (const scheme of ["https", "http"]) {
+    const flags = scheme === "https" ? [...ca, ...tls] : [];
+    for (const pod of pods.all) await pod.kill();
+    for (const pod of pods.all) pod.start({}, flags);
+    const url = pods.pod(1).url.replace("http", scheme);
+    await until(async () => {
+      const { stdout } = await ctl(
+        ["nodes", "--router", url, ...flags.slice(0, ca.length)],
+      );
+      return pods.all.every(({ id, raft }) =>
+        new RegExp(`^${id} +${scheme}://${raft} `, "m").test(stdout)
+      );
+    }, 500);
+  }
 });
