@@ -38,6 +38,8 @@ const head = [
 
 /** The temporary file for code that is written into a pipeline file. */
 const inlineName = "inline_function.ts";
+/** The files of a ConfigMap are links into such a folder. Its name differs in each pod, and after each change. */
+const configMapFolder = /(?<=^|[ /])\.\.\d[\d_.]*\//;
 
 /**
  * `file` is relative to `folder`, the folder of the pipeline file. Without `file`, the imports of `code`
@@ -74,7 +76,7 @@ async function bundleFile(entry: string, cwd: string): Promise<string> {
   const code = output.code.replace(
     /^\/\/ .*\/(?=inline_function\.ts$)/gm,
     "// ",
-  );
+  ).replace(/^\/\/ \S+$/gm, (name) => name.replace(configMapFolder, ""));
   const module = head + withMappedColumns(code);
   const bytes = requireSize(module, functionModuleBytesMax, "bytes");
   const bundle = withLines(
@@ -143,7 +145,8 @@ async function runBundler(
 function nameOf(source: string, cwd: string): string {
   if (source.endsWith(inlineName)) return "the function";
   const path = source.startsWith("file:") ? fileURLToPath(source) : source;
-  return relative(cwd, resolve(cwd, path)).replaceAll(sep, "/");
+  return relative(cwd, resolve(cwd, path)).replaceAll(sep, "/")
+    .replace(configMapFolder, "");
 }
 
 async function runDeno(args: readonly string[], cwd: string): Promise<string> {
