@@ -10,6 +10,7 @@ import {
   httpOrOff,
   type TextForm,
 } from "../base/address_forms.ts";
+import { ipv6Twin } from "../base/dual_stack.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import { serviceHeartbeatMs } from "../router/limits.ts";
@@ -82,7 +83,7 @@ export const sidecarSettings: readonly Setting[] = [
     flag: "listen-host",
     rule: { kind: "text", form: hostForm },
     fallback: "0.0.0.0",
-    help: "interface to listen on",
+    help: "interface to listen on; [::] if POD_IP is an IPv6 address",
   },
   {
     key: "grpc.port",
@@ -168,10 +169,13 @@ export async function toSidecarOptions(
       undefined,
     );
   }
-  const host = config.textOrDefault("grpc.listen_host");
+  const podIp = config.text("sidecar.pod_ip");
+  const port = config.numberOrDefault("grpc.port");
+  const takesIpv6 = podIp?.includes(":") && ipv6Twin(`0.0.0.0:${port}`);
+  const host = config.text("grpc.listen_host") ??
+    (takesIpv6 ? "[::]" : "0.0.0.0");
   const isAny = host === "0.0.0.0" || host === "[::]";
-  const advertiseHost = config.text("sidecar.pod_ip") ??
-    (isAny ? firstAddress() : undefined);
+  const advertiseHost = podIp ?? (isAny ? firstAddress() : undefined);
   if (isAny && advertiseHost === undefined) {
     throw invalidArgument(
       "POD_IP",
@@ -191,7 +195,7 @@ export async function toSidecarOptions(
       podName,
       namespace: config.text("sidecar.namespace"),
       httpAddr: httpAddrOf(config),
-      grpcAddr: `${host}:${config.numberOrDefault("grpc.port")}`,
+      grpcAddr: `${host}:${port}`,
       advertiseHost,
     }),
     settings: omitUndefined({

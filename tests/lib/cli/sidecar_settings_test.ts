@@ -139,3 +139,8 @@ Deno.test("sidecarNeeds() are its address, the routers, its services, and this h
     },
   );
 });
+
+Deno.test("toSidecarOptions() listens on IPv6 for a pod with such an address", async () => {
+  const options = await optionsOf({ SIDECAR_ID: "a", POD_IP: "fd00::7" });
+  assertEquals(options.grpcAddr, "[::]:9091");
+});
