@@ -114,7 +114,9 @@ export const checkBatchRecordsMax = 10_000;
 export const checkBatchBytesMax = 1024 * 1024;
 /** How long `check-service` reads a source that has few records. */
 export const checkPullWaitMs = 3_000;
-/** Pause between two looks of `serve --watch` at its files. */
+/** Tries of a starting `serve`, a look apart, while its cluster cannot take a pipeline yet. Then the file counts as refused. */
+export const serveStartTries = 30;
+/** Pause between two looks of `serve` at its files. */
 export const watchLookMs = 1_000;
 /** Looks after which `serve --watch` tries refused files again, although they have not changed. */
 export const watchRetryLooks = 30;

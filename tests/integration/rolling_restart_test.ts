@@ -108,8 +108,11 @@ edges: [in -> out]
         )
       );
     try {
+      // A majority cannot store the pipeline before it knows the version of the last router.
+      const [first] = routers.slice(0, 2).map(start);
+      await first!.line("Pipeline files wait for the cluster");
+      start(routers[2]!);
       for (const router of routers) {
-        start(router);
         repeat(pollMs, async () => {
           router.isReady = await fetch(`http://127.0.0.1:${router.http}/readyz`)
             .then((answer) => answer.text()).catch(() => {}) === "ready\n";

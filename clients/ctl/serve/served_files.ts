@@ -13,6 +13,7 @@ import {
 import { log } from "../../../lib/base/log.ts";
 import { pause } from "../../../lib/base/pause.ts";
 import { onBeat } from "../../../lib/base/scheduler.ts";
+import { waitsForMember } from "../../../lib/metadata/consensus/command_level.ts";
 import type { CallContext } from "../../../lib/net/rpc/handler.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import {
@@ -22,7 +23,7 @@ import {
 } from "../../../lib/router/router_parts.ts";
 import type { RouterServer } from "../../../lib/router/router_server.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
-import { watchLookMs, watchRetryLooks } from "../../limits.ts";
+import { serveStartTries, watchLookMs, watchRetryLooks } from "../../limits.ts";
 import { readText } from "../files.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
 import { isUnchanged } from "../pipelines/pipeline_diff.ts";
@@ -61,7 +62,7 @@ export class ServedFiles implements FilesState {
   /** Applies the files to the started router. Rejects if that fails and leaves it without a pipeline. */
   async start(watches: boolean): Promise<void> {
     const stamp = watches ? await filesStamp(this.#path) : undefined;
-    const errors = (await this.#pass())!;
+    const errors = await this.#firstPass();
     const { replicated, settled } = routerParts.get(this.#router)!;
     if (errors.length > 0 && replicated.state.pipelines.size === 0) {
       throw new ConveyorError(errors[0]!.code, textOf(errors));
@@ -88,6 +89,22 @@ export class ServedFiles implements FilesState {
       this.#report((await this.#pass())!);
     });
   };
+
+  /** The routers of a new cluster start at different times, which is no fault of a file. */
+  async #firstPass(): Promise<readonly ConveyorError[]> {
+    const { signal } = this.#closed;
+    for (let tries = 1;; tries++) {
+      const errors = (await this.#pass())!;
+      const reason = errors.find((error) =>
+        error.code === Code.Unavailable || waitsForMember(error)
+      )?.message;
+      if (!reason || tries === serveStartTries || signal.aborted) return errors;
+      if (tries === 1) {
+        log.warn("Pipeline files wait for the cluster", { reason });
+      }
+      await pause(watchLookMs, signal);
+    }
+  }
 
   /** A change must stay for two looks, so that a file is not read while it is written. */
   async #watch(tried: string): Promise<void> {

@@ -83,7 +83,7 @@ export class MemberLevels {
       unknown!.length > 0 &&
       `${
         nodes(unknown!)
-      } must be started, or removed from the cluster, because its version is unknown`,
+      } must be started, or removed from the cluster, ${unknownVersion}`,
     ].filter((reason) => reason !== false);
     return new ConveyorError(
       Code.FailedPrecondition,
@@ -92,6 +92,13 @@ export class MemberLevels {
       }`,
     );
   }
+}
+
+const unknownVersion = "because its version is unknown";
+
+/** True for a refusal that can pass when a member starts. The text decides, as it may come from the leader. */
+export function waitsForMember({ message }: Error): boolean {
+  return message.includes(unknownVersion);
 }
 
 function nodes(ids: readonly number[]): string {
