@@ -563,7 +563,7 @@ export type PipelineConnector = {
   } | undefined;
   /** Receives webhooks, and sends requests to a URL. */
   http?: {
-    /** The `host:port`. Each router of a cluster listens on it. */
+    /** The `host:port`. Each router of a cluster listens on it. `0.0.0.0` takes IPv6 too. */
     listen: string;
     /** Requests need `Authorization: Bearer TOKEN`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     token?: string | undefined;
@@ -1371,7 +1371,7 @@ export type PipelineConnector = {
   } | undefined;
   /** Receives and sends OpenTelemetry logs, metrics and traces. */
   otlp?: {
-    /** The `host:port`. Each router of a cluster listens on it. With `--connector-hosts`, use an IP address. */
+    /** The `host:port`. Each router of a cluster listens on it. `0.0.0.0` takes IPv6 too. With `--connector-hosts`, use an IP address. */
     listen: string;
     /** Requests need `Authorization: Bearer TOKEN`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     token?: string | undefined;

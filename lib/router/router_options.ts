@@ -147,16 +147,17 @@ export interface RouterSettings {
   readonly onLateWrite?: OnLateWrite;
 }
 
+const addressNames = ["grpcAddr", "raftAddr", "httpAddr"] as const;
+type AddressName = typeof addressNames[number];
+
 /** Options with defaults filled in. */
 export interface ResolvedRouterOptions {
   readonly nodeId: number;
   readonly grpcAddr: string;
   readonly raftAddr: string;
   readonly httpAddr: string;
-  /** The address to bind now. A default takes IPv6 too, and an address that the user wrote means only itself. */
-  readonly socketAddress: (
-    name: "grpcAddr" | "raftAddr" | "httpAddr",
-  ) => string;
+  /** The addresses that the user has not set. */
+  readonly defaultAddresses: readonly AddressName[];
   /** The first members, sorted by id. For a node that joins: only itself. */
   readonly members: readonly FirstMember[];
   /** URLs of the routers that a new node asks to join. */
@@ -216,7 +217,9 @@ export function resolveRouterOptions(
   return {
     nodeId,
     ...addresses,
-    socketAddress: (name) => options[name] ?? withIpv6(addresses[name]),
+    defaultAddresses: addressNames.filter((name) =>
+      options[name] === undefined
+    ),
     grants: new Grants(isLocal, settings.connectors),
     bounds: boundsOf(settings),
     members,
@@ -301,7 +304,7 @@ function addressesOf(
     httpAddr = "0.0.0.0:9464",
   }: RouterServerOptions,
   hasPeers: boolean,
-): Pick<ResolvedRouterOptions, "grpcAddr" | "raftAddr" | "httpAddr"> {
+): Pick<ResolvedRouterOptions, AddressName> {
   formOption("grpcAddr", grpcAddr, listenForm);
   formOption("raftAddr", raftAddr, listenForm);
   if (httpAddr !== "") formOption("httpAddr", httpAddr, tcpListenForm);
@@ -320,6 +323,15 @@ function addressesOf(
     listened.set(address, name);
   }
   return { grpcAddr, raftAddr, httpAddr };
+}
+
+/** The address to bind now. A default takes IPv6 too, and an address that the user wrote means only itself. */
+export function socketAddress(
+  options: ResolvedRouterOptions,
+  name: AddressName,
+): string {
+  const isDefault = options.defaultAddresses.includes(name);
+  return isDefault ? withIpv6(options[name]) : options[name];
 }
 
 type Placed = Pick<ResolvedRouterOptions, "nodeId" | "members">;

@@ -33,6 +33,7 @@ import {
   ownAddressOf,
   reachedAt,
   type ResolvedRouterOptions,
+  socketAddress,
 } from "./router_options.ts";
 import { StartChecks } from "./start_checks.ts";
 import { startNode } from "./start_node.ts";
@@ -134,7 +135,7 @@ export class RunningRouter {
     );
     const forPeers = this.#newServer();
     const listen = (address: string, option?: string) =>
-      forPeers.listen(address, option, options.socketAddress("raftAddr"));
+      forPeers.listen(address, option, socketAddress(options, "raftAddr"));
     const peers = new PeerServer({ listen }, options.raftAddr, fail);
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
@@ -187,7 +188,7 @@ export class RunningRouter {
     const grpc = await server.listen(
       options.grpcAddr,
       "grpcAddr",
-      options.socketAddress("grpcAddr"),
+      socketAddress(options, "grpcAddr"),
     );
     this.#addresses = { grpc, raft, http };
     started.add(options.guard).start(
@@ -218,7 +219,7 @@ export class RunningRouter {
     readiness: Readiness,
     parts: DashboardParts,
   ): Promise<string | undefined> {
-    const { httpAddr, socketAddress } = this.#options;
+    const { httpAddr } = this.#options;
     if (httpAddr === "") return undefined;
     const { Dashboard } = await import("./dashboard/dashboard.ts");
     const dashboard = this.#started.add(new Dashboard(parts));
@@ -228,7 +229,7 @@ export class RunningRouter {
       access: this.#options.access,
       unready: () => readiness.reason,
     };
-    const bound = socketAddress("httpAddr");
+    const bound = socketAddress(this.#options, "httpAddr");
     const server = await HttpServer.listen(
       httpAddr,
       content,

@@ -4,9 +4,12 @@
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient } from "../../clients/admin_client.ts";
+import { SourceClient } from "../../clients/source_client.ts";
+import { RouterServer } from "../../lib/router/router_server.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { numbers } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const textAt = (url: string, init?: RequestInit) =>
@@ -123,4 +126,50 @@ Deno.test("serve --watch follows a ConfigMap and the imports of a function, and 
     assertEquals(count("Pipeline file not applied"), 1);
     assertEquals(count("Audit action=update"), 1);
     assertEquals((await admin.getPipeline("b"))?.config.enabled, false);
+  }));
+
+Deno.test("during its stop delay a router is not ready, and works on for open streams and new calls", () =>
+  inFolder(async (dataDir) => {
+    await using router = new RouterServer({
+      grpcAddr: "127.0.0.1:0",
+      httpAddr: "127.0.0.1:0",
+      dataDir,
+      settings: { stopDelayMs: 3_000 },
+    });
+    const { grpc, http } = await router.start(), port = freePort();
+    await router.apply(
+      `id: a
+enabled: true
+stages:
+  - { id: in, source: numbers }
+  - { id: hooks, connector: { http: { listen: "127.0.0.1:${port}" } } }
+  - { id: out, connector: { file: { path: ${dataDir}/out.txt, format: text } } }
+edges: [in -> out, hooks -> out]`,
+    );
+    await until(() =>
+      post(port).then((text) => text.includes("accepted"), () => false)
+    );
+    await using admin = await AdminClient.connect(`http://${grpc}`);
+    await using source = await SourceClient.connect(
+      `http://${grpc}`,
+      "numbers",
+    );
+    await source.push(numbers(1));
+
+    void router.close();
+    await until(async () =>
+      await textAt(`http://${http}/readyz`) === "the router is draining\n"
+    );
+    const answer = await fetch(`http://127.0.0.1:${port}/`, {
+      method: "POST",
+      body: "last",
+    });
+    assertEquals(await answer.json(), { accepted: 1 });
+    assertEquals(answer.headers.get("connection"), "close");
+    await source.push(numbers(2, 2));
+    assertEquals((await admin.getPipeline("a"))?.config.id, "a");
+    assertEquals(
+      Deno.readTextFileSync(`${dataDir}/out.txt`),
+      "{}\n1\nlast\n2\n3\n",
+    );
   }));

@@ -16,7 +16,11 @@ import { HttpServer } from "../../monitor/http_server.ts";
 import { guardedServer } from "../../net/access/guarded_server.ts";
 import { waitingWordMs } from "../limits.ts";
 import { firstState, joinedAs, type Membership } from "../membership.ts";
-import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
+import {
+  ownAddressOf,
+  type ResolvedRouterOptions,
+  socketAddress,
+} from "../router_options.ts";
 import { Arrival } from "./arrival.ts";
 import { foundingCalls } from "./founding_calls.ts";
 import type { Seat } from "./greeting.ts";
@@ -52,7 +56,7 @@ export async function findCluster(
   wasShutOut: boolean,
   signal: AbortSignal,
 ): Promise<Membership> {
-  const { dataDir, guard, raftAddr, httpAddr, socketAddress } = options;
+  const { dataDir, guard, raftAddr, httpAddr } = options;
   const stored = wasShutOut ? undefined : await storedIdentity(dataDir);
   if (stored) return { identity: stored };
   await using open = new AsyncDisposableStack();
@@ -63,11 +67,11 @@ export async function findCluster(
   open.defer(() => server.close(0));
   server.add(foundingService, { greet: (request) => arrival.greet(request) });
   server.add(raftService, { exchange: noMember });
-  await server.listen(raftAddr, "raftAddr", socketAddress("raftAddr"));
+  await server.listen(raftAddr, "raftAddr", socketAddress(options, "raftAddr"));
   if (httpAddr !== "") {
     const unready = () => `the router waits for its cluster: ${arrival.reason}`;
     const content = { metrics: [], unready };
-    const bound = socketAddress("httpAddr");
+    const bound = socketAddress(options, "httpAddr");
     open.use(await HttpServer.listen(httpAddr, content, "httpAddr", bound));
   }
   let nextWordMs = systemClock.monotonicMs() + waitingWordMs;

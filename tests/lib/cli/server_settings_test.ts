@@ -1,11 +1,14 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Configuration } from "../../../lib/cli/configuration.ts";
 import {
   routerNeeds,
   serverSettings,
   toRouterOptions,
 } from "../../../lib/cli/server_settings.ts";
-import { parseCommandLine } from "../../../lib/cli/resolve_config.ts";
+import {
+  parseCommandLine,
+  readEnvironment,
+} from "../../../lib/cli/resolve_config.ts";
 import { variableOf } from "../../../lib/cli/setting.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { resolveFlowOptions } from "../../../lib/records/flow/flow_options.ts";
@@ -37,6 +40,7 @@ Deno.test("the defaults in the help of a router are the real ones", async () => 
     httpAddr: "0.0.0.0:9464",
     peers: {},
     join: [],
+    founders: [],
     dataDir: "./data",
   });
   assertEquals(
@@ -53,6 +57,7 @@ Deno.test("toRouterOptions() sets only options that the operator has set", async
   assertEquals(await optionsOf(), {
     peers: {},
     join: [],
+    founders: [],
     settings: { consensus: {}, flow: {}, grpc: {} },
   });
 });
@@ -117,4 +122,27 @@ Deno.test("toRouterOptions() refuses malformed peers, repeated peers, and a cert
     );
     assertEquals(error.code, Code.InvalidArgument);
   }
+});
+
+Deno.test("a switch is a flag without a value, and true or false in a variable", async () => {
+  const { settings } = await optionsOf("--require-stages", "pipelines");
+  assertEquals(settings?.requireStages, true);
+  const watches = (value: string): boolean =>
+    new Configuration(serverSettings, [
+      readEnvironment(
+        serverSettings,
+        (name) => name === "CONVEYOR_WATCH" ? value : undefined,
+      ),
+    ]).isOn("pipelines.watch");
+  assertEquals(["true", "1", "False", "0"].map(watches), [
+    true,
+    true,
+    false,
+    false,
+  ]);
+  assertThrows(
+    () => watches("on"),
+    ConveyorError,
+    'must be true or false, found "on"',
+  );
 });
