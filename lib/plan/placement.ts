@@ -53,7 +53,11 @@ export function placingOf(
   };
 }
 
-function successorOf(nodeId: number, members: readonly Member[]): number {
+/** The member at the address of a removed router. Otherwise the same id. */
+export function successorOf(
+  nodeId: number,
+  members: readonly Member[],
+): number {
   const gone = members.find(({ id, removed }) => id === nodeId && removed);
   return members.find(({ address, removed }) =>
     !removed && address === gone?.address

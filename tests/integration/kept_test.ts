@@ -164,14 +164,12 @@ async function lostVolume(pods: Pods): Promise<void> {
       'Router 2 was removed with the files that it wrote into "."',
     ]),
   );
-  await until(async () =>
-    /no copy of the files of the removed router 2; .* name a router/
-      .test(await pods.say("status", "placed"))
-  );
+  await Promise.all([1, 3, 4].map((pod) => pods.push(pod, "placed", ["2"])));
+  assertEquals(pods.lines("2/placed.jsonl"), ["2", "2", "2"]);
   // Router 8 has no vote.
   await pods.apply("placed", by("file", { path: "placed.jsonl" }, [8]));
-  await pods.push(2, "placed", ["2"]);
-  assertEquals(pods.lines("4/placed.jsonl"), ["2"]);
+  await pods.push(2, "placed", ["3"]);
+  assertEquals(pods.lines("4/placed.jsonl"), ["3"]);
 }
 
 async function nobodyStays(pods: Pods): Promise<void> {
@@ -194,7 +192,7 @@ Deno.test("what only one router has is handed over, kept, or reported", async (t
     "dead letters outlive a scale-down, a kill and a new node id",
     () => scaleDown(pods),
   ) && await t.step(
-    "a name passes to the router that replaces it, and lost files are a gap",
+    "stages pass to the router that replaces theirs, and lost files are a gap",
     () => lostVolume(pods),
   ) && await t.step(
     "a router that finds nobody for its dead letters keeps them, and says so",

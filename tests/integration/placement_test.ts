@@ -294,8 +294,16 @@ async function removedRouter(machines: Machines): Promise<void> {
       "router 1 cannot run it: it has no copy of the files of the removed router 3",
     );
   });
+  // The record waits for a router, and does not begin a file on router 2.
+  const waiting = machines.push(2, "lost", [2]);
+  await until(async () => {
+    await using admin = await machines.admin(2);
+    const { status } = (await admin.getPipeline("lost"))!;
+    return /No router runs the stage now: it has no copy/
+      .test(status.stageStatuses.store!.trouble);
+  });
   await machines.apply("lost", stages("lost", [1]));
-  for (const name of ["kept", "lost"]) await machines.push(1, name, [2]);
+  await Promise.all([waiting, machines.push(1, "kept", [2])]);
   const found = (name: string) =>
     [1, 2].map((id) => idsIn(machines.at(id, name)));
   assertEquals([found("kept.json"), found("lost.json")], [["", "1 2"], [

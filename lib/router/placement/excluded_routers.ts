@@ -7,6 +7,7 @@ import type {
   StageStatus,
 } from "../../../proto/messages/router.ts";
 import type { RouterNode } from "../../../proto/messages/state.ts";
+import type { StageName } from "../../connector/contract.ts";
 import { exclusionsOf } from "../../metadata/state/exclusions.ts";
 import { routersText } from "../../plan/placement.ts";
 
@@ -28,6 +29,19 @@ export function withExclusions(
     stageStatuses: Object.fromEntries(statuses),
     excludedRouters: excludedRouters(nodes, pipelineId),
   };
+}
+
+/** True if each other live router has reported that it lacks something for a stage. */
+export function lackedByOthers(
+  nodes: Nodes,
+  nodeId: number,
+  { pipelineId, stageId }: StageName,
+): boolean {
+  return nodes.every((node) =>
+    node.expired || node.nodeId === nodeId ||
+    exclusionsOf(node, pipelineId)?.stages
+      .some((each) => each.stageId === stageId && each.isLack)
+  );
 }
 
 function excludedRouters(nodes: Nodes, pipelineId: string): ExcludedRouter[] {

@@ -23,6 +23,7 @@ import {
   placingOf,
   Presence,
   removedHome,
+  successorOf,
 } from "../../plan/placement.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type {
@@ -30,6 +31,7 @@ import type {
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
+import { lackedByOthers } from "./excluded_routers.ts";
 import { askForSharing, folderIdentity } from "./folder_marks.ts";
 import { placesLookMs, reasonCharsMax, reportPipelinesMax } from "./limits.ts";
 import type { Peers } from "./peers.ts";
@@ -65,7 +67,7 @@ export interface PlacedStage {
   isElsewhere: boolean;
   /** True if a look has found no lack, and none can come while the process runs. */
   hasAll?: boolean;
-  /** True if a look has found files of the stage here, after the router that had them was removed. */
+  /** Set after the router with the stage's files was removed: whether this one has a copy, or begins new ones. */
   hasCopy?: boolean;
   /** Whether the folder with this identity is shared with the routers of the stage's home. */
   sharing?: { readonly folder: string; readonly isShared: boolean };
@@ -226,13 +228,14 @@ export class StagePlaces {
     );
     await this.#learnSharing(stored, own).catch(() => delete own.sharing);
     const elsewhere = this.#elsewhere(stored, own);
-    own.isElsewhere = elsewhere !== undefined;
     if (!isNamedFor(placing, host.nodeId) || own.hasAll || this.#isAlone) {
+      own.isElsewhere = elsewhere !== undefined;
       return elsewhere;
     }
     // A router that lacks the grant for a folder cannot even find out whether it shares that folder.
     const lack = await lackOf(stage, host) ??
       (elsewhere ? undefined : await this.#missingFiles(stored, own));
+    own.isElsewhere = elsewhere !== undefined;
     own.hasAll = !lack && !placing.folder &&
       !JSON.stringify(stage).includes("${file:");
     if (lack === undefined) return elsewhere;
@@ -250,11 +253,20 @@ export class StagePlaces {
     if (removed !== undefined && !own.sharing?.isShared) {
       own.hasCopy ||=
         await presenceOf(stage, host).catch(() => {}) === Presence.Files;
+      own.hasCopy ||= this.#beginsNewFiles(own, removed);
       if (!own.hasCopy) {
         return `it has no copy of the files of the removed router ${removed}; copy them, or name a router in "routers" to begin new files`;
       }
     }
     return await missingFiles(stage, own.placing, host);
+  }
+
+  /** A sink goes on at the router that has replaced its home, once all others have said that they have no copy. */
+  #beginsNewFiles({ stage, placing }: PlacedStage, removed: number): boolean {
+    const { replicated: { state }, host: { nodeId, peers } } = this.#parts;
+    return placing.role === "sink" &&
+      successorOf(removed, peers.history) === nodeId &&
+      lackedByOthers(state.nodes.list(), nodeId, stage);
   }
 
   #elsewhere(

@@ -79,8 +79,8 @@ export class StageRelay implements Placement {
     }
     const runners = this.#places.isMixed ? [] : this.#runnersOf(own);
     if (runners.length > 0) return this.#send(runners, own, request, limits);
-    // If all routers lack something, the stage itself says what.
-    if (!own.isElsewhere) return here();
+    // If all routers lack something, the stage itself says what. But a sink would begin new files.
+    if (!own.isElsewhere && own.hasCopy !== false) return here();
     return Promise.reject(
       unsent(`No router runs the stage now: ${own.exclusion.reason}`),
     );
