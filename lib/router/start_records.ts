@@ -342,8 +342,9 @@ async function openTargets(
     directory,
     letterEnvelopes(nodeId, systemClock),
   );
+  const owner = { nodeId, clusterId: foundingId(identity.clusterId) };
   const letters = started.add(
-    await openKvDeadLetters({ directory: dataDir, identity, sinks }),
+    await openKvDeadLetters({ directory: dataDir, identity: owner, sinks }),
   );
   const lifecycle = new HostedLifecycle(host, bounds);
   return {

@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { ClusterClient } from "@conveyor/grpc";
+import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import {
@@ -18,6 +19,7 @@ import {
   test,
   threeWithOrders,
 } from "../fixtures/routers/recovery.ts";
+import { chainOf, on } from "../fixtures/routers/chains.ts";
 import type { RouterNode } from "../fixtures/routers/router_cluster.ts";
 import { until } from "../fixtures/time/until.ts";
 
@@ -87,6 +89,26 @@ test("a running router of --join survives, and a new one joins it as the command
   await fifth.start().line("Node has its vote");
   await assertKnows(fifth, "orders");
   assertEquals(await membersAt(fifth), ["4 leader", "5 follower"]);
+});
+
+test("the survivor keeps its dead letters, and those of a lost member become a gap", async () => {
+  await using api = new LoopbackApi(() => new Response("", { status: 422 }));
+  await using cluster = await threeWithOrders();
+  const [one, two, survivor] = cluster.nodes,
+    file = `${cluster.folder}/in.jsonl`;
+  const sink = on("http", { url: api.url, dead_letter_statuses: [422] });
+  await cluster.apply(chainOf("refused", [{ source: "in" }, sink]));
+  await Deno.writeTextFile(file, '{"n":1}\n');
+  for (const node of [one, survivor]) await ask(node, "push", "in", "-f", file);
+  await one.stop();
+  await assertKnows(survivor, "refused");
+  await Promise.all([two.kill(), survivor.kill()]);
+  await assertRecovers(survivor);
+  await cluster.restart([survivor], {});
+  const lost = "Router 1 was removed with 1 dead letter";
+  await until(async () => (await ask(survivor, "gaps")).stdout.includes(lost));
+  const { stdout } = await ask(survivor, "letters", "list", "-o", "json");
+  assertEquals(JSON.parse(stdout).length, 1);
 });
 
 test("empty routers that found the same cluster again raise an alert on both sides, and its advice ends it", async () => {
