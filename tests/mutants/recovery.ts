@@ -80,7 +80,7 @@ export const recoveryMutants: readonly Mutant[] = [
   ]),
   mutant("is forgotten when an old member restarts", "integration/recover", [
     "lib/router/recovery/start_recovery.ts",
-    "noteReplaced(dataDir, store);",
+    "if (await wasReplaced(dataDir, store)) gate.onReplaced?.();",
     "",
   ]),
 ];
