@@ -11,6 +11,7 @@ import {
   test,
   threeWithOrders,
 } from "../fixtures/routers/recovery.ts";
+import { until } from "../fixtures/time/until.ts";
 
 test("recover makes a cluster of a router that waits for a majority, and old disks never form a second one", async () => {
   await using cluster = await threeWithOrders();
@@ -27,5 +28,8 @@ test("recover makes a cluster of a router that waits for a majority, and old dis
   assertEquals(await membersAt(survivor), ["3 leader"]);
   await survivor.kill();
   for (const old of [one, two]) old.start();
+  const log = () => one.process.lines.join();
+  await until(() => /was removed|is ready/.test(log()));
+  assertStringIncludes(log(), "was removed");
   for (const old of [one, two]) await assertShutOut(old);
 });
