@@ -245,7 +245,8 @@ export class Session implements AsyncDisposable {
     const timeoutMs = this.#timeoutMs();
     return omitUndefined({
       tls: Object.keys(tls).length > 0 ? tls : undefined,
-      bearerToken: this.#value("bearer-token"),
+      // A Secret that was made from a file ends with a line break.
+      bearerToken: this.#value("bearer-token")?.trimEnd(),
       timeoutMs,
       // No retry: the operator sees the reason at once and can act on it.
       waitsForLeader: false,

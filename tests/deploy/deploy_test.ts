@@ -133,7 +133,7 @@ Deno.test("The router has all metrics and paths of the deployment files, and the
     const { grpc, http } = await router.start();
     const env = {
       CONVEYOR_ROUTER: `http://${grpc}`,
-      CONVEYOR_BEARER_TOKEN: token,
+      CONVEYOR_BEARER_TOKEN: `${token}\n`, // as in a Secret that was made from a file
     };
     const pipeline = `${dataDir}/ticks.yaml`;
     await Deno.writeTextFile(
