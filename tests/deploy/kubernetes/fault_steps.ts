@@ -95,7 +95,8 @@ export async function scale(site: Site): Promise<void> {
     // The fourth pod finds the volume of a removed node.
     await scaleTo(4);
     await untilMembers(routers, 4);
-    await scaleTo(3);
+    await routers.helm("upgrade --set replicas=3 --force-conflicts");
+    await routers.settled();
   });
 }
 
