@@ -18,7 +18,7 @@ export interface RouterFigures {
 /** `other` is a learner if the cluster has one, and else a follower. */
 export type WriteFigures = Record<"leader" | "other", RouterFigures>;
 
-const writes = 2_000;
+const writingMs = 3_000;
 const idleMs = 5_000;
 
 export async function measureWrites(routers: number): Promise<WriteFigures> {
@@ -46,12 +46,13 @@ export async function measureWrites(routers: number): Promise<WriteFigures> {
 async function writeTimes({ url }: RouterNode): Promise<number[]> {
   await using client = await CheckpointClient.connect(url);
   const sourceId = crypto.randomUUID(), times: number[] = [];
-  for (let offset = 1n; offset <= writes; offset++) {
+  const untilMs = performance.now() + writingMs;
+  for (let offset = 1n; performance.now() < untilMs; offset++) {
     const beganMs = performance.now();
     await client.commitOffset(sourceId, 0, offset);
     times.push(performance.now() - beganMs);
   }
   const stored = await client.committedPositions(sourceId);
-  assertEquals(stored.get(0)?.offset, BigInt(writes));
+  assertEquals(stored.get(0)?.offset, BigInt(times.length));
   return times.sort((a, b) => a - b);
 }
