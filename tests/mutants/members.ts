@@ -94,8 +94,8 @@ export const memberMutants: readonly Mutant[] = [...simulated, {
   name: "members: forwards a change that it has decided as the leader",
   edits: [{
     file: "lib/metadata/consensus/requests.ts",
-    from: 'if (this.#node.status().role !== "leader") return',
-    to: "if (false) return",
+    from: '.role !== "leader") return refusalError("noLeader");',
+    to: '.role === undefined) return refusalError("noLeader");',
   }],
   job: "lib/metadata/consensus/driver",
   filter: "forwards no change",
