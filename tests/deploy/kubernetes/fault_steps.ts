@@ -168,5 +168,7 @@ async function untilMembers(routers: Routers, count: number): Promise<void> {
     const voters = members.filter(({ votes }) => votes);
     return members.length === count && voters.length === 3 &&
       voters.every(({ address }) => /-[123]\./.test(address));
-  }, slowly);
+  }, slowly).catch(async (cause) => {
+    throw new Error(await routers.exec(1, "conveyor nodes"), { cause });
+  });
 }
