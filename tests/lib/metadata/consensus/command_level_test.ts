@@ -116,6 +116,8 @@ Deno.test("a member with an unknown level blocks new commands until the log cont
     }
     for (const id of [1, 2, 3]) await cluster.crash(id);
     for (const id of [1, 2]) await cluster.boot(id);
+    // Two nodes can split their votes for longer than a request waits.
+    await cluster.leader();
     const proposed = cluster.metadata(1).propose(command, newKind);
     if (isWritten) await proposed;
     else {
