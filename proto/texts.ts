@@ -525,6 +525,8 @@ export const protoLines: Record<string, string[]> = {
   "  string leader = 5;",
   "  // For a router that is no member: the address of a member that it has known since its start.",
   "  string heard_from = 6;",
+  "  // True while it stops, and still needs a majority for its last offsets.",
+  "  optional bool is_draining = 7;",
   "}",
   "",
   "// A router that joins, or a member that tells its address.",

@@ -36,7 +36,7 @@ import {
   socketAddress,
 } from "./router_options.ts";
 import { StartChecks } from "./start_checks.ts";
-import { startNode } from "./start_node.ts";
+import { type StartedNode, startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
 import { startServices } from "./start_services.ts";
 import { StartedParts } from "./started_parts.ts";
@@ -46,6 +46,7 @@ export class RunningRouter {
   readonly #options: ResolvedRouterOptions;
   readonly #started = new StartedParts();
   #addresses: RouterAddresses | undefined;
+  #node: StartedNode | undefined;
   #records: StartedRecords | undefined;
   #services: PublicServices | undefined;
   #readiness: Readiness | undefined;
@@ -86,17 +87,25 @@ export class RunningRouter {
   async stop(drains = true): Promise<void> {
     this.#readiness?.close();
     if (drains) {
-      if (this.#readiness?.wasReady) await this.#leaveBalancer();
-      const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
-      await this.#drain();
-      await Promise.all([
-        this.#records!.placement?.keys.offer(),
-        // It cannot tell a scale-down from a restart.
-        isExtra(this.#options) &&
-        this.#services!.mover.handOver(drainEndsAtMs - performance.now()),
-      ]);
+      const { presence, replicated: { state } } = this.#node!;
+      const live = () =>
+        state.nodes.list().flatMap((node) => node.expired ? [] : node.nodeId);
+      const { drainTimeoutMs } = this.#options, leave = () => this.#leave();
+      await (presence?.drainTogether(leave, live, drainTimeoutMs) ?? leave());
     }
     await this.#started.close();
+  }
+
+  async #leave(): Promise<void> {
+    if (this.#readiness?.wasReady) await this.#leaveBalancer();
+    const drainEndsAtMs = performance.now() + this.#options.drainTimeoutMs;
+    await this.#drain();
+    await Promise.all([
+      this.#records!.placement?.keys.offer(),
+      // It cannot tell a scale-down from a restart.
+      isExtra(this.#options) &&
+      this.#services!.mover.handOver(drainEndsAtMs - performance.now()),
+    ]);
   }
 
   /** A balancer moves only new connections, so the clients of open ones are asked to connect again. */
@@ -140,7 +149,7 @@ export class RunningRouter {
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
     const onPeers = () => peers.peersFound();
-    const node = withPresence(
+    const node = this.#node = withPresence(
       await startNode(options, { store, membership, onPeers, fail }, started),
       { options, letters: () => services.mover, fail },
     );

@@ -146,6 +146,8 @@ export interface GreetResponse {
    * since its start.
    */
   heardFrom: string;
+  /** True while it stops, and still needs a majority for its last offsets. */
+  isDraining?: boolean | undefined;
 }
 
 /** A router that joins, or a member that tells its address. */

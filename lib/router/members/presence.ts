@@ -31,6 +31,7 @@ export class Presence {
   readonly #closing = new AbortController();
   readonly #lookMs: number;
   #running: Promise<unknown> | undefined;
+  #isDraining = false;
 
   constructor(parts: PresenceParts) {
     this.#parts = { ...parts, seat: parts.seatOf(this.#closing.signal) };
@@ -58,6 +59,7 @@ export class Presence {
       clusterId: identity.clusterId,
       nodeId: BigInt(identity.nodeId),
       leader: metadata.leader?.address ?? "",
+      isDraining: this.#isDraining,
     };
   }
 
@@ -80,6 +82,34 @@ export class Presence {
         !voters.includes(identity.nodeId);
       if (!lacksVote || waited >= patienceLooks) return;
     }
+  }
+
+  /**
+   * Runs the `drain` of a stopping router. A voter then stays for up to `ms` while `others` drain. If
+   * all routers stop together, the last one would otherwise find no majority for its offsets.
+   */
+  async drainTogether(
+    drain: () => Promise<void>,
+    others: () => readonly number[],
+    ms: number,
+  ): Promise<void> {
+    const { seat, metadata, identity } = this.#parts;
+    this.#isDraining = true;
+    await drain().finally(() => this.#isDraining = false);
+    if (!metadata.status().voters.includes(identity.nodeId)) return;
+    const ids = others();
+    const urls = metadata.members.filter(({ id }) => ids.includes(id))
+      .map(({ address }) => address);
+    const late = new AbortController();
+    const cancel = seat.timers.after(ms, () => late.abort());
+    while (!late.signal.aborted) {
+      const greetings = await greetAll(seat, urls, { member: seat.address });
+      const isNeeded = greetings.values()
+        .some((each) => !(each instanceof Error) && each.isDraining);
+      if (!isNeeded) break;
+      await pause(this.#lookMs, late.signal, seat.timers);
+    }
+    cancel();
   }
 
   async close(): Promise<void> {

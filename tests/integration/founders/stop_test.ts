@@ -1,0 +1,46 @@
+/**
+ * Goal: a cluster that stops as a whole repeats no record. Method: routers as processes, of which the one
+ * that reads the source stops last. No leak checks: grpc-js may still dial a router that is gone.
+ */
+import { assertEquals } from "@std/assert";
+import { serveSink } from "@conveyor/grpc/connector";
+import { chainOf, on } from "../../fixtures/routers/chains.ts";
+import { Pods } from "../../fixtures/routers/pods.ts";
+import { until } from "../../fixtures/time/until.ts";
+
+Deno.test({
+  name: "voters stay until the last router has committed its offsets",
+  sanitizeOps: false,
+  sanitizeResources: false,
+}, async () => {
+  await using pods = new Pods(3);
+  const written: string[] = [];
+  await using sink = await serveSink(
+    ({ payload }) => void written.push(new TextDecoder().decode(payload)),
+    { address: "127.0.0.1:0", signals: false },
+  );
+  const flows = async (): Promise<void> => {
+    const { length } = written;
+    await until(() => written.length > length + 100);
+  };
+  pods.pod(3).start({}, ["--stop-delay-ms", "2000"]);
+  await pods.start(1, 2);
+  await pods.pod(3).ready();
+  await pods.apply(
+    1,
+    chainOf("ticks", [
+      { ...on("generate", { rate: 200 }), routers: [3] },
+      { sink: { url: `http://${sink.address}` } },
+    ]),
+  );
+  await flows();
+
+  const { process } = pods.pod(3), last = pods.pod(3).stop();
+  await process.line("draining");
+  const stops = [pods.pod(1).stop(), pods.pod(2).stop(), last];
+  assertEquals(await Promise.all(stops), [0, 0, 0]);
+  await pods.start(1, 2, 3);
+  await flows();
+  const numbers = written.map((text) => JSON.parse(text).n);
+  assertEquals(numbers, numbers.map((_, at) => numbers[0] + at));
+});
