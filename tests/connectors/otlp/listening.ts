@@ -17,7 +17,11 @@ export async function listening(given: object, deliver: Deliver) {
   });
   const stage = stageOf();
   const source = await driver.open(options, stage) as Listener;
-  await source.listen(deliver, new Backlog());
+  // The source frees the bytes after the call, and tests keep their records.
+  await source.listen(
+    (given) => deliver(structuredClone(given)),
+    new Backlog(),
+  );
   return {
     port,
     logged: stage.logged,
