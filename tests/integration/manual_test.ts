@@ -224,7 +224,8 @@ async function runUntil(
 Deno.test("a second router joins with the command in the manual", async () => {
   const [first, second, grpc] = freePorts(3);
   const dataDir = await Deno.makeTempDir();
-  const join = await blockUnder("docs/cluster.md", "From one router to three");
+  const block = await blockUnder("docs/cluster.md", "Fixed members");
+  const join = block.split("\n").find((line) => line.includes("--join"))!;
   {
     await using router = new RouterServer({
       grpcAddr: "127.0.0.1:0",
@@ -236,7 +237,7 @@ Deno.test("a second router joins with the command in the manual", async () => {
     await runUntil(
       "Node has its vote",
       join.replace("10.0.0.1:50051", started.grpc)
-        .replace("10.0.0.2:50052", `127.0.0.1:${second}`),
+        .replace("10.0.0.4:50052", `127.0.0.1:${second}`),
       {
         CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
         CONVEYOR_RAFT_ADDR: `127.0.0.1:${second}`,
