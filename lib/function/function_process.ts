@@ -8,6 +8,7 @@ import { memoryBounds } from "../base/memory_limit.ts";
 import { processPermits } from "../base/permissions.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { secretHider } from "../base/secret_hider.ts";
+import { functionMemoryMib } from "../records/limits.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import { functionSilenceMsMax } from "./limits.ts";
 import {
@@ -50,6 +51,8 @@ type Settings =
 
 export class FunctionProcess {
   readonly #settings: Settings;
+  /** Names the bound on memory in an error. */
+  readonly #bound: string;
   readonly #kind: ProcessKind;
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
@@ -67,8 +70,13 @@ export class FunctionProcess {
     output: FunctionConsole,
     kind: ProcessKind = plain,
   ) {
-    // Above the memory limit, the kernel could end the router with the function.
-    const memoryMib = Math.min(settings.memoryMib, memoryBounds().heapMib);
+    // Only the default follows the memory limit, above which the kernel could end the router with the function.
+    const memoryMib = settings.memoryMib === functionMemoryMib
+      ? Math.min(functionMemoryMib, memoryBounds().heapMib)
+      : settings.memoryMib;
+    this.#bound = memoryMib < settings.memoryMib
+      ? `the ${memoryMib} MiB that the router's memory limit leaves`
+      : `its memory_mib of ${memoryMib}`;
     this.#settings = { ...settings, memoryMib };
     this.#kind = kind;
     this.#child = spawn(this.#settings, kind);
@@ -195,13 +203,6 @@ export class FunctionProcess {
       ? `the function used more than ${this.#bound}`
       : `the function's process ended with ${signal ?? `exit code ${code}`}`;
     return { isTimeout: false, message };
-  }
-
-  get #bound(): string {
-    const { memoryMib } = this.#settings;
-    return memoryMib === memoryBounds().heapMib
-      ? `the ${memoryMib} MiB that the router's memory limit leaves`
-      : `its memory_mib of ${memoryMib}`;
   }
 }
 

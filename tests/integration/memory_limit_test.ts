@@ -115,3 +115,32 @@ Deno.test("a router with a memory limit refuses senders before a dead sink, and 
   const peakMib = mibOf("VmHWM") - mibOf("RssFile");
   assert(peakMib < limitMib, `${peakMib} MiB`);
 });
+
+Deno.test("a memory limit lowers the default of a function's memory_mib, but not its own value", async () => {
+  await using router = await HostedRouter.start({
+    env: { CONVEYOR_MEMORY_LIMIT_BYTES: `${limitMib * mib}` },
+  });
+  const code = `export default (record) => {
+    globalThis.table = Array.from({ length: 10 }, () => Array(1.25e6).fill(0.5));
+    return record;
+  }`;
+  for (
+    const [id, own] of [["usual", {}], ["own", { memory_mib: 200 }]] as const
+  ) {
+    await router.apply(JSON.stringify({
+      id,
+      enabled: true,
+      stages: [
+        { id: "in", source: id },
+        { id: "fill", function: { code, ...own } },
+        { id: "out", connector: { stdout: {} } },
+      ],
+      edges: ["in -> fill -> out"],
+    }));
+    await using client = await SourceClient.connect(router.url, id);
+    const payload = Buffer.from(`passed ${id}`);
+    await client.push([{ id: { sequenceNumber: 1n }, payload }]);
+  }
+  await router.process.line("64 MiB that the router's memory limit leaves");
+  await until(() => router.process.stdout === "passed own\n");
+});
