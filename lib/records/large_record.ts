@@ -11,3 +11,7 @@ export function largeRecordMessage(
   const place = file && line ? ` (${file}:${line})` : "";
   return `Record ${key}${place} is too large: it needs a message of ${bytes} bytes, and the limit is ${bytesMax}`;
 }
+
+/** Under a memory limit, a higher flag alone would get the router killed. */
+export const waitsAtRecord =
+  "The source waits at this record: raise --buffer-total-bytes, or the memory limit if the router has one";

@@ -3,7 +3,10 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
-import { largeRecordMessage } from "../../records/large_record.ts";
+import {
+  largeRecordMessage,
+  waitsAtRecord,
+} from "../../records/large_record.ts";
 import { readAheadBytesMax } from "../../records/limits.ts";
 import type {
   ReadRequest,
@@ -219,7 +222,7 @@ export class SourceReads {
         if (!refuse) {
           throw new ConveyorError(
             Code.OutOfRange,
-            `${reason}. The source waits at this record: raise --buffer-total-bytes`,
+            `${reason}. ${waitsAtRecord}`,
           );
         }
         refuse(from, reason);

@@ -20,6 +20,7 @@ import {
 } from "../flow/acks/rejection.ts";
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
+import { waitsAtRecord } from "../large_record.ts";
 import { pullBatchRecords, pullWatermarkTimeoutMs } from "../limits.ts";
 import { PullAcks } from "./pull_acks.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
@@ -157,7 +158,7 @@ export class PullAttempt implements Attempt, SourceListener {
           batch.ids.partitions[place]
         } is too large for the buffer: ` +
           `it has ${batch.recordAt(place).length} bytes. ` +
-          "The source waits at this record: raise --buffer-total-bytes",
+          waitsAtRecord,
       );
     }
   }
