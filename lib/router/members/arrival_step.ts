@@ -15,7 +15,7 @@ export type ArrivalStep =
 
 /** `heardFrom` is the address of a member of a cluster, if this start has ever known one. */
 export function arrivalStep(
-  { address, founders }: Pick<Seat, "address" | "founders">,
+  { address, founders, run }: Pick<Seat, "address" | "founders" | "run">,
   heardFrom: string | undefined,
   greetings: Greetings,
 ): ArrivalStep {
@@ -36,6 +36,11 @@ export function arrivalStep(
     if (greeting instanceof Error) {
       return wait(
         `the founder at ${url} must answer, because it may have the cluster's data: ${greeting.message}`,
+      );
+    }
+    if (greeting.run === run) {
+      return wait(
+        `it is the founder at ${url}, but advertises ${address}. Write --advertise-addr as in --founders`,
       );
     }
     if (greeting.founders.join() !== founders.join()) {

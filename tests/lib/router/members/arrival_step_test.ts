@@ -4,7 +4,7 @@ import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { arrivalStep } from "../../../../lib/router/members/arrival_step.ts";
 import type { GreetResponse } from "../../../../proto/messages/cluster.ts";
 
-const founders = ["a", "b", "c"];
+const founders = ["a", "b", "c"], run = "own";
 const silent = new ConveyorError(Code.Unavailable, "no answer");
 
 function empty(more: Partial<GreetResponse> = {}): GreetResponse {
@@ -18,7 +18,7 @@ function stepOfA(
   heardFrom?: string,
 ) {
   const greetings = new Map([["b", b], ["c", c]]);
-  return arrivalStep({ address: "a", founders }, heardFrom, greetings);
+  return arrivalStep({ address: "a", founders, run }, heardFrom, greetings);
 }
 
 Deno.test("arrivalStep lets only the first founder begin a cluster", () => {
@@ -27,10 +27,13 @@ Deno.test("arrivalStep lets only the first founder begin a cluster", () => {
     runs: "r,s",
   });
   const others = new Map([["a", empty()], ["c", empty()]]);
-  assertEquals(arrivalStep({ address: "b", founders }, undefined, others), {
-    kind: "wait",
-    reason: "the first founder, at a, has not begun the cluster",
-  });
+  assertEquals(
+    arrivalStep({ address: "b", founders, run }, undefined, others),
+    {
+      kind: "wait",
+      reason: "the first founder, at a, has not begun the cluster",
+    },
+  );
 });
 
 Deno.test("arrivalStep joins a leader, also while a founder is silent", () => {
@@ -47,6 +50,7 @@ Deno.test("arrivalStep founds nothing while a cluster may exist, and says why", 
       [stepOfA(silent, empty({ nodeId: 3n })), "the router at c belongs to"],
       [stepOfA(empty(), empty(), "d"), "the router at d belongs to"],
       [stepOfA(empty({ heardFrom: "d" }), empty()), "the router at d belongs"],
+      [stepOfA(empty({ run }), empty()), "founder at b, but advertises a"],
       [stepOfA(empty({ founders: ["b"] }), empty()), "b has other founders: b"],
     ] as const
   ) assertStringIncludes(step.kind === "wait" ? step.reason : "", reason);
