@@ -77,6 +77,7 @@ export async function startNode(
   gate!.onOtherHistory = (what, nodeId) => {
     if (!node.metadata.isRemoved(nodeId ?? 0)) histories.note(what);
   };
+  node.peer.onOtherHistory = (what) => histories.note(what);
   const replicated = new ReplicatedState(node.metadata, state);
   const leases = new LeaseKeeper(
     replicated,

@@ -252,6 +252,14 @@ const memberships: readonly Mutant[] = [{
     to: "    : index;",
   }],
 }, {
+  name: "a node follows a leader that lacks what it has applied",
+  job: "lib/metadata/consensus/raft_peer",
+  edits: [{
+    file: "lib/metadata/consensus/raft_peer.ts",
+    from: "if (this.#contradicts(message)) this.#otherTerm = message.term;",
+    to: "",
+  }],
+}, {
   name: "raft refuses a leader that joined while it was away",
   job: "lib/metadata/consensus/raft_peer",
   edits: [{

@@ -26,6 +26,10 @@ export class RaftPeer<Event> implements RaftPeerPort {
   readonly #store: RaftStore;
   readonly #driver: Driver<Event>;
   readonly #replicated: Replicated<Event>;
+  /** The term of a leader that lacks entries which this node has applied. The node does not follow it. */
+  #otherTerm: number | undefined;
+  /** Called at each message of such a leader. */
+  onOtherHistory: ((what: string) => void) | undefined;
 
   constructor(
     store: RaftStore,
@@ -93,6 +97,14 @@ export class RaftPeer<Event> implements RaftPeerPort {
   }
 
   receive(messages: readonly Message[]): boolean {
+    for (const message of messages) {
+      if (this.#contradicts(message)) this.#otherTerm = message.term;
+      if (message.term !== this.#otherTerm) continue;
+      this.onOtherHistory?.(
+        "the leader lacks changes that this node has, as after a restore of older disks",
+      );
+      return true;
+    }
     return this.#driver.receive(messages);
   }
 
@@ -156,6 +168,16 @@ export class RaftPeer<Event> implements RaftPeerPort {
       if (error instanceof StorageError) this.#driver.fail(error);
       throw error;
     }
+  }
+
+  /** Raft rules this out for a leader, unless a majority has lost entries. A former leader may differ. */
+  #contradicts({ type, term, index, logTerm, entries }: Message): boolean {
+    if (type !== "MsgApp") return false;
+    const { view } = this.#store, { applied } = this.#driver;
+    const last = entries.findLast((entry) => entry.index <= applied) ??
+      { index, term: logTerm };
+    return last.index <= applied && last.index >= view.firstIndex() - 1 &&
+      view.term(last.index) !== last.term && term >= this.#driver.status().term;
   }
 
   #membership(own: number): Pick<Hello, "address" | "memberAt"> {

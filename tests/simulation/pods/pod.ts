@@ -154,6 +154,7 @@ export class Pod {
     });
     node.failed.then(fail);
     const { metadata, peer } = node;
+    peer.onOtherHistory = (what) => site.violate(what);
     const presence = new Presence({
       metadata,
       identity,

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import type { Hello } from "../../../../lib/metadata/consensus/transport.ts";
+import { draft } from "../../../../lib/metadata/raft/message.ts";
 import { StorageError } from "../../../../lib/metadata/store/storage_error.ts";
 import { ListMachine } from "../../../fixtures/consensus/list_machine.ts";
 import {
@@ -141,4 +142,27 @@ Deno.test("RaftPeer.receiveSnapshot() stops a node whose disk fails", async () =
   const receiver = await peer.receiveSnapshot(snapshotOf(10).manifest);
   await assertRejects(() => receiver.write(0, new Uint8Array(10)));
   assertEquals(await failed, reason);
+});
+
+Deno.test("RaftPeer.receive() reports a leader that lacks applied entries, and does not follow it", async () => {
+  await using cluster = await startCluster();
+  const { leader, hello: { nodeId, term, lastIndex } } = await acknowledged(
+    cluster,
+  );
+  const { peer, metadata } = cluster.node(nodeId), reports: string[] = [];
+  peer.onOtherHistory = (what) => reports.push(what);
+  await metadata.read();
+  const append = (at: number) => ({
+    ...draft("MsgApp", leader, nodeId, at),
+    index: lastIndex,
+    logTerm: term + 5,
+  });
+  // A former leader may have other entries.
+  peer.receive([append(term - 1)]);
+  assertEquals(reports, []);
+  peer.receive([append(term + 5)]);
+  peer.receive([draft("MsgHeartbeat", leader, nodeId, term + 5)]);
+  assertEquals(reports.length, 2);
+  await metadata.read();
+  assertEquals(metadata.term, term);
 });
