@@ -129,7 +129,10 @@ export class StartChecks {
     for (const stage of [...hostedStages(plan), ...addressStages(plan)]) {
       const { stageId } = stage;
       if (
-        !isNamedFor(placingOf(plan, stageId), host.nodeId) ||
+        !isNamedFor(
+          placingOf(plan, stageId, host.peers?.history),
+          host.nodeId,
+        ) ||
         placement?.places.isElsewhere(id, stageId)
       ) continue;
       const lack = stage.kind === "address"

@@ -34,11 +34,16 @@ class Pods implements AsyncDisposable {
         ["--founders", [1, 2, 3].map((it) => this.#address(it, true)).join()],
         ["--raft-addr", this.#address(pod, true)],
         ["--listen-addr", this.#address(pod), "--http-addr", "off"],
-        ["--remove-after-ms", "3000", "--drain-timeout-ms", "60000"],
+        ["--remove-after-ms", "5000", "--drain-timeout-ms", "60000"],
+        ["--require-stages"],
       ];
       this.#running.set(pod, new ServerProcess(flags.flat(), { cwd }));
     }
     for (const pod of pods) await this.#running.get(pod)!.url();
+  }
+
+  async logs(pod: number, text: string): Promise<void> {
+    await this.#running.get(pod)!.line(text);
   }
 
   /** Resolves with its log. */
@@ -107,7 +112,7 @@ async function scaleDown(pods: Pods): Promise<void> {
   await pods.push(5, "p", texts("b", 20));
   const logs = await Promise.all([4, 5].map((n) => pods.stop(n, "SIGTERM")));
   for (const log of logs) assertMatch(log, /Dead letters handed over/);
-  await until(async () => !/ [45]:/.test(await pods.holders()));
+  await until(async () => !/^[45] /m.test(await pods.say("nodes")));
 
   // Pod 4 returns with its directory, and is killed right after an ack. Pod 5 has nothing.
   await pods.start(4);
@@ -115,7 +120,8 @@ async function scaleDown(pods: Pods): Promise<void> {
   await pods.push(4, "p", texts("c", 1));
   await pods.stop(4, "SIGKILL");
   await pods.stop(5, "SIGKILL");
-  await until(async () => (await pods.holders()).endsWith(" 6:1"));
+  await until(async () => !/^7 /m.test(await pods.say("nodes")));
+  assertMatch(await pods.holders(), / 6:1$/);
   assertMatch(await pods.say("nodes"), /1 dead letter of p/);
   assertEquals(await pods.say("gaps", "-o", "json"), "[]\n");
 
@@ -146,10 +152,14 @@ async function lostVolume(pods: Pods): Promise<void> {
   await pods.apply("named", named);
   await pods.apply("idle", by("file", { path: "idle.jsonl" }, [2]));
   await pods.apply("placed", local("placed.jsonl"), true, 2);
+  Deno.writeTextFileSync(`${pods.root}/2/key`, "key");
+  const headers = { key: `\${file:${pods.root}/2/key}` };
+  await pods.apply("keyed", by("http", { url: pods.url(2), headers }, [2]));
   for (const id of ["named", "placed"]) await pods.push(4, id, ["1"]);
   await pods.stop(2, "SIGKILL");
   await Deno.remove(`${pods.root}/2`, { recursive: true });
   await pods.start(2);
+  await pods.logs(2, "Router is not ready reason=cannot run stage");
 
   await pods.push(4, "named", ["2"]);
   assertEquals(await pods.apply("named", named), "");
