@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "3d64d823944de54a9bea60ba1c4edb0e169c499fade21e26dec18d2d644c1b68";
+  "1513f9e8969bb0a2908825237f6cd55636443e756f101bf2183978425f2efca7";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -1421,7 +1421,7 @@ export const protoLines: Record<string, string[]> = {
   "",
   "// The routers of a cluster.",
   "message LetterHolders {",
-  "  // All members, sorted by node_id.",
+  "  // The members, sorted by node_id. With founders, a stopped router without a vote or dead letters is left out.",
   "  repeated LetterHolder holders = 1;",
   "}",
   "",

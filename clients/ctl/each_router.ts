@@ -1,6 +1,9 @@
 /** Runs a command on each router, for data that every router keeps for itself. */
 import { asConveyorError, ConveyorError } from "../../lib/base/errors.ts";
-import type { GetClusterStatusResponse } from "../../proto/messages/router.ts";
+import {
+  type GetClusterStatusResponse,
+  NodeRole,
+} from "../../proto/messages/router.ts";
 import type { Call } from "./command.ts";
 
 /**
@@ -34,7 +37,10 @@ export async function noteUnasked({ session, note }: Call): Promise<void> {
   const { length: asked } = session.routers;
   try {
     await using admin = await session.admin();
-    const { nodes: { length: all } } = await admin.clusterStatus();
+    // A router that was scaled away is still a member for a while.
+    const all = (await admin.clusterStatus()).nodes
+      .filter(({ role, healthy }) => healthy || role !== NodeRole.Learner)
+      .length;
     if (all <= asked) return;
     note(
       `This shows ${asked} of the ${all} routers of the cluster; name all with ` +

@@ -2,6 +2,7 @@
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
 import { forbiddenAddress } from "../base/permissions.ts";
 import {
+  expectedMembers,
   otherRouters,
   type RouterPlace,
 } from "../metadata/consensus/other_routers.ts";
@@ -36,8 +37,7 @@ export async function askRouters(
       .catch(asConveyorError);
   };
   return await Promise.all(
-    place.replicated.metadata.members
-      .filter(({ id, removed }) => !removed && id !== place.nodeId)
+    expectedMembers(place).filter(({ id }) => id !== place.nodeId)
       .map(async ({ id }) => ({
         nodeId: id,
         isLive: urls.has(id),

@@ -163,7 +163,10 @@ class Search implements PendingSearch {
     try {
       return await this.#ask(address, limits);
     } catch (cause) {
-      if (isStopped(cause)) return nothing;
+      // A pod that is scaled away loses its name, so nothing refuses the connection.
+      const isGone = /Name resolution failed/.test(messageOf(cause)) &&
+        this.#parts.hasLeft?.(id);
+      if (isGone || isStopped(cause)) return nothing;
       throw new ConveyorError(
         Code.Unavailable,
         `no contact with it; if it is gone for good, remove it with "conveyor nodes remove ${id}"`,

@@ -340,7 +340,10 @@ export type ListLetterHoldersRequest = object;
 
 /** The routers of a cluster. */
 export interface LetterHolders {
-  /** All members, sorted by node_id. */
+  /**
+   * The members, sorted by node_id. With founders, a stopped router without a
+   * vote or dead letters is left out.
+   */
   holders: LetterHolder[];
 }
 

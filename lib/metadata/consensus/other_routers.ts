@@ -1,4 +1,5 @@
 /** Finds the addresses at which the other routers of a cluster serve clients. */
+import type { Member } from "./members.ts";
 import type { ReplicatedState } from "./replicated_state.ts";
 
 /** A router and its view of the cluster. */
@@ -7,6 +8,16 @@ export interface RouterPlace {
   readonly replicated: ReplicatedState;
   /** True if the routers serve with TLS. */
   readonly useTls: boolean;
+  /** True for a member that only waits for its removal, as after a scale-down. Its silence is no fault. */
+  readonly hasLeft?: (nodeId: number) => boolean;
+}
+
+/** The members that should answer, with this router. */
+export function expectedMembers(
+  { replicated, hasLeft }: RouterPlace,
+): readonly Member[] {
+  return replicated.metadata.members
+    .filter(({ id, removed }) => !removed && !hasLeft?.(id));
 }
 
 /** URLs of the other live routers, by node id. */

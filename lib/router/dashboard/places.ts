@@ -21,6 +21,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
+  expectedMembers,
   otherRouters,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
@@ -85,9 +86,7 @@ export class Places {
   }
 
   get routerIds(): readonly number[] {
-    return this.#parts.replicated.metadata.members.filter(({ removed }) =>
-      !removed
-    ).map(({ id }) => id);
+    return expectedMembers(this.#parts).map(({ id }) => id);
   }
 
   /** The warnings for a replay of dead letters from these stages. */

@@ -127,7 +127,7 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   }
 
   listHolders(): LetterHolders {
-    const holders = this.#parts.peers.members.toSorted((a, b) => a - b).map(
+    const holders = this.#parts.peers.expected.map(
       (id) => {
         const count = this.#parts.counts.of(id);
         return {

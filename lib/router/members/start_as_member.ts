@@ -4,6 +4,7 @@
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
+import { otherRouters } from "../../metadata/consensus/other_routers.ts";
 import { type Membership, membershipOf } from "../membership.ts";
 import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
 import type { StartedNode } from "../start_node.ts";
@@ -79,7 +80,10 @@ export function withPresence(
     keptBy: (nodeId) => keptBy(node, nodeId),
     isNew: () => state.nodes.generation === 0,
   });
-  return { ...node, presence };
+  const hasLeft = (id: number) =>
+    id !== node.nodeId && !otherRouters(node).has(id) &&
+    !metadata.status().voters.includes(id) && keptBy(node, id) === undefined;
+  return { ...node, presence, hasLeft };
 }
 
 /** Unavailable, so that a supervisor starts the router again. */

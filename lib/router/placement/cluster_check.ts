@@ -110,7 +110,11 @@ async function survey(
   host: ConnectorHost,
 ): Promise<Survey> {
   const { peers, nodeId } = host;
-  const others = peers?.members.filter((id) => id !== nodeId) ?? [];
+  const named = plan.running.stages
+    .flatMap(({ id }) => placingOf(plan, id, peers?.history).named);
+  const wanted = [...peers?.expected ?? [], ...named];
+  const others =
+    peers?.members.filter((id) => id !== nodeId && wanted.includes(id)) ?? [];
   const [own, ...results] = await Promise.all([
     checkStages(plan, before, host),
     ...others.map((id) =>

@@ -10,6 +10,7 @@ import {
 import { forbiddenAddress } from "../../base/permissions.ts";
 import type { Member } from "../../metadata/consensus/members.ts";
 import {
+  expectedMembers,
   otherRouters,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
@@ -38,6 +39,11 @@ export class Peers {
   /** The ids of all members, with this router. */
   get members(): readonly number[] {
     return this.history.flatMap(({ id, removed }) => removed ? [] : [id]);
+  }
+
+  /** The ids of the members that should answer, with this router. */
+  get expected(): readonly number[] {
+    return expectedMembers(this.#place).map(({ id }) => id);
   }
 
   /** All present and former members. */

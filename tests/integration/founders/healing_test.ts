@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
+import { ctl } from "../../fixtures/process/ctl.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
 import { Pods } from "../../fixtures/routers/pods.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -44,7 +45,31 @@ Deno.test({
   await pods.hasMembers(4, "1@1 2@2 3@3 4@4-");
   await push(4);
 
+  // Until it is removed, no command misses it.
   assertEquals(await pods.pod(4).stop(), 0);
+  await pods.hasMembers(1, "1@1 2@2 3@3 4@4-?");
+  const file = `${pods.folder}/idle.yaml`;
+  await Deno.writeTextFile(
+    file,
+    chainOf("idle", [{ source: "idle" }, on("log", {})]),
+  );
+  const founders = pods.all.slice(0, 3).map(({ url }) => url).join();
+  for (
+    const words of [
+      ["apply", "-f", file],
+      ["letters", "list"],
+      ["trace", "people", "1"],
+      ["status"],
+    ]
+  ) {
+    const { code, stdout, stderr } = await ctl([
+      ...words,
+      "--router",
+      founders,
+    ]);
+    assertEquals(code, 0, stderr);
+    assert(!/router 4|4 routers/i.test(stdout + stderr), stdout + stderr);
+  }
 
   // An empty first founder takes its member's place.
   const bringBack = await pods.loseVolume(1);

@@ -24,6 +24,7 @@ async function found(
     nodeId: 1,
     useTls: false,
     dial: {},
+    hasLeft: (id) => id === 2,
     flow: { report: () => undefined, pipelineIds: ["orders"] },
     replicated: {
       metadata: {
@@ -126,5 +127,16 @@ Deno.test("a router or sidecar whose process has ended has no records in flight"
     "router 2: 0",
     "router 3: 0",
     "sidecar a: 0",
+  ]);
+});
+
+Deno.test("a router whose name has gone has no records in flight, if it has left the cluster", async () => {
+  await using nameless = await served(dataPlaneService, {
+    getPendingRecords: refuses(Code.Unavailable, "Name resolution failed"),
+  });
+  assertEquals(await found([undefined, undefined], {}, nameless.url), [
+    "router 1: 0: takes more",
+    "router 2: 0",
+    "router 3: 0: no contact with it: silent",
   ]);
 });
