@@ -149,7 +149,7 @@ export class RunningRouter {
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
     const onPeers = () => peers.peersFound();
-    const node = this.#node = withPresence(
+    const node: StartedNode = this.#node = withPresence(
       await startNode(options, { store, membership, onPeers, fail }, started),
       { options, letters: () => services.mover, fail },
     );
