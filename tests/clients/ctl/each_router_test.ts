@@ -2,6 +2,9 @@ import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import type { Call } from "../../../clients/ctl/command.ts";
 import { noteUnasked } from "../../../clients/ctl/each_router.ts";
+import { NodeRole } from "../../../proto/messages/router.ts";
+
+const scaledAway = { role: NodeRole.Learner, healthy: false };
 
 /** The note for a cluster with this many routers, of which this many were named. */
 async function noted(all: number, named: number): Promise<string[]> {
@@ -14,7 +17,7 @@ async function noted(all: number, named: number): Promise<string[]> {
           ? Promise.reject(new ConveyorError(Code.Unavailable, "nobody"))
           : Promise.resolve({
             clusterStatus: () =>
-              Promise.resolve({ nodes: Array.from({ length: all }) }),
+              Promise.resolve({ nodes: [...Array(all).fill({}), scaledAway] }),
             [Symbol.asyncDispose]: () => Promise.resolve(),
           }),
     },
