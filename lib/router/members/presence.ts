@@ -97,15 +97,19 @@ export class Presence {
     this.#isDraining = true;
     await drain().finally(() => this.#isDraining = false);
     if (!metadata.status().voters.includes(identity.nodeId)) return;
-    const ids = others();
-    const urls = metadata.members.filter(({ id }) => ids.includes(id))
-      .map(({ address }) => address);
     const late = new AbortController();
     const cancel = seat.timers.after(ms, () => late.abort());
     while (!late.signal.aborted) {
+      const ids = others();
+      const urls = metadata.members.filter(({ id }) => ids.includes(id))
+        .map(({ address }) => address);
       const greetings = await greetAll(seat, urls, { member: seat.address });
-      const isNeeded = greetings.values()
-        .some((each) => !(each instanceof Error) && each.isDraining);
+      // A router that is too busy to answer may be draining. If it is cut off, its lease ends.
+      const isNeeded = greetings.values().some((each) =>
+        each instanceof Error
+          ? each.code === Code.DeadlineExceeded
+          : each.isDraining
+      );
       if (!isNeeded) break;
       await pause(this.#lookMs, late.signal, seat.timers);
     }

@@ -13,7 +13,8 @@ Deno.test({
   sanitizeOps: false,
   sanitizeResources: false,
 }, async () => {
-  await using pods = new Pods(3);
+  // A lease that ends on a busy machine would repeat records too.
+  await using pods = new Pods(3, ["--lease-ms", "20000"]);
   const written: string[] = [];
   await using sink = await serveSink(
     ({ payload }) => void written.push(new TextDecoder().decode(payload)),
@@ -35,6 +36,7 @@ Deno.test({
   );
   await flows();
 
+  const logs = pods.all.map((pod) => pod.process.lines);
   const { process } = pods.pod(3), last = pods.pod(3).stop();
   await process.line("draining");
   const stops = [pods.pod(1).stop(), pods.pod(2).stop(), last];
@@ -42,5 +44,8 @@ Deno.test({
   await pods.start(1, 2, 3);
   await flows();
   const numbers = written.map((text) => JSON.parse(text).n);
-  assertEquals(numbers, numbers.map((_, at) => numbers[0] + at));
+  const jumps = numbers.flatMap((n, at) =>
+    n === (numbers[at - 1] ?? 0) + 1 ? [] : `${numbers[at - 1]} to ${n}`
+  );
+  assertEquals(jumps, [], logs.flat().join("\n"));
 });
