@@ -3,7 +3,8 @@
  * `deno task bench scale [writes] [backlog]` compares clusters of two sizes, in turn. It fails if a bar is
  * missed, or if the count or the sum at the target is wrong.
  *
- * - `writes` compares a metadata write with 3 routers and with `--many` (12).
+ * - `writes` compares a metadata write with 3 routers and with `--many` (12). With `--yield`, the
+ *   other learners get only the CPU time that is left.
  * - `backlog` compares `--routers` (3) with twice as many. Each gets `--share` (0.2) of a core, by control
  *   groups that need root. The topic has `--records` (1440000).
  *
@@ -21,6 +22,7 @@ const rateRatioMin = 1.7;
 const { values, positionals } = parseArgs({
   options: {
     many: { type: "string", default: "12" },
+    yield: { type: "boolean", default: false },
     routers: { type: "string", default: "3" },
     share: { type: "string", default: "0.2" },
     records: { type: "string", default: "1440000" },
@@ -29,7 +31,11 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 
-function numberOf(name: keyof typeof values, least: number, step = 1): number {
+function numberOf(
+  name: Exclude<keyof typeof values, "yield">,
+  least: number,
+  step = 1,
+): number {
   const value = Number(values[name]);
   if (value >= least && (step === 0 || value % step === 0)) return value;
   const rule = step === 0 ? "a number" : `a multiple of ${step}`;
@@ -54,7 +60,7 @@ const parts: Readonly<Record<string, (rounds: number) => Promise<void>>> = {
     const many = numberOf("many", 3);
     const found = await inTurn(
       rounds,
-      () => measureWrites(many),
+      () => measureWrites(many, values.yield),
       () => measureWrites(3),
     );
     console.log(`${many} routers beside 3; the bar is x ${writeRatioMax}`);

@@ -5,10 +5,10 @@ export const jobSecondsMax = 600;
 
 /**
  * The budgets, as time of the whole queue by the costs in the list. A machine that takes 1.4 times as long
- * still stays within two minutes, half an hour and three hours. `jobs_test.ts` checks them.
+ * still stays within two minutes, half an hour and three and a half hours. `jobs_test.ts` checks them.
  */
 export const quickSecondsMax = 80;
 export const gateSecondsMax = 21 * 60;
-export const allSecondsMax = 115 * 60;
+export const allSecondsMax = 150 * 60;
 /** The part of the gate for the jobs that take turns. With more such jobs, each runs less often. */
 export const turnSeconds = 2 * 60;

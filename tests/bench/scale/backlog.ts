@@ -44,7 +44,11 @@ export async function backlogRate(
   open.defer(() => consumer.close(true));
   const pods = open.use(await startPods(routers));
   const shares = open.use(new CpuShares());
-  for (const { process } of pods.all) shares.limit(process.pid, share);
+  const limitAll = (cores: number): void => {
+    for (const { process } of pods.all) shares.limit(process.pid, cores);
+  };
+  // A router that loads its connectors on a small share misses its heartbeats.
+  limitAll(1);
   await pods.apply(
     1,
     JSON.stringify({
@@ -58,6 +62,7 @@ export async function backlogRate(
       edges: ["in -> convert -> out"],
     }),
   );
+  limitAll(share);
   const topics = [topic], samples = [{ done: 0, atMs: performance.now() }];
   while (samples.at(-1)!.done < records) {
     await pause(100);

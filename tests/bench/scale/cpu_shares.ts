@@ -20,11 +20,13 @@ export class CpuShares implements Disposable {
     Deno.exit(130);
   };
 
-  /** The share includes the children that the process starts from now on. */
+  /** The share includes the children that the process starts after the first call. */
   limit(pid: number, cores: number): void {
     const group = `${this.#parent}/conveyor-bench-${pid}`;
-    Deno.mkdirSync(group);
-    this.#groups.push(group);
+    if (!this.#groups.includes(group)) {
+      Deno.mkdirSync(group);
+      this.#groups.push(group);
+    }
     write(group, "cpu.cfs_period_us", periodUs);
     write(group, "cpu.cfs_quota_us", Math.round(cores * periodUs));
     write(group, "cgroup.procs", pid);

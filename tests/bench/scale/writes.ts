@@ -21,13 +21,22 @@ export type WriteFigures = Record<"leader" | "other", RouterFigures>;
 const writingMs = 3_000;
 const idleMs = 5_000;
 
-export async function measureWrites(routers: number): Promise<WriteFigures> {
+/** With `yields`, the learners that no write waits for run only on a free core, as if they had their own machines. */
+export async function measureWrites(
+  routers: number,
+  yields = false,
+): Promise<WriteFigures> {
   await using pods = await startPods(routers);
   const { address } = (await pods.nodes(1)).find(({ role }) =>
     /leader/i.test(role)
   )!;
   const leader = pods.all.find(({ raft }) => address.endsWith(raft))!;
   const both = [leader, pods.all.findLast((pod) => pod !== leader)!];
+  if (yields) {
+    for (const pod of pods.all.slice(3, -1)) {
+      await yieldCores(pod);
+    }
+  }
   // The first writes are spent on compilation.
   for (const pod of both) await writeTimes(pod);
   const times = [await writeTimes(both[0]!), await writeTimes(both[1]!)];
@@ -55,4 +64,9 @@ async function writeTimes({ url }: RouterNode): Promise<number[]> {
   const stored = await client.committedPositions(sourceId);
   assertEquals(stored.get(0)?.offset, BigInt(times.length));
   return times.sort((a, b) => a - b);
+}
+
+async function yieldCores({ process: { pid } }: RouterNode): Promise<void> {
+  const args = ["--idle", "--all-tasks", "--pid", "0", `${pid}`];
+  assertEquals((await new Deno.Command("chrt", { args }).output()).code, 0);
 }
