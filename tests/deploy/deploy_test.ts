@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { basename } from "node:path";
 import { assert, assertEquals } from "@std/assert";
+import { memoryLimitVariable } from "../../lib/base/memory_limit.ts";
 import { RouterServer } from "@conveyor/grpc";
 import { parse, parseAllDocuments } from "yaml";
 import { exitCodes } from "../../lib/base/exit_codes.ts";
@@ -39,6 +40,7 @@ function all(pattern: RegExp, text: string): string[] {
 Deno.test("Deployment files set variables that exist", () => {
   const known = new Set([
     ...serverSettings.map(variableOf),
+    memoryLimitVariable,
     ...["CONVEYOR_ROUTER", "CONVEYOR_BEARER_TOKEN", "CONVEYOR_TLS_SERVER_NAME"],
   ]);
   const named = [...files.values()].flatMap((text) =>

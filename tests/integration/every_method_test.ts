@@ -12,6 +12,9 @@ import { Code } from "../../lib/base/errors.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { serviceOf } from "../../proto/service.ts";
+import { foundingService } from "../../proto/services.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { adminWalks } from "./every_method/admin_walks.ts";
 import { backupWalks } from "./every_method/backup_walks.ts";
@@ -70,6 +73,32 @@ Deno.test("every method of every service answers through a follower and through 
     for (const method of Object.values(raft.methods)) {
       await peer.refuses<unknown, unknown>(Code.InvalidArgument, method, {});
     }
+  });
+  await t.step("a founder greets, and knows its own address", async () => {
+    const raftAddr = `127.0.0.1:${freePorts(1)[0]}`,
+      address = `http://${raftAddr}`;
+    await using founder = new ServerProcess([
+      ...[
+        "--founders",
+        raftAddr,
+        "--raft-addr",
+        raftAddr,
+        "--http-addr",
+        "off",
+      ],
+      ...[
+        "--listen-addr",
+        "127.0.0.1:0",
+        "--data-dir",
+        `${cluster.folder}/founder`,
+      ],
+    ]);
+    await founder.url();
+    await using peer = await Calls.of(address, called);
+    const { greet, join } = foundingService.methods, nodeId = 1n;
+    const { run } = await peer.answers(greet, {}, { nodeId, leader: address });
+    await peer.answers(join, { address, run, nodeId }, { nodeId });
+    await peer.refuses(Code.Aborted, join, { address, run: "other", nodeId });
   });
   await t.step("every method of the schema was called", () => {
     const paths = methodPaths(parseContract());

@@ -78,7 +78,7 @@ Deno.test("each role is tried against every method, on both ports of a router an
       ...common,
       dataDir,
       raftAddr,
-      advertiseAddr: raftAddr,
+      founders: [raftAddr],
     });
     const { grpc } = await router.start();
     await using sidecar = new Sidecar({
