@@ -17,7 +17,7 @@ const bugs: readonly [
     "    if (greeting instanceof Error) continue;\n    if (greeting instanceof Error) {\n",
   ],
   [
-    "founds a cluster beside one that has no leader",
+    "founds a cluster beside a cluster without a leader",
     "two empty founders",
     "router/members/arrival_step.ts",
     "if (member !== undefined) {",

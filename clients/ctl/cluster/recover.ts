@@ -46,7 +46,7 @@ async function atRest(
   const identity = await storedIdentity(directory);
   if (!identity) {
     throw cannotRecover(
-      `data directory "${directory}" has no cluster. Name one that has survived with --data-dir`,
+      `data directory "${directory}" has no cluster. Name a surviving directory with --data-dir`,
     );
   }
   try {

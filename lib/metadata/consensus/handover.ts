@@ -5,7 +5,7 @@
 import type { PeerStatus, Status } from "../raft/types.ts";
 import type { Metadata, MetadataParts } from "./metadata.ts";
 
-/** The best successor: the voter with the longest log among those that answer. */
+/** The best successor: the answering voter with the longest log. */
 export function successorIn(status: Status): number | undefined {
   return otherVoters(status).filter(({ recentActive }) => recentActive)
     .sort((a, b) => b.match - a.match)[0]?.id;

@@ -1,4 +1,4 @@
-/** A data directory whose router has no identity yet, or gives up the one that it had. */
+/** A data directory whose router has no identity yet, or gives up its old identity. */
 import { lockDirectory, usable } from "./kv_file.ts";
 import { storeFile } from "./store_file.ts";
 

@@ -44,7 +44,7 @@ export class LetterCounts {
   #running: Promise<void> | undefined;
   /** The report in the state, and the number of changes in the store that it includes. */
   #reported: { report: Report | undefined; changes: number } | undefined;
-  /** The pipelines that are in the stored report, and in each one that may still be committed. */
+  /** The pipelines that are in the stored report, and in each report that may still be committed. */
   #announced: ReadonlySet<string> = new Set();
 
   constructor(parts: LetterCountsParts) {

@@ -161,7 +161,7 @@ export async function flood(site: Site): Promise<void> {
   });
 }
 
-/** Waits for `count` members, of which the three founders vote. */
+/** Waits for `count` members. Only the three founders vote. */
 async function untilMembers(routers: Routers, count: number): Promise<void> {
   await until(async () => {
     const members = await routers.members();

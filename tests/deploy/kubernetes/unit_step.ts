@@ -63,7 +63,7 @@ export async function unit(): Promise<void> {
   await sh("runc delete --force machine");
 }
 
-/** The image has Deno and the sources. Its cache stands in for the downloads of the first start. */
+/** The image has Deno and the sources. The image's cache replaces the downloads of the first start. */
 async function boot(): Promise<void> {
   requireProtections();
   const root = await sh(`work=$(${buildah} from ${await buildImage()})

@@ -1,5 +1,5 @@
 /**
- * Goal: a cluster that stops as a whole repeats no record. Method: routers as processes, of which the one
+ * Goal: a cluster that stops as a whole repeats no record. Method: routers as processes. The router
  * that reads the source stops last. No leak checks: grpc-js may still dial a router that is gone.
  */
 import { assertEquals } from "@std/assert";

@@ -14,7 +14,7 @@ configureLog({ level: "CRITICAL" });
 
 const seeds = Number(Deno.env.get("SEEDS") ?? 2);
 
-/** Gives a pod another volume, and returns the one that it had. */
+/** Gives a pod another volume, and returns its old volume. */
 function exchange(pod: Pod, volume: Volume = new Volume()): Volume {
   const before = pod.volume;
   pod.kill();
@@ -22,7 +22,7 @@ function exchange(pod: Pod, volume: Volume = new Volume()): Volume {
   return before;
 }
 
-/** True if the founders vote, and the running pods are the members, beside those that keep something. */
+/** True if the founders vote, and each member runs or keeps something. */
 function isWhole(site: Site): boolean {
   const { leader, pods, founders, keepers } = site;
   const running = pods.filter(({ process }) => process);
