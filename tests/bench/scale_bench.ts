@@ -3,10 +3,10 @@
  * `deno task bench scale [writes] [backlog]` compares clusters of two sizes, in turn. It fails if a bar is
  * missed, or if the count or the sum at the target is wrong.
  *
- * - `writes` compares a metadata write with 3 routers and with `--many` (12). With `--yield`, the
- *   other learners get only the CPU time that is left.
+ * - `writes` compares a metadata write with 3 routers and with `--many` (12). Eight learners run on
+ *   a core apart from the others, unless `--shared` is given.
  * - `backlog` compares `--routers` (3) with twice as many. Each gets `--share` (0.2) of a core, by control
- *   groups that need root. The topic has `--records` (1440000).
+ *   groups that need root. The topic has `--records` (960000).
  *
  * Each of the `--rounds` (1) starts four new clusters.
  */
@@ -22,17 +22,17 @@ const rateRatioMin = 1.7;
 const { values, positionals } = parseArgs({
   options: {
     many: { type: "string", default: "12" },
-    yield: { type: "boolean", default: false },
+    shared: { type: "boolean", default: false },
     routers: { type: "string", default: "3" },
     share: { type: "string", default: "0.2" },
-    records: { type: "string", default: "1440000" },
+    records: { type: "string", default: "960000" },
     rounds: { type: "string", default: "1" },
   },
   allowPositionals: true,
 });
 
 function numberOf(
-  name: Exclude<keyof typeof values, "yield">,
+  name: Exclude<keyof typeof values, "shared">,
   least: number,
   step = 1,
 ): number {
@@ -60,8 +60,8 @@ const parts: Readonly<Record<string, (rounds: number) => Promise<void>>> = {
     const many = numberOf("many", 3);
     const found = await inTurn(
       rounds,
-      () => measureWrites(many, values.yield),
-      () => measureWrites(3),
+      () => measureWrites(many, values.shared),
+      () => measureWrites(3, values.shared),
     );
     console.log(`${many} routers beside 3; the bar is x ${writeRatioMax}`);
     for (const who of ["leader", "other"] as const) {

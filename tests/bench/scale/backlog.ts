@@ -2,6 +2,7 @@
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import type { KafkaServer } from "../../connectors/servers/kafka.ts";
 import { pause } from "../../../lib/base/pause.ts";
+import type { Pods } from "../../fixtures/routers/pods.ts";
 import { amountOf, checkNumbers, orders } from "../jobs/orders.ts";
 import { startPods } from "./cluster.ts";
 import { CpuShares } from "./cpu_shares.ts";
@@ -28,10 +29,29 @@ export async function fillTopic({ kafka, records }: Backlog): Promise<void> {
   }
 }
 
-/** Records a second, from a third of the backlog to its last record. So the busiest router decides. */
+/**
+ * Records a second, from a third of the backlog to its last record. So the busiest router decides.
+ * The cluster first reads the backlog at full speed. Each router compiles its code for some seconds of
+ * CPU time, which would take half a minute on its share.
+ */
 export async function backlogRate(
-  { kafka, records, share }: Backlog,
+  backlog: Backlog,
   routers: number,
+): Promise<number> {
+  await using pods = await startPods(routers);
+  using shares = new CpuShares();
+  const limitAll = (cores: number): void => {
+    for (const { process } of pods.all) shares.limit(process.pid, cores);
+  };
+  limitAll(1);
+  await readBacklog(backlog, pods, () => {});
+  return await readBacklog(backlog, pods, () => limitAll(backlog.share));
+}
+
+async function readBacklog(
+  { kafka, records }: Backlog,
+  pods: Pods,
+  onApplied: () => void,
 ): Promise<number> {
   const topic = crypto.randomUUID(), brokers = [kafka.address];
   await kafka.createTopic(topic, 1);
@@ -42,17 +62,10 @@ export async function backlogRate(
     deserializers: stringDeserializers,
   });
   open.defer(() => consumer.close(true));
-  const pods = open.use(await startPods(routers));
-  const shares = open.use(new CpuShares());
-  const limitAll = (cores: number): void => {
-    for (const { process } of pods.all) shares.limit(process.pid, cores);
-  };
-  // A router that loads its connectors on a small share misses its heartbeats.
-  limitAll(1);
   await pods.apply(
     1,
     JSON.stringify({
-      id: "cents",
+      id: topic,
       enabled: true,
       stages: [
         { id: "in", connector: { kafka: { brokers, topic: "orders" } } },
@@ -62,7 +75,7 @@ export async function backlogRate(
       edges: ["in -> convert -> out"],
     }),
   );
-  limitAll(share);
+  onApplied();
   const topics = [topic], samples = [{ done: 0, atMs: performance.now() }];
   while (samples.at(-1)!.done < records) {
     await pause(100);

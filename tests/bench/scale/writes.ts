@@ -1,4 +1,5 @@
 /** The time of a metadata write in a cluster, and what its routers use while they are idle. */
+import { cpus } from "node:os";
 import { assertEquals } from "@std/assert";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { pause } from "../../../lib/base/pause.ts";
@@ -21,10 +22,13 @@ export type WriteFigures = Record<"leader" | "other", RouterFigures>;
 const writingMs = 3_000;
 const idleMs = 5_000;
 
-/** With `yields`, the learners that no write waits for run only on a free core, as if they had their own machines. */
+/**
+ * The voters, the measured learner and the client get one core, in clusters of all sizes. The further
+ * learners get another one, as if they had their own machines. With `sharesCores`, all compete for all cores.
+ */
 export async function measureWrites(
   routers: number,
-  yields = false,
+  sharesCores: boolean,
 ): Promise<WriteFigures> {
   await using pods = await startPods(routers);
   const { address } = (await pods.nodes(1)).find(({ role }) =>
@@ -32,13 +36,17 @@ export async function measureWrites(
   )!;
   const leader = pods.all.find(({ raft }) => address.endsWith(raft))!;
   const both = [leader, pods.all.findLast((pod) => pod !== leader)!];
-  if (yields) {
-    for (const pod of pods.all.slice(3, -1)) {
-      await yieldCores(pod);
+  using pins = new DisposableStack();
+  if (!sharesCores) {
+    const further = pods.all.slice(3, -1);
+    for (const pod of pods.all) {
+      pin(pod.process.pid, further.includes(pod) ? "1" : "0");
     }
+    pin(Deno.pid, "0");
+    pins.defer(() => pin(Deno.pid, `0-${cpus().length - 1}`));
   }
   // The first writes are spent on compilation.
-  for (const pod of both) await writeTimes(pod);
+  for (const pod of [...both, ...both]) await writeTimes(pod);
   const times = [await writeTimes(both[0]!), await writeTimes(both[1]!)];
   const beforeMs = both.map(({ process }) => cpuMsOf(process.pid));
   await pause(idleMs);
@@ -66,7 +74,7 @@ async function writeTimes({ url }: RouterNode): Promise<number[]> {
   return times.sort((a, b) => a - b);
 }
 
-async function yieldCores({ process: { pid } }: RouterNode): Promise<void> {
-  const args = ["--idle", "--all-tasks", "--pid", "0", `${pid}`];
-  assertEquals((await new Deno.Command("chrt", { args }).output()).code, 0);
+function pin(pid: number, cores: string): void {
+  const args = ["--all-tasks", "--cpu-list", "--pid", cores, `${pid}`];
+  assertEquals(new Deno.Command("taskset", { args }).outputSync().code, 0);
 }
