@@ -4690,6 +4690,8 @@ export const protoLines: Record<string, string[]> = {
   "  string restore_id = 1;",
   "  // Number of parts; refused if it is wrong.",
   "  uint32 parts = 2;",
+  "  // Present checkpoints whose service ids begin with one of these texts outlive the restore.",
+  "  repeated string keeps = 20;",
   "}",
   "",
   "// Cancels a restore.",

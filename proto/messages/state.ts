@@ -709,6 +709,11 @@ export interface FinishRestore {
   restoreId: string;
   /** Number of parts; refused if it is wrong. */
   parts: number;
+  /**
+   * Present checkpoints whose service ids begin with one of these texts outlive
+   * the restore.
+   */
+  keeps: string[];
 }
 
 /** Cancels a restore. */

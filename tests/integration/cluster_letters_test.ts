@@ -161,18 +161,22 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
     RouterNode,
   ];
   await cluster.apply(pipeline(cluster.folder, true));
+  assertEquals((await at(one, "backup", "create", "early")).code, 0);
   await Promise.all(cluster.nodes.map((each) => push(cluster, each, each.id)));
   await reported(one, [1, 2, 3]);
 
+  await three.kill();
+  await until(async () =>
+    (await at(one, "backup", "restore", "early")).code === 0
+  );
   await two.kill();
   for (const name of ["letters.kv", "letters.kv-wal", "letters.mark"]) {
     await Deno.remove(`${cluster.folder}/2/${name}`);
   }
   two.start();
   await two.ready();
-  await reported(one, [1, 0, 3]);
+  await until(async () => (await at(one, "gaps")).stdout.includes("Router 2"));
 
-  await three.kill();
   const seen = await at(two, "letters");
   assertEquals(seen.code, 69);
   assertMatch(seen.stdout, /p +in +\w+ +1\n/);
@@ -205,7 +209,7 @@ Deno.test("a router that is gone is named with its dead letters, and their loss 
   );
 });
 
-Deno.test("a repeated move stores the dead letters once that a kill has left on both routers", async () => {
+Deno.test("a repeated move stores the dead letters once that a kill has left on both routers, and an older store is a gap", async () => {
   await using cluster = await RouterCluster.start(2);
   const [one, two] = cluster.nodes as [RouterNode, RouterNode];
   const { folder } = cluster;
@@ -233,6 +237,17 @@ Deno.test("a repeated move stores the dead letters once that a kill has left on 
   await reported(one, [3, 3]);
   await move();
   assertEquals(await json(one, "gaps"), []);
+
+  await restartWith(`${folder}/1`, folder);
+  await push(cluster, one, 2);
+  await restartWith(folder, `${folder}/1`);
+  await reported(one, [0, 3]);
+  assertEquals(
+    (await json(one, "gaps")).map(({ what }: { what: string }) => what),
+    [
+      "Router 1 has only an older copy of the file with 2 dead letters",
+    ],
+  );
 });
 
 Deno.test("--scope named keeps a command to the named routers, and a router reports its number when it stops", async () => {

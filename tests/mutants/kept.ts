@@ -37,4 +37,12 @@ export const keptMutants: readonly Mutant[] = [{
     from: "!removed && address === gone?.address",
     to: "false",
   }],
+}, {
+  name: "an older copy of the dead letters leaves no gap",
+  job,
+  edits: [{
+    file: counts,
+    from: "letters.firstStamp <= before.stamp",
+    to: "false",
+  }],
 }];

@@ -74,7 +74,8 @@ const reducers: {
   reportExclusions: ({ nodes }, command, at) => nodes.exclude(command, at),
   beginRestore: ({ restoreParts }, command) => restoreParts.begin(command),
   restorePart: ({ restoreParts }, command) => restoreParts.part(command),
-  finishRestore: ({ restoreParts }, command) => restoreParts.finish(command),
+  finishRestore: ({ restoreParts, checkpoints }, command) =>
+    restoreParts.finish(command, checkpoints),
   cancelRestore: ({ restoreParts }, command) => restoreParts.cancel(command),
   releasePartitions: (tables, command, at) =>
     tables.groups.release(command, at, tables),

@@ -51,6 +51,7 @@ const introduced: Levels = {
   "createPipeline.author": 3,
   "createPipeline.homes": 4,
   "deletePipeline.author": 3,
+  "finishRestore.keeps": 6,
   "joinGroup.handsOver": 1,
   "registerNode.dealsEvenly": 6,
   releasePartitions: 1,

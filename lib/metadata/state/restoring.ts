@@ -16,6 +16,7 @@ import {
   type RestorePart,
   type SnapshotEntry,
 } from "../../../proto/messages/state.ts";
+import type { CheckpointsView } from "./checkpoints.ts";
 import { badId, done, noRoomFor, refuse } from "./rules.ts";
 import { StateBuilder } from "./state_builder.ts";
 import type { Tables } from "./tables.ts";
@@ -72,12 +73,18 @@ export class Restoring implements Aggregate {
     return done([this.#renewed()]);
   }
 
-  finish({ restoreId, parts }: FinishRestore): Outcome {
+  finish(
+    { restoreId, parts, keeps }: FinishRestore,
+    present: CheckpointsView,
+  ): Outcome {
     const bad = this.#refuseOther(restoreId) ??
       this.#refuseOutOfOrder("parts", parts);
     if (bad) return bad;
     try {
       const replacedBy = this.#builder!.finish();
+      for (const checkpoint of keeps.flatMap((each) => present.under(each))) {
+        replacedBy.tables.checkpoints.load({ checkpoint });
+      }
       return { ...done([]), replacedBy };
     } catch (error) {
       return unreadable(error);

@@ -52,6 +52,8 @@ export interface KvDeadLettersParts extends LetterIntakeParts {
 
 export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   readonly storeId: string;
+  /** The versionstamp of the commit that opened the store. */
+  readonly firstStamp: string;
   readonly usage: Pick<LetterUsage, "changes" | "counts">;
   readonly expiry: LetterExpiry;
   /** Gets the pipelines of stored dead letters. Their `put` waits for it, and fails with it. */
@@ -72,6 +74,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     this.#reader = new LetterReader(kv, place, index, scheduler);
     this.#intake = new LetterIntake(parts);
     this.storeId = parts.storeId;
+    this.firstStamp = parts.writer.stamp;
     this.usage = index.usage;
     this.expiry = new LetterExpiry({
       clock: this.#clock,
@@ -84,6 +87,11 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
   /** Number of stored dead letters. */
   get count(): number {
     return this.#parts.index.count;
+  }
+
+  /** The versionstamp of the last commit. Each is a greater text than those before. */
+  get stamp(): string {
+    return this.#writer.stamp;
   }
 
   /** The highest stored id; empty if there is none. */

@@ -29,6 +29,8 @@ export interface LetterStamping {
 }
 
 export class LetterWriter {
+  /** The versionstamp of the last commit. */
+  stamp = "";
   readonly #kv: Kv;
   readonly #stamping: LetterStamping;
   #jobs: Job[] = [];
@@ -71,7 +73,8 @@ export class LetterWriter {
         ended++;
       }
       batch.set(identityKey, this.#stamping.identity);
-      this.#stamping.committed(await commit(this.#kv, batch));
+      this.stamp = await commit(this.#kv, batch);
+      this.#stamping.committed(this.stamp);
     } catch (error) {
       for (const { reject } of this.#jobs.splice(0, begun)) reject(error);
       return;

@@ -38,6 +38,7 @@ import type { State } from "../../metadata/state/state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
+import { keptPrefixes } from "../members/kept.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
@@ -207,7 +208,7 @@ export class BackupHandler implements BackupHandlers {
             signal,
           ),
       );
-      const finishRestore = { restoreId, parts };
+      const finishRestore = { restoreId, parts, keeps: keptPrefixes };
       await replicated.change(action, { finishRestore }, signal);
       log.info("State restored from a snapshot", { id });
     } catch (error) {

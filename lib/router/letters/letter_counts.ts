@@ -1,6 +1,6 @@
 /**
  * Keeps the number of each router's dead letters in the replicated state. If a router leaves with dead
- * letters, or starts without its store, their loss becomes a gap of their pipelines.
+ * letters, or starts without its store or with an older copy, their loss becomes a gap of their pipelines.
  */
 import { messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
@@ -32,7 +32,10 @@ import {
 export interface LetterCountsParts {
   readonly identity: NodeIdentity;
   readonly replicated: ReplicatedState;
-  readonly letters: Pick<KvDeadLetters, "count" | "storeId" | "usage">;
+  readonly letters: Pick<
+    KvDeadLetters,
+    "count" | "storeId" | "firstStamp" | "stamp" | "usage"
+  >;
   readonly gaps: Pick<ReplicatedGaps, "keep">;
   readonly written: Pick<WrittenFiles, "reportRemoved">;
 }
@@ -46,6 +49,8 @@ export class LetterCounts {
   #reported: { report: Report | undefined; changes: number } | undefined;
   /** The pipelines that are in the stored report, and in each report that may still be committed. */
   #announced: ReadonlySet<string> = new Set();
+  /** True once the store was compared with the report of its last run. */
+  #isCompared = false;
 
   constructor(parts: LetterCountsParts) {
     this.#parts = parts;
@@ -117,7 +122,7 @@ export class LetterCounts {
 
   async #report(mustSave = false): Promise<void> {
     const { identity: { nodeId, clusterId }, letters } = this.#parts;
-    const { storeId, count, usage } = letters, { changes } = usage;
+    const { storeId, stamp, count, usage } = letters, { changes } = usage;
     const before = this.#reportOf(nodeId), known = this.#reported;
     if (!mustSave && known?.changes === changes && known.report === before) {
       return;
@@ -127,6 +132,7 @@ export class LetterCounts {
     const report = {
       clusterId: foundingId(clusterId),
       storeId,
+      stamp,
       count,
       pipelines,
     };
@@ -134,7 +140,16 @@ export class LetterCounts {
     this.#announced = this.#announced.intersection(ids);
     if (before && before.storeId !== storeId) {
       await this.#keepGaps(nodeId, before, "has lost the file with");
+    } else if (
+      !this.#isCompared && before?.stamp && letters.firstStamp <= before.stamp
+    ) {
+      await this.#keepGaps(
+        nodeId,
+        before,
+        "has only an older copy of the file with",
+      );
     }
+    this.#isCompared = true;
     const isNew = before
       ? JSON.stringify(before) !== JSON.stringify(report)
       : count > 0;
@@ -156,7 +171,7 @@ export class LetterCounts {
       // A partition of gaps has one writer, so each router takes its own.
       const partition = nodeId % 2 ** 31;
       await gaps.keep({ pipelineId, stageId: letterStageId }, partition, {
-        id: `${nodeId} ${report.storeId}`,
+        id: `${nodeId} ${report.storeId}${report.stamp ?? ""}`,
         what,
         wayOut: "Their records were acked, so send them again from the source",
         onGap: "continue",

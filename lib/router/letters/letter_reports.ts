@@ -11,12 +11,15 @@ export interface Report {
   /** A backup can bring the reports of another cluster. */
   readonly clusterId: string;
   readonly storeId: string;
+  /** The versionstamp of the store's last commit. Earlier versions leave it out. */
+  readonly stamp?: string;
   readonly count: number;
   /** The pipelines with the most dead letters. */
   readonly pipelines: readonly (readonly [id: string, count: number])[];
 }
 
 const checkpointId = "conveyor/letters";
+export const reportsPrefix = `${checkpointId}/`;
 
 /** A checkpoint in the state is replaced, and never changed. */
 const parsed: WeakMap<object, Report> = new WeakMap();
@@ -27,7 +30,7 @@ export function reportOf(
   clusterId: string,
   nodeId: number,
 ): Report | undefined {
-  const checkpoint = state.checkpoints.get(`${checkpointId}/${nodeId}`);
+  const checkpoint = state.checkpoints.get(reportsPrefix + nodeId);
   if (checkpoint?.checkpointId !== checkpointId) return undefined;
   const report: Report = parsed.get(checkpoint) ??
     JSON.parse(new TextDecoder().decode(checkpoint.data));
@@ -37,8 +40,8 @@ export function reportOf(
 
 /** The ids of the routers that have ever reported. */
 export function reporters(state: State): number[] {
-  return state.checkpoints.under(`${checkpointId}/`)
-    .map(({ serviceId }) => Number(serviceId.slice(checkpointId.length + 1)));
+  return state.checkpoints.under(reportsPrefix)
+    .map(({ serviceId }) => Number(serviceId.slice(reportsPrefix.length)));
 }
 
 export function reportCommand(
@@ -46,7 +49,7 @@ export function reportCommand(
   report: Report,
 ): MessageInit<Command> {
   const data = new TextEncoder().encode(JSON.stringify(report));
-  const serviceId = `${checkpointId}/${nodeId}`;
+  const serviceId = reportsPrefix + nodeId;
   return { saveCheckpoint: { serviceId, checkpointId, data } };
 }
 

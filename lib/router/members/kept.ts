@@ -9,9 +9,16 @@ import type { NodeIdentity } from "../../metadata/store/store.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import { keepsFiles, placingOf } from "../../plan/placement.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import { lettersText, reportOf } from "../letters/letter_reports.ts";
+import {
+  lettersText,
+  reportOf,
+  reportsPrefix,
+} from "../letters/letter_reports.ts";
 import { keptNamesMax } from "../limits.ts";
-import { writtenFiles } from "../placement/written_files.ts";
+import { notesPrefix, writtenFiles } from "../placement/written_files.ts";
+
+/** Of the checkpoints that say what the routers have. A restore changes no router's disk, so it keeps them. */
+export const keptPrefixes: string[] = [reportsPrefix, notesPrefix];
 
 /** The router that is asked. A `StartedNode` is one. */
 export interface KeptView {

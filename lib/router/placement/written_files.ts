@@ -29,10 +29,11 @@ interface Note extends StageName {
 }
 
 const checkpointId = "conveyor/files";
+export const notesPrefix = `${checkpointId}/`;
 
 /** The notes that still count: their stages write into the same folders. */
 export function writtenFiles(state: State, clusterId: string): Note[] {
-  return state.checkpoints.under(`${checkpointId}/`).flatMap((each) => {
+  return state.checkpoints.under(notesPrefix).flatMap((each) => {
     if (each.checkpointId !== checkpointId || !each.data.length) return [];
     const note: Note = JSON.parse(new TextDecoder().decode(each.data));
     const stored = state.pipelines.get(note.pipelineId);
@@ -135,7 +136,7 @@ export class WrittenFiles {
 }
 
 function keyOf({ nodeId, pipelineId, stageId }: Note): string {
-  return `${checkpointId}/${nodeId}/${digest([pipelineId, stageId])}`;
+  return `${notesPrefix}${nodeId}/${digest([pipelineId, stageId])}`;
 }
 
 /** Also of the connector for dead letters. */

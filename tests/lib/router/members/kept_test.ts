@@ -46,24 +46,29 @@ async function start() {
   const host = { nodeId: 2, peers: { live: [] } } as unknown as ConnectorHost;
   const written = new WrittenFiles(replicated, "c", host);
   const usage = new LetterUsage();
-  const counts = new LetterCounts({
-    identity,
-    replicated,
-    written,
-    gaps: new ReplicatedGaps(replicated),
-    letters: {
-      storeId: "s",
-      usage,
-      get count() {
-        return usage.of().count;
+  /** Each call is a start of the router, on a store that opens with `stamp`. */
+  const countsFrom = (firstStamp: string, stamp = firstStamp) =>
+    new LetterCounts({
+      identity,
+      replicated,
+      written,
+      gaps: new ReplicatedGaps(replicated),
+      letters: {
+        storeId: "s",
+        firstStamp,
+        stamp,
+        usage,
+        get count() {
+          return usage.of().count;
+        },
       },
-    },
-  });
+    });
   return {
     members,
     writes,
     usage,
-    counts,
+    counts: countsFrom("01"),
+    countsFrom,
     written,
     kept: (id: number) => keptBy({ replicated, store: { identity } }, id),
     gaps: () => openGaps(state).map(({ gaps }) => gaps.latest[0]!.what),
@@ -152,5 +157,22 @@ Deno.test("written files keep their router, and only they are a gap after its re
   await counts.reportRemoved();
   assertEquals(gaps(), [
     'Router 2 was removed with the files that it wrote into "failed"',
+  ]);
+});
+
+Deno.test("an older copy of the store is a gap, and a restart is none", async () => {
+  await using router = await start();
+  const { usage, countsFrom, gaps } = router;
+  await router.create("orders", [1]);
+  usage.add("orders", 1);
+  await countsFrom("01", "05").report();
+  const restarted = countsFrom("06", "09");
+  await restarted.report();
+  usage.add("orders", 1);
+  await restarted.report();
+  assertEquals(gaps(), []);
+  await countsFrom("09").report();
+  assertEquals(gaps(), [
+    "Router 2 has only an older copy of the file with 2 dead letters",
   ]);
 });
