@@ -88,8 +88,10 @@ const parts: Readonly<Record<string, (rounds: number) => Promise<void>>> = {
     console.log(
       `${2 * routers} routers beside ${routers}; the bar is x ${rateRatioMin}`,
     );
-    const both = compare(found, (rate) => rate);
+    const both = compare(found, ({ rate }) => rate);
     show("records/s", both, both.ratio >= rateRatioMin);
+    const runs = [...found.one, ...found.other];
+    console.log(`repeats: ${runs.map(({ repeats }) => repeats).join(", ")}`);
   },
 };
 

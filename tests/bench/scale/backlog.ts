@@ -14,12 +14,18 @@ export interface Backlog {
   readonly share: number;
 }
 
+export interface BacklogFigures {
+  /** Records a second, from a third of the backlog to its last record. So the busiest router decides. */
+  readonly rate: number;
+  readonly repeats: number;
+}
+
 export const partitions = 24;
 const stallMsMax = 60_000;
 
 /** The results are small, so that the broker leaves the cores to the routers. */
 const toCents =
-  "export default (record) => ({ ...record, json: { cents: record.json.amount * 100 } });";
+  "export default (record) => ({ ...record, json: { id: record.json.id, cents: record.json.amount * 100 } });";
 
 export async function fillTopic({ kafka, records }: Backlog): Promise<void> {
   const size = records / partitions;
@@ -30,14 +36,13 @@ export async function fillTopic({ kafka, records }: Backlog): Promise<void> {
 }
 
 /**
- * Records a second, from a third of the backlog to its last record. So the busiest router decides.
  * The cluster first reads the backlog at full speed. Each router compiles its code for some seconds of
  * CPU time, which would take half a minute on its share.
  */
 export async function backlogRate(
   backlog: Backlog,
   routers: number,
-): Promise<number> {
+): Promise<BacklogFigures> {
   await using pods = await startPods(routers);
   using shares = new CpuShares();
   const limitAll = (cores: number): void => {
@@ -52,7 +57,7 @@ async function readBacklog(
   { kafka, records }: Backlog,
   pods: Pods,
   onApplied: () => void,
-): Promise<number> {
+): Promise<BacklogFigures> {
   const topic = crypto.randomUUID(), brokers = [kafka.address];
   await kafka.createTopic(topic, 1);
   await using open = new AsyncDisposableStack();
@@ -88,16 +93,22 @@ async function readBacklog(
       throw new Error(`The job stopped at ${done} of ${records} records`);
     }
   }
-  const values: string[] = [];
+  // A router that misses its lease on its small share reads some records again.
+  const values = new Set<string>();
+  let repeats = -records;
   const messages = await consumer.consume({ topics, mode: "earliest" });
+  const stall = setTimeout(() => messages.close(), stallMsMax);
+  open.defer(() => clearTimeout(stall));
   for await (const { value } of messages) {
-    if (values.push(value!) === records) break;
+    repeats++;
+    if (values.add(value!).size === records) break;
   }
-  checkNumbers(values, "cents", {
+  checkNumbers([...values], "cents", {
     count: records,
     sum: 100 * amountOf(records),
   });
   const first = samples.find(({ done }) => done >= records / 3)!;
   const last = samples.at(-1)!;
-  return (last.done - first.done) * 1_000 / (last.atMs - first.atMs);
+  const rate = (last.done - first.done) * 1_000 / (last.atMs - first.atMs);
+  return { rate, repeats };
 }
