@@ -5,13 +5,13 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, realpathSync } from "node:fs";
-import { createRequire } from "node:module";
 import { constants } from "node:os";
 import process from "node:process";
 import manifest from "../../deno.json" with { type: "json" };
 import { exitCodes } from "../base/exit_codes.ts";
 import { print, systemCodeOf } from "../base/platform.ts";
 import { launcherVariable } from "./launcher_watch.ts";
+import { packagedDeno } from "./packaged_deno.ts";
 
 const isWindows = process.platform === "win32";
 /** What a shell writes for `<(…)`. Node.js would close such a descriptor, unless it is passed on. */
@@ -65,16 +65,6 @@ export async function runInDeno(
 export function hasDeno(): boolean {
   return packagedDeno() !== undefined ||
     spawnSync("deno", ["--version"]).status === 0;
-}
-
-/** The path of the Deno that came as an optional dependency. */
-export function packagedDeno(): string | undefined {
-  try {
-    // The package's own command passes no signals on. This function returns the binary behind it.
-    return createRequire(import.meta.url)("deno/install_api.cjs").runInstall();
-  } catch {
-    return undefined;
-  }
 }
 
 async function runChild(

@@ -23,7 +23,7 @@ import {
   functionModuleBytesMax,
   functionPlainBytesMax,
 } from "../function/limits.ts";
-import { packagedDeno } from "./deno_launcher.ts";
+import { packagedDeno } from "./packaged_deno.ts";
 import { withResolvedPaths } from "./function_imports.ts";
 import { spansOf } from "./source_map.ts";
 

@@ -26,12 +26,11 @@ import {
   nodeLeaseMsMax,
 } from "../metadata/limits.ts";
 import {
-  functionsMax,
-  hostedStagesMax,
   removeAfterMs,
   removeAfterMsMin,
   routerMessageBytesMin,
 } from "../router/limits.ts";
+import { functionsMax, hostedStagesMax } from "../router/hosted/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
 import { type OnLateWrite, onLateWrites } from "../router/on_late_write.ts";
 import type { RouterServerOptions } from "../router/router_options.ts";

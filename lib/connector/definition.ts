@@ -4,7 +4,6 @@
  */
 import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Facts } from "./facts.ts";
-import type { OpenMove } from "./move.ts";
 import type { Group } from "./option.ts";
 
 export interface Connector {
@@ -42,9 +41,6 @@ export interface Spec<Options = unknown> {
   load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
   /** Set for a sink that can be a mirror. With `mirror: true` it replaces `load`. */
   readonly loadMirror?: Spec<Options>["load"];
-  /** Both are set for a source that an application can leave, for a mirror of the connector `movesTo`. */
-  readonly movesTo?: string;
-  readonly loadMove?: () => Promise<{ readonly openMove: OpenMove }>;
   /** Gets valid options. Their texts can have references to secrets. */
   facts(options: Options, stage: StageName): Facts;
   /**

@@ -196,9 +196,10 @@ async function useBundle(user: Shell): Promise<void> {
       const all = await import(lib + "/connector/builtin/" + name + "/definition.js");
       const { source, sink, lookup } = Object.values(all).find((each) => each.name === name);
       for (const spec of [source, sink, lookup]) {
-        for (const load of ["load", "loadMirror", "loadMove"]) await spec?.[load]?.();
+        for (const load of ["load", "loadMirror"]) await spec?.[load]?.();
       }
     }
+    for (const { load } of (await import(lib + "/mirror/cutover/moves.js")).moves.values()) await load();
     const { validatorOf } = await import(lib + "/formats/json_schema/validator.js");
     try { validatorOf() } catch (error) { console.log(error.stack) }
 END

@@ -8,7 +8,7 @@ import {
   type FilePipeline,
   withLines,
 } from "../pipeline_file/pipeline_file.ts";
-import { isUnchanged } from "./pipeline_diff.ts";
+import { isUnchanged } from "./unchanged.ts";
 
 type StoredPlans = () => Promise<readonly Plan[]>;
 

@@ -6,14 +6,6 @@ import { pipelineType } from "../pipeline_file/pipeline_file.ts";
 import { render } from "../render.ts";
 import { lineDiff } from "./line_diff.ts";
 
-/** True if applying `config` would store the same pipeline again. */
-export function isUnchanged(
-  stored: PipelineConfig,
-  config: PipelineConfig,
-): boolean {
-  return textOf(stored) === textOf(withKeysOf(stored, config));
-}
-
 /** The lines that applying `config` would change. */
 export function pipelineDiff(
   stored: PipelineConfig | undefined,

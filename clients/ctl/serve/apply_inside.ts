@@ -11,7 +11,7 @@ import {
   type FilePipeline,
   withLines,
 } from "../pipeline_file/pipeline_file.ts";
-import { isUnchanged } from "../pipelines/pipeline_diff.ts";
+import { isUnchanged } from "../pipelines/unchanged.ts";
 
 /** Warnings go to the log. */
 export async function applyInside(

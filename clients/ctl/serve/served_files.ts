@@ -26,7 +26,7 @@ import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { serveStartTries, watchLookMs, watchRetryLooks } from "../../limits.ts";
 import { readText } from "../files.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
-import { isUnchanged } from "../pipelines/pipeline_diff.ts";
+import { isUnchanged } from "../pipelines/unchanged.ts";
 import { applyInside } from "./apply_inside.ts";
 import { filesStamp } from "./files_stamp.ts";
 import { grantAdvice } from "./grant_advice.ts";

@@ -9,6 +9,7 @@ import {
 } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { moves } from "../../mirror/cutover/moves.ts";
 import type { ReadRequest } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
 import { Backlog } from "../backlog.ts";
@@ -208,7 +209,7 @@ export class DriverHost implements DriverCalls {
   async openMove({ source, settings }: MoveSetup): Promise<void> {
     const { options, setup, stage } = this.#loaded;
     const definition = await loadDefinition(source.folder);
-    const { openMove } = await definition.source!.loadMove!();
+    const { openMove } = await moves.get(definition.name)!.load();
     if (this.#isClosed) throw stopped();
     const from = {
       options: resolveDefined(definition, source, setup.secrets),

@@ -153,7 +153,7 @@ export interface DriverCalls {
   kept(waitMs: number): Promise<string | undefined>;
   recopy(wanted: Recopy): Promise<readonly string[]>;
   inspect(request: InspectRequest): Promise<unknown>;
-  /** For the mirror of a source with `loadMove`. It comes before the calls of `move`. */
+  /** For the mirror of a source that is in `moves`. It comes before the calls of `move`. */
   openMove(setup: MoveSetup): Promise<void>;
   move(request: MoveRequest): Promise<unknown>;
   exists(): Promise<boolean>;

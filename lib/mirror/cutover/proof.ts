@@ -2,7 +2,7 @@
 /** What `--prepare --verify before` has proven, and whether that still holds at the switch. */
 import type { RowKey } from "../../connector/inspection.ts";
 import type { MirrorLedger, Snapshot } from "../../connector/move.ts";
-import { listed } from "./names.ts";
+import { listed } from "../name_list.ts";
 
 /** What a proof depends on. */
 export interface Basis extends Omit<MirrorLedger, "position"> {

@@ -6,7 +6,7 @@ import type { ConveyorError } from "../../base/errors.ts";
 import type { Move } from "../../connector/move.ts";
 import { rowNumberName } from "../../data/table_change.ts";
 import { checkRows, type MirrorParts, nameOf } from "../verify/mirror_check.ts";
-import { listed } from "./names.ts";
+import { listed } from "../name_list.ts";
 import { type Basis, type Proof, voidingOf } from "./proof.ts";
 import type { News, Refusal } from "./schema_rounds.ts";
 

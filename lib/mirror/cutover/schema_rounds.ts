@@ -13,7 +13,7 @@ import type {
   Obstacle,
 } from "../../connector/move.ts";
 import type { StoredWait } from "../copy_report.ts";
-import { cutoverRoundsMax, cutoverVainRoundsMax } from "../limits.ts";
+import { cutoverRoundsMax, cutoverVainRoundsMax } from "./limits.ts";
 import type { Activity } from "../verify/comparison.ts";
 
 export type News<Result = void> = AsyncGenerator<

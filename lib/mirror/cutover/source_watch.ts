@@ -2,8 +2,9 @@
 import { Code, type ConveyorError, messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { Seal, Snapshot } from "../../connector/move.ts";
-import { cutoverQuietMs, cutoverQuietTries } from "../limits.ts";
-import { changedNames, listed } from "./names.ts";
+import { cutoverQuietMs, cutoverQuietTries } from "./limits.ts";
+import { changedNames } from "./names.ts";
+import { listed } from "../name_list.ts";
 import type { News, Refusal, SchemaSides } from "./schema_rounds.ts";
 
 export interface WatchSides extends Pick<SchemaSides, "move" | "catchUp"> {

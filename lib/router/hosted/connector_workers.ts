@@ -28,7 +28,7 @@ import type {
   WorkerCalls,
 } from "../../connector/host/worker_calls.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
-import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
+import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "./limits.ts";
 import type { Grants } from "./grants.ts";
 
 export interface Crash {

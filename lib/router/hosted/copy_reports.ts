@@ -17,11 +17,11 @@ import {
   unfollowedName,
   waitsName,
 } from "../../mirror/copy_report.ts";
-import { listed } from "../../mirror/cutover/names.ts";
+import { listed } from "../../mirror/name_list.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
+import { copyReportAgainMs, copyReportTablesMax } from "./limits.ts";
 import {
   gapKey,
   gapKeysOf,

@@ -9,19 +9,16 @@ import type {
 } from "../../../proto/messages/router.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
-import {
-  connectorNamed,
-  connectors,
-  specOf,
-} from "../../connector/builtin/connectors.ts";
+import { connectorNamed } from "../../connector/builtin/connectors.ts";
 import type { Move } from "../../connector/move.ts";
 import { cutover, type CutoverParts } from "../../mirror/cutover/cutover.ts";
+import { moves } from "../../mirror/cutover/moves.ts";
 import { lateWrites } from "../../mirror/cutover/source_watch.ts";
 import { waitingTables } from "../../mirror/verify/mirror_check.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { connectorStepMs, shortfallsMs } from "../limits.ts";
+import { connectorStepMs, shortfallsMs } from "./limits.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
@@ -111,9 +108,8 @@ function pathToMove(plan: Plan, stageId: string): Path {
   }
   if (!path) {
     const [from, to] = endsOf(paths[0]!).map(({ name }) => name);
-    const known = connectors.flatMap(({ name, source }) =>
-      source?.movesTo ? `from ${name} to ${source.movesTo}` : []
-    ).join(", or ");
+    const known = Array.from(moves, ([name, { to }]) => `from ${name} to ${to}`)
+      .join(", or ");
     throw refusal(
       `it mirrors from ${from} to ${to}, and an application can move only ${known}`,
     );
@@ -136,7 +132,7 @@ function pathToMove(plan: Plan, stageId: string): Path {
 
 function canMove(path: Path): boolean {
   const [source, target] = endsOf(path);
-  return specOf(source)?.movesTo === target.name;
+  return moves.get(connectorNamed(source.name)?.name ?? "")?.to === target.name;
 }
 
 function endsOf(path: Path, pipelineId = ""): [ConnectorStage, ConnectorStage] {

@@ -8,7 +8,7 @@ import type { Lag } from "../../connector/lag.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { logHolders } from "../../plan/hosted_stages.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
-import { lagTimeoutMs } from "../limits.ts";
+import { lagTimeoutMs } from "./limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import type { MeasuredSource } from "./source_lags.ts";

@@ -4,7 +4,7 @@
  * that is stored apart from it. So neither can overwrite the other.
  */
 import type { OnGap } from "../../connector/contract.ts";
-import { gapIdsMax, gapTextCharsMax, gapTextsMax } from "../limits.ts";
+import { gapIdsMax, gapTextCharsMax, gapTextsMax } from "./limits.ts";
 
 export interface StoredGap {
   readonly what: string;

@@ -3,7 +3,7 @@ import type { Clock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
 import { onBeat, type Scheduler } from "../../base/scheduler.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import { gapLogAgainMs, gapLogLookMs } from "../limits.ts";
+import { gapLogAgainMs, gapLogLookMs } from "./limits.ts";
 import type { GapState } from "./gap_checkpoints.ts";
 import { openGaps } from "./open_gaps.ts";
 

@@ -4,7 +4,7 @@ import { specOf } from "../../connector/builtin/connectors.ts";
 import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { functionsMax, hostedStagesMax } from "../limits.ts";
+import { functionsMax, hostedStagesMax } from "./limits.ts";
 
 export interface HostedBounds {
   readonly hostedStagesMax: number;

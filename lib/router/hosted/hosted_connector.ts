@@ -11,7 +11,7 @@ import { systemScheduler } from "../../base/scheduler.ts";
 import type { DriverCalls } from "../../connector/host/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
-import { connectorBackoffMsMax, connectorStepMs } from "../limits.ts";
+import { connectorBackoffMsMax, connectorStepMs } from "./limits.ts";
 import { type Crash, groupOf } from "./connector_workers.ts";
 import {
   type ConnectorHost,

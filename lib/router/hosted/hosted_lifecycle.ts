@@ -31,7 +31,7 @@ import { keyWarnings } from "../../plan/key_collisions.ts";
 import { mirrorSource } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
-import { applyStepMs, keptWaitMs, verifyRunsMax } from "../limits.ts";
+import { applyStepMs, keptWaitMs, verifyRunsMax } from "./limits.ts";
 import {
   checkOnAllRouters,
   type Findings,

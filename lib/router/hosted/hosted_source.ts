@@ -15,7 +15,7 @@ import {
   lagTimeoutMs,
   listenerLookMs,
   partitionsLookMs,
-} from "../limits.ts";
+} from "./limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 

@@ -20,7 +20,7 @@ import type {
   Effect,
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
-import { replacedStageIdleMs } from "../limits.ts";
+import { replacedStageIdleMs } from "./limits.ts";
 import { HostedSink } from "./hosted_sink.ts";
 import { HostedSource, type SourceHost } from "./hosted_source.ts";
 import { usefulBytes, usefulRecords } from "./useful_bytes.ts";

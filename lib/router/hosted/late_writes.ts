@@ -13,7 +13,7 @@ import type { LateWrites } from "../../records/pull/pull_supervisor.ts";
 import { warnOfLateWrite } from "../../records/pull/repairs.ts";
 import type { Place } from "../../records/pull/share_record.ts";
 import type { Share } from "../../records/pull/stored_share.ts";
-import type { OnLateWrite } from "../router_options.ts";
+import type { OnLateWrite } from "../on_late_write.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { noteIn } from "./gap_checkpoints.ts";
 

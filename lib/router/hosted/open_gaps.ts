@@ -5,7 +5,7 @@ import type { OnGap, StageName } from "../../connector/contract.ts";
 import { chosenOnGap } from "../../connector/source/gap_option.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import { gapsListedMax } from "../limits.ts";
+import { gapsListedMax } from "./limits.ts";
 import {
   type AcceptedEntry,
   type FoundEntry,

@@ -42,7 +42,7 @@ import type {
   ReadRequest,
   SentBatch,
 } from "../../records/pull/local_source.ts";
-import { connectorCloseMs } from "../limits.ts";
+import { connectorCloseMs } from "./limits.ts";
 import type { Peers } from "../placement/peers.ts";
 import {
   type ConnectorWorker,

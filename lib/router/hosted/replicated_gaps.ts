@@ -19,7 +19,7 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
 import { mirrorStages } from "../../plan/mirror_paths.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import { gapAcceptedLookMs, gapRemovalsAtOnce } from "../limits.ts";
+import { gapAcceptedLookMs, gapRemovalsAtOnce } from "./limits.ts";
 import {
   type AcceptedEntry,
   type FoundEntry,

@@ -10,7 +10,7 @@ import {
   withSecrets,
 } from "../../connector/references/secret_references.ts";
 import type { FunctionSecrets } from "../../function/sandbox/protocol.ts";
-import { secretBytesMax } from "../limits.ts";
+import { secretBytesMax } from "./limits.ts";
 import type { Grants } from "./grants.ts";
 
 /** A connector with the values of its numbers, and the secrets of its texts. */

@@ -15,7 +15,7 @@ import {
   lagLookMs,
   lagRestFactor,
   lagRestMsMax,
-} from "../limits.ts";
+} from "./limits.ts";
 import type { HostedSource } from "./hosted_source.ts";
 
 export type MeasuredSource = Pick<

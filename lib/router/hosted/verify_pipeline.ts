@@ -26,7 +26,7 @@ import {
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { verifyCallMs } from "../limits.ts";
+import { verifyCallMs } from "./limits.ts";
 import { unfollowedIn } from "./copy_reports.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost } from "./remote_driver.ts";

@@ -17,7 +17,7 @@ import { failureOf } from "../../records/flow/failure.ts";
 import { writerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
-import { lastingTroubleMs } from "../limits.ts";
+import { lastingTroubleMs } from "./limits.ts";
 import { errorOf, interrupted, type OnceOptions } from "./once_run.ts";
 import { isLasting } from "./stall.ts";
 

@@ -13,7 +13,7 @@ import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 import { copyReports } from "../hosted/copy_reports.ts";
 import { openGaps } from "../hosted/open_gaps.ts";
 import { usefulRecords } from "../hosted/useful_bytes.ts";
-import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "../limits.ts";
+import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "./limits.ts";
 import { AddressToEnd } from "./address_to_end.ts";
 import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";

@@ -7,7 +7,7 @@ import type { Plan } from "../../plan/plan.ts";
 import { replacingSinks, sourcesOf } from "../../plan/replace_checks.ts";
 import { creatingSinks } from "../../plan/snapshot_checks.ts";
 import type { HostedSink } from "../hosted/hosted_sink.ts";
-import { lastingTroubleMs } from "../limits.ts";
+import { lastingTroubleMs } from "./limits.ts";
 import type { StartedRecords } from "../start_records.ts";
 import { interrupted, type OnceOptions } from "./once_run.ts";
 

@@ -10,7 +10,7 @@ import { pullBackoffMs, pullBackoffMsMax } from "../../records/limits.ts";
 import { LocalAttempt } from "../../records/pull/local_attempt.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
 import type { PullSignals } from "../../records/pull/pull_attempt.ts";
-import { onceQuickLookMs } from "../limits.ts";
+import { onceQuickLookMs } from "./limits.ts";
 import type { StartedRecords } from "../start_records.ts";
 import { isLasting } from "./stall.ts";
 

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Decides when a run gives up: it has trouble, and no record moves. */
 import type { Failure } from "../../records/flow/failure.ts";
-import { lastingTroubleMs } from "../limits.ts";
+import { lastingTroubleMs } from "./limits.ts";
 
 /** Why a stage waits. */
 export interface Trouble extends Failure {

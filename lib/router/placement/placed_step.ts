@@ -6,7 +6,7 @@ import { isNamedFor, placingOf } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
-import { connectorStepMs } from "../limits.ts";
+import { connectorStepMs } from "../hosted/limits.ts";
 import { askMs } from "./limits.ts";
 import { lackOf } from "./stage_needs.ts";
 

@@ -14,7 +14,7 @@ import { storedPlan } from "../../plan/stored_plan.ts";
 import { runStep } from "../hosted/hosted_connector.ts";
 import type { HostedStages } from "../hosted/hosted_stages.ts";
 import type { ConnectorHost, ConnectorStage } from "../hosted/remote_driver.ts";
-import { connectorStepMs } from "../limits.ts";
+import { connectorStepMs } from "../hosted/limits.ts";
 import { ownSharers } from "./cluster_check.ts";
 import { seesMark } from "./folder_marks.ts";
 import type { KeyExchange } from "./key_exchange.ts";

@@ -115,8 +115,6 @@ export const mysqlSource: Spec<SourceOptions> = {
   options: since(4, sourceOptions),
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  movesTo: "postgres",
-  loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options, stage) =>
     "query" in options
       ? { ...serverFacts(options), ...queryFacts(options) }

@@ -250,8 +250,6 @@ export const postgresSource: Spec<SourceOptions> = {
   options: sourceOptions,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  movesTo: "postgres",
-  loadMove: driverAt(new URL("./cutover/move.ts", import.meta.url)),
   facts: (options, stage) =>
     selects(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
       ...serverFacts(options),

@@ -1,10 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { changedNames, listed } from "../../../../lib/mirror/cutover/names.ts";
-
-Deno.test("listed() counts the names beyond its limit", () => {
-  assertEquals(listed(["a", "b"]), "a, b");
-  assertEquals(listed(Array(23).fill("a")).slice(-15), "a, a and 3 more");
-});
+import { changedNames } from "../../../../lib/mirror/cutover/names.ts";
 
 Deno.test("changedNames() finds changed, new and removed names", () => {
   assertEquals(

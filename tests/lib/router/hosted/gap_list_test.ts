@@ -10,7 +10,7 @@ import {
   gapIdsMax,
   gapTextCharsMax,
   gapTextsMax,
-} from "../../../../lib/router/limits.ts";
+} from "../../../../lib/router/hosted/limits.ts";
 
 const add = (list: GapList, what: string, onGap: OnGap = "continue") =>
   withGap(list, what, { what, wayOut: "", onGap, foundAtMs: 1 });

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { lastingTroubleMs } from "../../../../lib/router/limits.ts";
+import { lastingTroubleMs } from "../../../../lib/router/local/limits.ts";
 import { Stall } from "../../../../lib/router/local/stall.ts";
 
 const away = { stageId: "out", code: "UNAVAILABLE", message: "away" };

@@ -1,5 +1,5 @@
 /** Finds what `apply` must say about a source of changes. Each fault has the statement that mends it. */
-import { listed } from "../../../../mirror/cutover/names.ts";
+import { listed } from "../../../../mirror/name_list.ts";
 import { tableLabel } from "../../../../mirror/stops.ts";
 import type { TableName } from "../../../contract.ts";
 import { hasWildcard } from "../../../names/table_patterns.ts";

@@ -3,7 +3,8 @@ import {
   isLeftOut,
   leaveOutFlags,
 } from "../../../../mirror/cutover/leave_out.ts";
-import { changedNames, listed } from "../../../../mirror/cutover/names.ts";
+import { changedNames } from "../../../../mirror/cutover/names.ts";
+import { listed } from "../../../../mirror/name_list.ts";
 import type { TableName } from "../../../contract.ts";
 import type {
   Activity,

@@ -2,7 +2,7 @@
 import { identifier } from "../../../sql/clauses.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import type { Sql } from "../database.ts";
-import { cutoverPieceBytes } from "../limits.ts";
+import { cutoverPieceBytes } from "./limits.ts";
 import type { SourceRelation } from "./source_side.ts";
 import type { Transaction } from "./target_side.ts";
 import type { Trial } from "./trials.ts";

@@ -1,6 +1,6 @@
 /** What a pair of schemas says about the mirror's tables, and about the two servers. */
 import type { SourceTable } from "../../../../data/table_change.ts";
-import { listed } from "../../../../mirror/cutover/names.ts";
+import { listed } from "../../../../mirror/name_list.ts";
 import type { Obstacle } from "../../../move.ts";
 import type { Coverage } from "./coverage.ts";
 import { tableKey } from "./dumps.ts";

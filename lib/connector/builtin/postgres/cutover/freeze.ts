@@ -3,7 +3,7 @@ import type { Freezing } from "../../../move.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { type Sql, withDatabase } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import { cutoverSessionEndMs } from "../limits.ts";
+import { cutoverSessionEndMs } from "./limits.ts";
 import { loginPlanOf } from "../login/login_plan.ts";
 import { literal } from "../mirror/sql_names.ts";
 

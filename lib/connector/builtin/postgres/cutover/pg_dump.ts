@@ -8,7 +8,7 @@ import {
 } from "../../../../base/permissions.ts";
 import { misfit, serverOf } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { cutoverDumpBytesMax, cutoverLockTimeoutMs } from "../limits.ts";
+import { cutoverDumpBytesMax, cutoverLockTimeoutMs } from "./limits.ts";
 import { type LoginPlan, loginPlanOf } from "../login/login_plan.ts";
 import { tlsSettings } from "../login/tls_settings.ts";
 import type { Catalog } from "./catalog.ts";

@@ -2,7 +2,7 @@
  * What an application would miss at the target, for `delete`. That command must stay quick, so this reads
  * only the catalogs. `cutover --check` has the whole comparison.
  */
-import { listed } from "../../../../mirror/cutover/names.ts";
+import { listed } from "../../../../mirror/name_list.ts";
 import type { Sql } from "../database.ts";
 import { ownRelations, sequenceValues } from "./source_side.ts";
 

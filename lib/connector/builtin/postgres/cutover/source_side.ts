@@ -2,7 +2,7 @@
 import type { Activity, Snapshot } from "../../../move.ts";
 import { connect, serverFault, type Sql } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
-import { cutoverLockTimeoutMs, cutoverPieceBytes } from "../limits.ts";
+import { cutoverLockTimeoutMs, cutoverPieceBytes } from "./limits.ts";
 
 /** A table that is no partition. */
 export interface SourceRelation {

@@ -4,7 +4,7 @@ import type { StageName } from "../../../contract.ts";
 import type { Snapshot } from "../../../move.ts";
 import { connect, serverFault, type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import { cutoverDeadlocksMax } from "../limits.ts";
+import { cutoverDeadlocksMax } from "./limits.ts";
 import { valueSettings } from "./source_side.ts";
 
 export type Transaction = postgres.TransactionSql;

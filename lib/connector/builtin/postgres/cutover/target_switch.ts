@@ -1,7 +1,7 @@
 /** Runs the steps of a move at the target, for any source: early ones, the seal, its rehearsal, and the validation. */
 import postgres from "postgres";
 import { Code, ConveyorError } from "../../../../base/errors.ts";
-import { listed } from "../../../../mirror/cutover/names.ts";
+import { listed } from "../../../../mirror/name_list.ts";
 import type { Obstacle, Snapshot } from "../../../move.ts";
 import { misfit, wordsOf } from "../database.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";

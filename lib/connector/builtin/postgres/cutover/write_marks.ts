@@ -5,7 +5,7 @@
 import { changedNames } from "../../../../mirror/cutover/names.ts";
 import type { Snapshot } from "../../../move.ts";
 import type { Sql } from "../database.ts";
-import { cutoverMarkBytes, cutoverSearchMs } from "../limits.ts";
+import { cutoverMarkBytes, cutoverSearchMs } from "./limits.ts";
 import { ownRelations, sequenceSums, tableSums } from "./source_side.ts";
 
 /** The stored form. Later versions must read it. */

@@ -1,5 +1,5 @@
 /** Warns of what will behave in another way at the target, once for each kind. */
-import { listed } from "../../../../../mirror/cutover/names.ts";
+import { listed } from "../../../../../mirror/name_list.ts";
 import { typeNamed } from "../../../../../table/postgres_types.ts";
 import { hasZeroDefault } from "./defaults.ts";
 import type { Index } from "./definition.ts";
