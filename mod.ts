@@ -26,14 +26,14 @@
 export * from "./clients/mod.ts";
 export { configureLog } from "./lib/base/log.ts";
 export type { LogLevel, LogOptions } from "./lib/base/log.ts";
-export { runOnce } from "./clients/run_once.ts";
+export { runOnce } from "./lib/command/once/run_once.ts";
 export type {
   OncePipeline,
   OnceProgress,
   OnceResult,
   OnceStage,
   RunOnceOptions,
-} from "./clients/run_once.ts";
+} from "./lib/command/once/run_once.ts";
 export { RouterServer } from "./lib/router/router_server.ts";
 export type {
   OnLateWrite,
@@ -58,7 +58,7 @@ export type {
 } from "./lib/sidecar/sidecar_options.ts";
 export { SidecarCoordinatorImpl } from "./lib/router/handlers/sidecar_handler.ts";
 export type { CallContext } from "./lib/net/rpc/handler.ts";
-export type { ConnectorGrants } from "./lib/router/hosted/grants.ts";
+export type { ConnectorGrants } from "./lib/hosting/stages/grants.ts";
 
 // Never called. It puts the drivers and Workers into the module graph.
-void (() => import("./clients/ctl/late_modules.ts"));
+void (() => import("./lib/command/late_modules.ts"));

@@ -35,11 +35,11 @@ export type {
 } from "./source_client.ts";
 export type { RecordOutcome } from "./push_ledger.ts";
 export { AckStatus } from "../proto/messages/source.ts";
-export { AdminClient } from "./admin_client.ts";
+export { AdminClient } from "../lib/apply/admin_client.ts";
 export type {
   GetPipelineOptions,
   PipelineDescription,
-} from "./admin_client.ts";
+} from "../lib/apply/admin_client.ts";
 export type {
   Applied,
   ChangePipelineOptions,

@@ -3,73 +3,64 @@
  * each file.
  */
 import { assert, assertEquals } from "@std/assert";
+import manifest from "../deno.json" with { type: "json" };
 import { referencePages } from "./fixtures/manual/reference_pages.ts";
-import { builtins } from "../lib/connector/builtin/connectors.ts";
+import { builtins } from "../lib/builtin/connectors.ts";
 import { namesOf } from "../lib/connector/definition.ts";
 import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
 
 /**
  * The layers, from the top down. A file may import from its own layer and from those below, types
- * included. It belongs to the first layer that matches its path.
+ * included. It belongs to the first folder that it is in. The files of the exports are above all but the first.
  */
-const layers: readonly (readonly string[])[] = [
-  ["lib/pack/"],
-  [
-    "mod.ts",
-    "server.ts",
-    "clients/ctl/",
-    "lib/sidecar/main.ts",
-    // These exports take a pipeline in the form of a file, and load the code of the commands for it.
-    "clients/admin_client.ts",
-    "clients/mod.ts",
-    "clients/run_once.ts",
-    "lib/router/router_server.ts",
-  ],
-  ["lib/cli/"],
-  ["lib/sidecar/"],
-  ["lib/router/"],
-  ["lib/plan/"],
-  ["lib/connector/host/"],
-  ["lib/connector/connector_options.ts", "lib/connector/defined_options.ts"],
-  ["lib/connector/builtin/"],
-  ["lib/connector/sql/"],
-  ["lib/mirror/"],
-  ["lib/connector/"],
-  ["lib/function/"],
-  ["lib/formats/"],
-  ["lib/table/"],
-  ["clients/"],
-  [
-    "lib/records/pull/",
-    "lib/records/dead_letters/",
-    "lib/records/replicas/",
-    "lib/records/traces/",
-  ],
-  [
-    "lib/records/flow/flow.ts",
-    "lib/records/flow/flow_metrics.ts",
-    "lib/records/flow/flow_report.ts",
-  ],
-  ["lib/records/flow/admission/"],
-  ["lib/records/flow/pipelines/"],
-  ["lib/records/flow/stages/"],
-  ["lib/records/flow/calls/"],
-  ["lib/records/"],
-  ["lib/metadata/"],
-  ["lib/net/"],
-  ["lib/monitor/"],
-  ["lib/data/"],
-  ["proto/"],
-  ["lib/base/"],
+const layers: readonly string[] = [
+  "lib/pack/",
+  "clients/ctl/",
+  "lib/command/",
+  "lib/cli/",
+  "lib/sidecar/",
+  "lib/once/",
+  "lib/router/",
+  "lib/hosting/(stages|placement|addresses)/",
+  "lib/hosting/",
+  "lib/apply/",
+  "lib/plan/",
+  "lib/cutover/",
+  "lib/builtin/",
+  "lib/sql/",
+  "lib/mirror/",
+  "lib/kit/",
+  "lib/connector/",
+  "lib/function/",
+  "lib/formats/",
+  "lib/table/",
+  "clients/",
+  "lib/records/(pull|dead_letters|replicas|traces)/",
+  "lib/records/flow/front/",
+  "lib/records/flow/admission/",
+  "lib/records/flow/pipelines/",
+  "lib/records/flow/stages/",
+  "lib/records/flow/calls/",
+  "lib/records/",
+  "lib/metadata/",
+  "lib/net/",
+  "lib/monitor/",
+  "lib/data/",
+  "proto/",
+  "lib/base/",
 ];
+const layerPatterns = layers.map((folder) => new RegExp(`^${folder}`));
+const entries = Object.values(manifest.exports).map((path) => path.slice(2));
 /** All files in these folders are pure. Other pure files say so in their first line. */
 const pureFolders =
   /^lib\/(data|table|plan|metadata\/(raft|registry|state)|records\/pipeline|net\/http2\/(hpack|protocol))\//;
 const pureLine = "// Pure";
 /** A plan also calls the definitions of connectors. They have no test of their own each, so they do not count as pure. */
 const definitions =
-  /^lib\/(connector\/(builtin\/connectors|connector_options|option|sql\/lookup_checks)|mirror\/options)\.ts$/;
-const builtinFolder = "lib/connector/builtin/";
+  /^lib\/(builtin\/connector(s|_options)|connector\/(option|lookup\/lookup_checks)|mirror\/options)\.ts$/;
+/** The connectors, and the moves between their databases. */
+const connectorCode =
+  /^lib\/(builtin\/|cutover\/(mysql\/|postgres\/|moves\.ts))/;
 /** These names of connectors are also plain words. They count only if code compares a name with them. */
 const plainNames = ["file", "generate", "http", "log", "stdout"];
 /** The texts outside of their folders that may name a connector, by the start of a path. */
@@ -95,14 +86,13 @@ const reExporters = [
   "lib/connector/connector.ts",
 ];
 const generated =
-  /^proto\/(messages\/|(descriptor_set|texts)\.ts$)|^clients\/(forms\/pipeline|ctl\/(init\/templates|late_modules))\.ts$/;
+  /^proto\/(messages\/|(descriptor_set|texts)\.ts$)|^(clients\/forms\/pipeline|lib\/command\/(init\/templates|late_modules))\.ts$/;
 const linesMax = 400;
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */
 function layerOf(path: string): number {
-  return layers.findIndex((prefixes) =>
-    prefixes.some((prefix) => path.startsWith(prefix))
-  );
+  if (entries.includes(path)) return layers.indexOf("clients/ctl/");
+  return layerPatterns.findIndex((pattern) => pattern.test(path));
 }
 
 function isPure({ path, text }: Source): boolean {
@@ -164,8 +154,9 @@ Deno.test("architecture only the lists of connectors and addresses are imported 
   assertEquals(
     faults(({ path, imports }) =>
       imports.filter(({ target }) =>
-        target.startsWith(builtinFolder) && !path.startsWith(builtinFolder) &&
-        !generated.test(path) && !/\/(connectors|addresses)\.ts$/.test(target)
+        target.startsWith("lib/builtin/") && !connectorCode.test(path) &&
+        !generated.test(path) &&
+        !/\/(connectors|connector_options|addresses)\.ts$/.test(target)
       ).map(({ target }) => `imports ${target}`)
     ),
     [],
@@ -184,7 +175,7 @@ Deno.test("architecture no code outside of their folder names a connector", () =
   ];
   const used = new Set<unknown>();
   const found = faults(({ path, text }) => {
-    if (path.startsWith(builtinFolder) || generated.test(path)) return [];
+    if (connectorCode.test(path) || generated.test(path)) return [];
     return codeLines(text).filter((line) => {
       if (!naming.some((each) => each.test(line))) return false;
       const exception = namedOutside.find(([start, words]) =>
@@ -255,7 +246,7 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   const door = "lib/base/platform.ts";
   const portable = new Set(
     sources.map(({ path }) => path).filter((path) =>
-      /^(clients\/\w+|clients\/ctl\/(main|conveyor|files|render)|lib\/cli\/deno_launcher|lib\/connector\/connector)\.ts$/
+      /^(clients\/\w+|clients\/ctl\/\w+|lib\/apply\/(admin_client|files)|lib\/command\/(render|once\/run_once)|lib\/cli\/deno_launcher|lib\/connector\/connector)\.ts$/
         .test(
           path,
         )

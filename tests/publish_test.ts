@@ -5,7 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { posix } from "node:path";
 import manifest from "../deno.json" with { type: "json" };
-import { builtins } from "../lib/connector/builtin/connectors.ts";
+import { builtins } from "../lib/builtin/connectors.ts";
 import { rolesOf } from "../lib/connector/definition.ts";
 import { lateList, lateListText } from "../lib/pack/late_modules.ts";
 import { lateModules, readSource } from "../lib/pack/package_files.ts";
@@ -81,7 +81,7 @@ Deno.test("publish: the library and the server each have every driver and Worker
   for (const entry of ["mod.ts", "server.ts"]) {
     const reached = reachedFrom([entry], true);
     assertEquals(lateModules().filter((path) => !reached.has(path)), []);
-    assert(!reached.has("clients/ctl/load.ts"), `${entry} hides an import`);
+    assert(!reached.has("lib/command/load.ts"), `${entry} hides an import`);
   }
 });
 
@@ -156,7 +156,9 @@ Deno.test("publish: one install brings each library that the package imports", (
 
 Deno.test("publish: a Worker may read all of its modules with the permissions of -P", async () => {
   const { read } = manifest.permissions.default;
-  const ofWorkers = lateModules().filter((path) => path.startsWith("lib/"));
+  const ofWorkers = lateModules().filter((path) =>
+    !path.startsWith("lib/command/")
+  );
   const paths = [...(await modulesOf(ofWorkers)).keys()];
   assertEquals(
     paths.filter((path) => !read.some((each) => `./${path}`.startsWith(each))),
@@ -174,9 +176,7 @@ Deno.test("publish: each connector has its drivers, and names the libraries that
   for (const connector of builtins) {
     const { name, libraries = [] } = connector;
     const paths = new Set(
-      rolesOf(connector).map((role) =>
-        `lib/connector/builtin/${name}/${role}.ts`
-      ),
+      rolesOf(connector).map((role) => `lib/builtin/${name}/${role}.ts`),
     );
     const imported = new Set<string>();
     for (const path of paths) {

@@ -29,11 +29,11 @@ import {
 import type { Flag } from "../../lib/cli/flags.ts";
 import { endWithLauncher } from "../../lib/cli/launcher_watch.ts";
 import { flagsOf } from "../../lib/cli/resolve_config.ts";
-import type { Command } from "./command.ts";
-import { commands as ctlCommands } from "./commands.ts";
-import { globalFlags } from "./global_flags.ts";
-import { load } from "./load.ts";
-import { runCtl } from "./run_ctl.ts";
+import type { Command } from "../../lib/command/command.ts";
+import { commands as ctlCommands } from "../../lib/command/commands.ts";
+import { globalFlags } from "../../lib/command/global_flags.ts";
+import { load } from "../../lib/command/load.ts";
+import { runCtl } from "../../lib/command/run_ctl.ts";
 
 /** A command that has settings instead of the flags of `ctl`. */
 interface Server {
@@ -52,7 +52,7 @@ const servers: readonly Server[] = [
   serverOf(
     "sidecar",
     "run stages beside the services of a pod",
-    async () => (await load("../../lib/cli/sidecar_command")).sidecarCommand,
+    async () => (await load("../cli/sidecar_command")).sidecarCommand,
   ),
 ];
 
@@ -104,9 +104,9 @@ function serverOf<Options>(
     flags: async () => flagsOf((await loadCommand()).settings),
     run: async (args) => {
       if (denoVersion === undefined) {
-        return await (await load("../../lib/cli/deno_launcher")).runInDeno();
+        return await (await load("../cli/deno_launcher")).runInDeno();
       }
-      const { runCommand } = await load("../../lib/cli/command");
+      const { runCommand } = await load("../cli/command");
       const command = await loadCommand();
       const usage = command.usage.replace(/^\S+/, `conveyor ${name}`);
       return await runCommand({ ...command, usage }, args);

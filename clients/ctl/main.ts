@@ -24,11 +24,11 @@
  * @module
  */
 import { commandLine, exit } from "../../lib/base/platform.ts";
-import { commands } from "./commands.ts";
-import { runCtl } from "./run_ctl.ts";
+import { commands } from "../../lib/command/commands.ts";
+import { runCtl } from "../../lib/command/run_ctl.ts";
 
 // Deno reads the parts ahead, so this program needs no permission to read its own code.
-void (() => import("./parts.ts"));
+void (() => import("../../lib/command/parts.ts"));
 
 if (import.meta.main) {
   exit(await runCtl("ctl", commands, commandLine()));

@@ -1,5 +1,5 @@
 /** The settings that say what the connectors of pipelines may use. */
-import { type ConnectorGrants, grantForms } from "../router/hosted/grants.ts";
+import { type ConnectorGrants, grantForms } from "../hosting/stages/grants.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Setting } from "./setting.ts";
 

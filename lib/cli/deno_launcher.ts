@@ -11,7 +11,7 @@ import manifest from "../../deno.json" with { type: "json" };
 import { exitCodes } from "../base/exit_codes.ts";
 import { print, systemCodeOf } from "../base/platform.ts";
 import { launcherVariable } from "./launcher_watch.ts";
-import { packagedDeno } from "./packaged_deno.ts";
+import { packagedDeno } from "../apply/packaged_deno.ts";
 
 const isWindows = process.platform === "win32";
 /** What a shell writes for `<(…)`. Node.js would close such a descriptor, unless it is passed on. */

@@ -30,9 +30,12 @@ import {
   removeAfterMsMin,
   routerMessageBytesMin,
 } from "../router/limits.ts";
-import { functionsMax, hostedStagesMax } from "../router/hosted/limits.ts";
+import { functionsMax, hostedStagesMax } from "../hosting/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
-import { type OnLateWrite, onLateWrites } from "../router/on_late_write.ts";
+import {
+  type OnLateWrite,
+  onLateWrites,
+} from "../hosting/stages/on_late_write.ts";
 import type { RouterServerOptions } from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
 import { connectorSettings, grantsOf } from "./connector_settings.ts";

@@ -19,10 +19,10 @@
  *
  * @module
  */
-export type { Connector, ConnectorOptions } from "./kit/serve.ts";
-export { notTried } from "./kit/record_order.ts";
-export type { RecordOrder } from "./kit/record_order.ts";
-export type { RegisterOptions } from "./kit/register_options.ts";
+export type { Connector, ConnectorOptions } from "../kit/serve.ts";
+export { notTried } from "../kit/record_order.ts";
+export type { RecordOrder } from "../kit/record_order.ts";
+export type { RegisterOptions } from "../kit/register_options.ts";
 export { AckStatus } from "../../proto/messages/source.ts";
 export type { RecordAck } from "../../proto/messages/source.ts";
 export { ServiceType } from "../../proto/messages/common.ts";
@@ -40,7 +40,7 @@ export type {
   RpcServerOptions,
   ServerTlsOptions,
 } from "../net/rpc/server_options.ts";
-export { serveTransform } from "./kit/serve_transform.ts";
+export { serveTransform } from "../kit/serve_transform.ts";
 export type { PayloadViews } from "../function/payload_views.ts";
 export type {
   FunctionRecord,
@@ -51,24 +51,24 @@ export type {
   TransformHandlers,
   TransformOptions,
   TransformOutput,
-} from "./kit/serve_transform.ts";
-export { serveSink } from "./kit/serve_sink.ts";
+} from "../kit/serve_transform.ts";
+export { serveSink } from "../kit/serve_sink.ts";
 export type {
   SinkContext,
   SinkFunction,
   SinkHandlers,
-} from "./kit/serve_sink.ts";
-export { serveLookup } from "./kit/serve_lookup.ts";
-export type { LookupFunction, LookupOutput } from "./kit/serve_lookup.ts";
-export { serveSource } from "./kit/serve_source.ts";
+} from "../kit/serve_sink.ts";
+export { serveLookup } from "../kit/serve_lookup.ts";
+export type { LookupFunction, LookupOutput } from "../kit/serve_lookup.ts";
+export { serveSource } from "../kit/serve_source.ts";
 export type {
   PullStart,
   SourceFunction,
   SourceHandlers,
   SourceOptions,
-} from "./kit/serve_source.ts";
+} from "../kit/serve_source.ts";
 export type {
   CursorRecord,
   CursorSource,
   CursorStart,
-} from "./kit/cursor_record.ts";
+} from "./cursor/cursor_record.ts";

@@ -7,7 +7,7 @@ import { checkPlaceholders } from "./names/placeholder_checks.ts";
 import { withAssumedNumbers } from "./references/number_references.ts";
 import { type Secrets, withSecrets } from "./references/secret_references.ts";
 import { variableHint } from "./references/shell_variable.ts";
-import { checkKeyFields } from "./sql/lookup_checks.ts";
+import { checkKeyFields } from "./lookup/lookup_checks.ts";
 
 export type NamedConnector = Omit<ConnectorSettings, "kind">;
 

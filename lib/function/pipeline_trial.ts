@@ -14,8 +14,8 @@ import { inTime } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { timestampOf } from "../base/wire_time.ts";
-import { Flow } from "../records/flow/flow.ts";
-import type { StageReport } from "../records/flow/flow_report.ts";
+import { Flow } from "../records/flow/front/flow.ts";
+import type { StageReport } from "../records/flow/front/flow_report.ts";
 import type {
   FailedRecord,
   ServiceDirectory,

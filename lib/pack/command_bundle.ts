@@ -11,7 +11,7 @@ import { posix, relative, resolve, sep } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Plugin, stop } from "esbuild";
-import { parts } from "../../clients/ctl/parts.ts";
+import { parts } from "../command/parts.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { standIns } from "./javascript.ts";
 import {
@@ -87,9 +87,11 @@ function entries(): Set<string> {
   return new Set([
     program,
     ...lateModules(),
-    ...Object.keys(parts).map((name) => posix.join(program, `../${name}.ts`)),
+    ...Object.keys(parts).map((name) =>
+      posix.join("lib/command", `${name}.ts`)
+    ),
     ...sourceFiles().filter((path) =>
-      /^lib\/connector\/builtin\/\w+\/definition\.ts$/.test(path)
+      /^lib\/builtin\/\w+\/definition\.ts$/.test(path)
     ),
   ]);
 }

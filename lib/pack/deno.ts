@@ -39,7 +39,7 @@ function argumentsFor(stage: string): readonly string[] {
         "--exclude-unused-npm",
         // The command has these outside of its module graph, so that it starts sooner.
         `--include=${lateList}`,
-        "--include=clients/ctl/parts.ts",
+        "--include=lib/command/parts.ts",
         ...flags,
         program,
       ];

@@ -7,7 +7,7 @@ import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { denoVersion } from "../base/platform.ts";
 import { runInDeno } from "../cli/deno_launcher.ts";
-import { packagedDeno } from "../cli/packaged_deno.ts";
+import { packagedDeno } from "../apply/packaged_deno.ts";
 
 const dist = import.meta.dirname!, program = "clients/ctl/conveyor.js";
 

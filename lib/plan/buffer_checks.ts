@@ -1,7 +1,7 @@
 /** The rules for a pipeline with a durable buffer, and for its updates. */
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../base/errors.ts";
-import { buffers } from "../connector/builtin/connectors.ts";
+import { buffers } from "../builtin/connectors.ts";
 import { sourceIdsOf } from "../records/pipeline/buffer_stages.ts";
 import { ConditionCompiler } from "../records/pipeline/condition.ts";
 import { Faults } from "../records/pipeline/faults.ts";

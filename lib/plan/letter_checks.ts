@@ -1,6 +1,6 @@
 /** The rules for the sink connector that stores the dead letters of a pipeline. */
 import type { FieldViolation } from "../base/errors.ts";
-import { buffers } from "../connector/builtin/connectors.ts";
+import { buffers } from "../builtin/connectors.ts";
 import { isMirror } from "../mirror/options.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";

@@ -3,7 +3,7 @@
  * needs every record of one source, in order.
  */
 import { type FieldViolation, quote } from "../base/errors.ts";
-import { connectors } from "../connector/builtin/connectors.ts";
+import { connectors } from "../builtin/connectors.ts";
 import type { SinksBehind } from "../connector/facts.ts";
 import { isMirror } from "../mirror/options.ts";
 import {

@@ -1,11 +1,11 @@
 /** Reads the options of a pipeline's connectors, and asks each connector for the facts of its stage. */
 import type { PipelineConfig, Stage } from "../../proto/messages/router.ts";
-import { buffers, specOf } from "../connector/builtin/connectors.ts";
-import { readOptions } from "../connector/connector_options.ts";
+import { buffers, specOf } from "../builtin/connectors.ts";
+import { readOptions } from "../builtin/connector_options.ts";
 import type { BufferOptions, Spec } from "../connector/definition.ts";
 import type { Facts } from "../connector/facts.ts";
 import { unknownName } from "../connector/option.ts";
-import { checkKeyFields } from "../connector/sql/lookup_checks.ts";
+import { checkKeyFields } from "../connector/lookup/lookup_checks.ts";
 import { Faults } from "../records/pipeline/faults.ts";
 import { pollingName } from "../records/pipeline/function_settings.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";

@@ -3,7 +3,7 @@
  * wrong. These checks report the edge, and leave out the faults that follow from it.
  */
 import type { FieldViolation } from "../base/errors.ts";
-import { readOptions } from "../connector/connector_options.ts";
+import { readOptions } from "../builtin/connector_options.ts";
 import { Faults } from "../records/pipeline/faults.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";
 import type { Plan } from "./plan.ts";

@@ -7,7 +7,7 @@ import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
 import { askRouters } from "./ask_routers.ts";
 import type { SidecarQuestion } from "./ask_sidecars.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
-import type { SourceLags } from "./hosted/source_lags.ts";
+import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { lagWaitMs } from "./limits.ts";
 
 const { getActivity } = dataPlaneService.methods;

@@ -20,7 +20,7 @@ import { configOf } from "../plan/stored_plan.ts";
 import type { KvDeadLetters } from "../records/dead_letters/kv_dead_letters.ts";
 import { progressName } from "../records/flow/admission/progress_name.ts";
 import type { Places } from "../records/flow/admission/record_places.ts";
-import type { Flow } from "../records/flow/flow.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import { mergedPlaces } from "../records/traces/merged_places.ts";
 import { TraceHandler } from "../records/traces/trace_handler.ts";
 import { askRouters } from "./ask_routers.ts";

@@ -1,8 +1,8 @@
 /** The status of this node's pipelines, for operators, metrics, and services that want to leave. */
 import type { StageActivities } from "../../proto/messages/sidecar.ts";
 import type { Failure } from "../records/flow/failure.ts";
-import type { Flow } from "../records/flow/flow.ts";
-import type { PipelineReport } from "../records/flow/flow_report.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+import type { PipelineReport } from "../records/flow/front/flow_report.ts";
 import type { PipelineActivity } from "./handlers/admin_handler.ts";
 import type { ServiceActivity } from "./handlers/registry_handler.ts";
 import { activitiesOf, statusOf } from "./handlers/stage_status.ts";

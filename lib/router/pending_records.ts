@@ -19,7 +19,7 @@ import {
 import { outlineOf } from "../metadata/state/pipeline_outline.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
 import type { Dial } from "../net/rpc/dial.ts";
-import type { Flow } from "../records/flow/flow.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
 import type {
   PendingAt,

@@ -12,9 +12,12 @@ import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import type { StateEvent } from "../metadata/state/types.ts";
 import { runnable } from "../plan/compile.ts";
 import { storedPlan } from "../plan/stored_plan.ts";
-import type { Flow } from "../records/flow/flow.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import { warnOfCollisions, warnOfDisabled } from "./hosted/hosted_lifecycle.ts";
+import {
+  warnOfCollisions,
+  warnOfDisabled,
+} from "../hosting/stages/hosted_lifecycle.ts";
 import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 
 export interface PipelinesPort extends

@@ -1,9 +1,9 @@
 /** Passes changes of pipelines and services from the supervisor to the parts of a router. */
-import type { Flow } from "../records/flow/flow.ts";
-import type { AddressedSources } from "./addresses/addressed_sources.ts";
-import type { DedupeFiles } from "./hosted/dedupe_files.ts";
-import type { HostedStages } from "./hosted/hosted_stages.ts";
-import type { StagePlaces } from "./placement/stage_places.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+import type { AddressedSources } from "../hosting/addresses/addressed_sources.ts";
+import type { DedupeFiles } from "../hosting/stages/dedupe_files.ts";
+import type { HostedStages } from "../hosting/stages/hosted_stages.ts";
+import type { StagePlaces } from "../hosting/placement/stage_places.ts";
 import type { PipelinesPort } from "./pipeline_supervisor.ts";
 import type { PulledStages } from "../records/pull/pulled_stages.ts";
 import type { PullSupervisor } from "../records/pull/pull_supervisor.ts";

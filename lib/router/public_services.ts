@@ -77,11 +77,11 @@ import type {
 import { LeaseKind } from "../../proto/messages/state.ts";
 import type { OwnRouter } from "./dashboard/places.ts";
 import type { FlowActivity } from "./flow_activity.ts";
-import type { HostedLifecycle } from "./hosted/hosted_lifecycle.ts";
-import type { SourceLags } from "./hosted/source_lags.ts";
+import type { HostedLifecycle } from "../hosting/stages/hosted_lifecycle.ts";
+import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { lagWaitMs } from "./limits.ts";
 import { letterBoundsOf } from "./letter_bounds.ts";
-import type { RouterPlacement } from "./placement/router_placement.ts";
+import type { RouterPlacement } from "../hosting/placement/router_placement.ts";
 import { ClusterLetterHandler } from "./letters/cluster_letter_handler.ts";
 import { LetterMover, type LetterMoverParts } from "./letters/letter_mover.ts";
 import type { Presence } from "./members/presence.ts";

@@ -52,15 +52,21 @@ import {
   joinUrls,
   membersOf,
 } from "./first_members.ts";
-import type { ConnectorWorkers } from "./hosted/connector_workers.ts";
-import { type ConnectorGrants, Grants } from "./hosted/grants.ts";
-import { defaultBounds, type HostedBounds } from "./hosted/hosted_bounds.ts";
+import type { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
+import { type ConnectorGrants, Grants } from "../hosting/stages/grants.ts";
+import {
+  defaultBounds,
+  type HostedBounds,
+} from "../hosting/stages/hosted_bounds.ts";
 import {
   removeAfterMs,
   removeAfterMsMin,
   routerMessageBytesMin,
 } from "./limits.ts";
-import { type OnLateWrite, onLateWrites } from "./on_late_write.ts";
+import {
+  type OnLateWrite,
+  onLateWrites,
+} from "../hosting/stages/on_late_write.ts";
 import type { FilesState } from "./router_parts.ts";
 
 export type { OnLateWrite };

@@ -84,8 +84,8 @@ export class RouterServer implements AsyncDisposable {
     }
     const [{ parts }, { loadGiven }, { applyInside }] = await Promise.all([
       this.#starting,
-      import("../../clients/ctl/pipeline_file/pipeline_file.ts"),
-      import("../../clients/ctl/serve/apply_inside.ts"),
+      import("../apply/pipeline_file.ts"),
+      import("./apply_inside.ts"),
     ]);
     const loaded = await loadGiven(
       pipeline,

@@ -13,14 +13,14 @@ import { hostedStages } from "../plan/hosted_stages.ts";
 import { isNamedFor, placingOf } from "../plan/placement.ts";
 import type { Plan } from "../plan/plan.ts";
 import { hostedPlans, storedPlan } from "../plan/stored_plan.ts";
-import { targetOf } from "./addresses/service_target.ts";
+import { targetOf } from "../hosting/addresses/service_target.ts";
 import {
   closedPortWaitMs,
   startFaultLookMs,
   startLookMs,
   startSettleMs,
 } from "./limits.ts";
-import { lackOf } from "./placement/stage_needs.ts";
+import { lackOf } from "../hosting/placement/stage_needs.ts";
 import type { Readiness } from "./readiness.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import type { StartedRecords } from "./start_records.ts";

@@ -16,7 +16,7 @@ import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
 import { msOf } from "../base/wire_time.ts";
 import type { Handover } from "../records/flow/admission/receiver.ts";
 import type { ReplayOutcome } from "../records/flow/admission/replayer.ts";
-import type { Flow } from "../records/flow/flow.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import type { ClusterLetters } from "./cluster_letters.ts";
 
 /**

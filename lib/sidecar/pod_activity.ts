@@ -4,9 +4,9 @@
  */
 import type { Failure } from "../records/flow/failure.ts";
 import { quote } from "../base/errors.ts";
-import type { Flow } from "../records/flow/flow.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import type { FailedCondition } from "../records/flow/flow_context.ts";
-import type { PipelineReport } from "../records/flow/flow_report.ts";
+import type { PipelineReport } from "../records/flow/front/flow_report.ts";
 import { activitiesOf, textOf } from "../router/handlers/stage_status.ts";
 import { troubleLogMs } from "../router/limits.ts";
 import type { Scheduler } from "../base/scheduler.ts";

@@ -29,9 +29,9 @@ import {
 import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
-import { Flow } from "../records/flow/flow.ts";
+import { Flow } from "../records/flow/front/flow.ts";
 import { logBounds } from "../records/flow/bounds_log.ts";
-import { flowMetrics } from "../records/flow/flow_metrics.ts";
+import { flowMetrics } from "../records/flow/front/flow_metrics.ts";
 import { resolveFlowOptions } from "../records/flow/flow_options.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
 import {

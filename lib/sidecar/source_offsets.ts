@@ -8,7 +8,7 @@ import type { CheckpointServiceMethods } from "../../proto/messages/checkpoint.t
 import { abortable } from "../base/abortable.ts";
 import { progressName } from "../records/flow/admission/progress_name.ts";
 import type { OffsetsPort } from "../router/handlers/checkpoint_handler.ts";
-import type { Flow } from "../records/flow/flow.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import { requiredString } from "../base/options.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { builtins } from "../../lib/builtin/connectors.ts";
 import { type Connector, rolesOf } from "../../lib/connector/definition.ts";
 import { subjectsIn } from "./acceptance/accept.ts";
 

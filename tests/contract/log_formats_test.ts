@@ -6,13 +6,13 @@ import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { seededRandom } from "../../lib/base/random.ts";
-import { fileSource } from "../../lib/connector/builtin/file/definition.ts";
-import { eventStartTest } from "../../lib/connector/builtin/file/event_pattern.ts";
+import { fileSource } from "../../lib/builtin/file/definition.ts";
+import { eventStartTest } from "../../lib/builtin/file/event_pattern.ts";
 import {
   bookmarksOf,
   firstBookmark,
-} from "../../lib/connector/builtin/file/file_cursor.ts";
-import { FilePass } from "../../lib/connector/builtin/file/file_pass.ts";
+} from "../../lib/builtin/file/file_cursor.ts";
+import { FilePass } from "../../lib/builtin/file/file_pass.ts";
 import { DamagedFile } from "../../lib/formats/format.ts";
 import { outputRows } from "../../lib/formats/limits.ts";
 import { readWholeFile } from "../../lib/formats/whole_file.ts";

@@ -59,9 +59,10 @@ testOrSkip(
 
 /** Adds the folder, the entry with its import, and the subject. */
 function addConnector(copy: string, name: string): void {
-  const example = `${copy}/tests/contract/examples/${name}`;
-  const builtin = `${copy}/lib/connector/builtin`;
-  cpSync(example, `${builtin}/${name}`, { recursive: true });
+  const builtin = `${copy}/lib/builtin`;
+  cpSync(`${copy}/tests/examples/${name}`, `${builtin}/${name}`, {
+    recursive: true,
+  });
   const list = Deno.readTextFileSync(`${builtin}/connectors.ts`);
   Deno.writeTextFileSync(
     `${builtin}/connectors.ts`,
@@ -69,7 +70,7 @@ function addConnector(copy: string, name: string): void {
       list.replace(/^export const connectors\b.*\[\n/m, `$&  ${name},\n`),
   );
   cpSync(
-    `${example}_subject.ts`,
+    `${copy}/tests/contract/examples/${name}_subject.ts`,
     `${copy}/tests/contract/connectors/${name}_test.ts`,
   );
 }

@@ -5,12 +5,12 @@
 import { type Random, seededRandom } from "../../lib/base/random.ts";
 import { encodeCommand } from "../../lib/metadata/state/command.ts";
 import { runnable } from "../../lib/plan/compile.ts";
-import { Flow } from "../../lib/records/flow/flow.ts";
+import { Flow } from "../../lib/records/flow/front/flow.ts";
 import type { ServiceDirectory } from "../../lib/records/flow/ports.ts";
 import { PullSupervisor } from "../../lib/records/pull/pull_supervisor.ts";
 import type { ShareRecord } from "../../lib/records/pull/share_record.ts";
 import { shareKey } from "../../lib/records/pull/stored_share.ts";
-import { lateWritesOf } from "../../lib/router/hosted/late_writes.ts";
+import { lateWritesOf } from "../../lib/hosting/stages/late_writes.ts";
 import { configCodec } from "../../proto/shared_codecs.ts";
 import { planFrom, postgres } from "../fixtures/flow/plans.ts";
 import { Consensus, Member } from "./consensus.ts";

@@ -8,7 +8,7 @@ import {
   cursorIn,
   type CursorStore,
 } from "../../lib/connector/cursor/cursor_store.ts";
-import { rereadEvents } from "../../lib/connector/host/reread_events.ts";
+import { rereadEvents } from "../../lib/hosting/worker/reread_events.ts";
 import { BatchBuilder } from "../../lib/data/batch_builder.ts";
 import type { ReplicatedState } from "../../lib/metadata/consensus/replicated_state.ts";
 import type { LocalSource } from "../../lib/records/pull/local_source.ts";

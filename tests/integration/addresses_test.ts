@@ -19,7 +19,7 @@ import { serveSource } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { abortable } from "../../lib/base/abortable.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { quietStreamMs } from "../../lib/router/addresses/limits.ts";
+import { quietStreamMs } from "../../lib/hosting/addresses/limits.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";
 import type { PullRequest, RecordAck } from "../../proto/messages/source.ts";
 import { lookupService, sourceService } from "../../proto/services.ts";

@@ -16,7 +16,7 @@ import {
   serveSource,
   serveTransform,
 } from "../../lib/connector/connector.ts";
-import { serveHandlers } from "../../lib/connector/kit/serve.ts";
+import { serveHandlers } from "../../lib/kit/serve.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { sinkService } from "../../proto/services.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";

@@ -9,7 +9,7 @@ import {
   assertStringIncludes,
   fail,
 } from "@std/assert";
-import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { builtins } from "../../lib/builtin/connectors.ts";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
 import { serveTransform } from "../../lib/connector/connector.ts";
@@ -193,13 +193,13 @@ async function useBundle(user: Shell): Promise<void> {
   const stack = await user.output(`cat > drivers.js <<'END'
     const lib = "./${dist}/command/lib";
     for (const name of ${JSON.stringify(names)}) {
-      const all = await import(lib + "/connector/builtin/" + name + "/definition.js");
+      const all = await import(lib + "/builtin/" + name + "/definition.js");
       const { source, sink, lookup } = Object.values(all).find((each) => each.name === name);
       for (const spec of [source, sink, lookup]) {
         for (const load of ["load", "loadMirror"]) await spec?.[load]?.();
       }
     }
-    for (const { load } of (await import(lib + "/mirror/cutover/moves.js")).moves.values()) await load();
+    for (const { load } of (await import(lib + "/cutover/moves.js")).moves.values()) await load();
     const { validatorOf } = await import(lib + "/formats/json_schema/validator.js");
     try { validatorOf() } catch (error) { console.log(error.stack) }
 END

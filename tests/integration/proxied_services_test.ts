@@ -5,7 +5,7 @@
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { RouterServer } from "@conveyor/grpc";
-import { AdminClient } from "../../clients/admin_client.ts";
+import { AdminClient } from "../../lib/apply/admin_client.ts";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import { RegistryClient } from "../../clients/registry_client.ts";

@@ -3,7 +3,7 @@
  * that may not run it, at two routers with a pipeline, dead letters, offsets and a snapshot.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { commands } from "../../clients/ctl/commands.ts";
+import { commands } from "../../lib/command/commands.ts";
 import { type Role, roles } from "../../lib/net/access/roles.ts";
 import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";

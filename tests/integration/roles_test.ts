@@ -14,7 +14,7 @@ import {
 } from "@conveyor/grpc";
 import { asConveyorError, type ConveyorError } from "../../lib/base/errors.ts";
 import { configureLog } from "../../lib/base/log.ts";
-import { serveHandlers } from "../../lib/connector/kit/serve.ts";
+import { serveHandlers } from "../../lib/kit/serve.ts";
 import { permittedAt } from "../../lib/net/access/method_roles.ts";
 import { type Role, roles } from "../../lib/net/access/roles.ts";
 import { tokenLine } from "../../lib/net/access/tokens_file.ts";

@@ -74,37 +74,37 @@ export const connectorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "a download ends after the first member of its gzip",
-  job: "lib/connector/builtin/file/stream_source",
+  job: "lib/builtin/file/stream_source",
   filter: "each format and compression",
   edits: [{
-    file: "lib/connector/builtin/file/download.ts",
+    file: "lib/builtin/file/download.ts",
     from: '"accept-encoding": "identity"',
     to: '"accept-encoding": "gzip"',
   }],
 }, {
   name: "a download sends its login to the server of a redirect",
-  job: "lib/connector/builtin/file/stream_source",
+  job: "lib/builtin/file/stream_source",
   filter: "only to the same server",
   edits: [{
-    file: "lib/connector/builtin/file/download.ts",
+    file: "lib/builtin/file/download.ts",
     from: "url.origin === first.origin",
     to: "true",
   }],
 }, {
   name: "a stage that restarts reads on in the middle of a pipe",
-  job: "lib/connector/builtin/file/stream_source",
+  job: "lib/builtin/file/stream_source",
   filter: "a stage that restarts",
   edits: [{
-    file: "lib/connector/builtin/file/stream_source.ts",
+    file: "lib/builtin/file/stream_source.ts",
     from: "earlier === run!.id",
     to: "false",
   }],
 }, {
   name: "file acknowledges rows whose flush has failed",
-  job: "lib/connector/builtin/file/sink",
+  job: "lib/builtin/file/sink",
   filter: "during a flush",
   edits: [{
-    file: "lib/connector/builtin/file/append.ts",
+    file: "lib/builtin/file/append.ts",
     from: "await file.syncData();",
     to: "await file.syncData().catch(() => {});",
   }],
@@ -129,7 +129,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/replace/drafts",
   filter: "removes only the parts",
   edits: [{
-    file: "lib/connector/builtin/file/drafts/destination.ts",
+    file: "lib/builtin/file/drafts/destination.ts",
     from: "if (!file.isPart) {",
     to: "if (false) {",
   }],
@@ -137,70 +137,70 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "s3 takes an error with status 200 for a finished upload",
   job: "connectors/s3/mock_uploads",
   edits: [{
-    file: "lib/connector/builtin/s3/upload.ts",
+    file: "lib/builtin/s3/upload.ts",
     from: 'xml.includes("<CompleteMultipartUploadResult")',
     to: "true",
   }],
 }, {
   // Undoes a fix of ddc04124.
   name: "kafka reads only the first frame of a zstd batch",
-  job: "lib/connector/builtin/kafka/wire/compression",
+  job: "lib/builtin/kafka/wire/compression",
   filter: "all frames",
   edits: [{
-    file: "lib/connector/builtin/kafka/wire/compression.ts",
+    file: "lib/builtin/kafka/wire/compression.ts",
     from: "unpack: unzstdFrames",
     to: "unpack: zstdDecompressSync",
   }],
 }, {
   name: "kafka delivers the messages of aborted transactions",
-  job: "lib/connector/builtin/kafka/fetched_records",
+  job: "lib/builtin/kafka/fetched_records",
   filter: "aborted",
   edits: [{
-    file: "lib/connector/builtin/kafka/fetched_records.ts",
+    file: "lib/builtin/kafka/fetched_records.ts",
     from: "return !this.#aborting.has(producer);",
     to: "return true;",
   }],
 }, {
   name: "kafka acknowledges a message that only the leader has",
-  job: "lib/connector/builtin/kafka/produce_request",
+  job: "lib/builtin/kafka/produce_request",
   edits: [{
-    file: "lib/connector/builtin/kafka/produce_request.ts",
+    file: "lib/builtin/kafka/produce_request.ts",
     from: ".int16(allReplicas)",
     to: ".int16(1)",
   }],
 }, {
   name: "kafka delivers a batch with a wrong checksum",
-  job: "lib/connector/builtin/kafka/batch_check",
+  job: "lib/builtin/kafka/batch_check",
   filter: "behind a gap",
   edits: [{
-    file: "lib/connector/builtin/kafka/batch_check.ts",
+    file: "lib/builtin/kafka/batch_check.ts",
     from: "heads.map((at) => hasChecksum(view, at))",
     to: "heads.map(() => true)",
   }],
 }, {
   name: "kafka takes a changed message for one that a broker has stored",
-  job: "lib/connector/builtin/kafka/sink",
+  job: "lib/builtin/kafka/sink",
   filter: "no other message",
   edits: [{
-    file: "lib/connector/builtin/kafka/doubts.ts",
+    file: "lib/builtin/kafka/doubts.ts",
     from: "crc32cIn(out.view, starts[i]!, ends[i]!)",
     to: "0",
   }],
 }, {
   name: "kafka leaves a repeated older message as the last of its key",
-  job: "lib/connector/builtin/kafka/sink",
+  job: "lib/builtin/kafka/sink",
   filter: "newest message",
   edits: [{
-    file: "lib/connector/builtin/kafka/doubts.ts",
+    file: "lib/builtin/kafka/doubts.ts",
     from: "if (isPreceded) this",
     to: "if (false) this",
   }],
 }, {
   name: "kafka mirror drops the later records of one position",
-  job: "lib/connector/builtin/kafka/mirror/sink",
+  job: "lib/builtin/kafka/mirror/sink",
   filter: "a function has made",
   edits: [{
-    file: "lib/connector/builtin/kafka/mirror/table_write.ts",
+    file: "lib/builtin/kafka/mirror/table_write.ts",
     from: "return position > this.#position ||",
     to: "return position >= this.#position ||",
   }],
@@ -209,7 +209,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/nats/nats",
   filter: "sends no commands",
   edits: [{
-    file: "lib/connector/builtin/nats/sink.ts",
+    file: "lib/builtin/nats/sink.ts",
     from: "/^nats-/i.test(name)",
     to: "false",
   }],
@@ -218,7 +218,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/redis/redis",
   filter: "too few replicas",
   edits: [{
-    file: "lib/connector/builtin/redis/sink.ts",
+    file: "lib/builtin/redis/sink.ts",
     from: "if (replicas > 0) await replicated(redis, replicas);",
     to: "",
   }],
@@ -227,15 +227,15 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/redis/source",
   filter: "a higher id hides",
   edits: [{
-    file: "lib/connector/builtin/redis/stream_counts.ts",
+    file: "lib/builtin/redis/stream_counts.ts",
     from: "!isShorter && added >= passed",
     to: "!isShorter",
   }],
 }, {
   name: "sql acknowledges the half of a batch that it had no time for",
-  job: "lib/connector/sql/halves",
+  job: "lib/sql/halves",
   edits: [{
-    file: "lib/connector/sql/halves.ts",
+    file: "lib/sql/halves.ts",
     from:
       'throw new ConveyorError(Code.Unavailable, "The batch needs more time");',
     to: "return [first];",
@@ -244,7 +244,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres acknowledges rows before their commit is on disk",
   job: "connectors/postgres/server_settings",
   edits: [{
-    file: "lib/connector/builtin/postgres/sink/transaction.ts",
+    file: "lib/builtin/postgres/sink/transaction.ts",
     from: "set_config('synchronous_commit', 'on', true)",
     to: "'off'",
   }],
@@ -252,7 +252,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres commits a COPY that the sink has given up",
   job: "connectors/postgres/distance",
   edits: [{
-    file: "lib/connector/builtin/postgres/sink/copied_rows.ts",
+    file: "lib/builtin/postgres/sink/copied_rows.ts",
     from: "this.#pieces(opening));",
     to: 'this.#pieces(opening), async () => void await sql.unsafe("commit"));',
   }],
@@ -260,16 +260,16 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "mysql clamps a number that does not fit its column",
   job: "connectors/mysql/tables",
   edits: [{
-    file: "lib/connector/builtin/mysql/pool.ts",
+    file: "lib/builtin/mysql/pool.ts",
     from: "STRICT_ALL_TABLES,",
     to: "",
   }],
 }, {
   // Undoes a fix of ca70302a.
   name: "query stores a large cursor for each batch of a whole result",
-  job: "lib/connector/sql/query/reader",
+  job: "lib/sql/query/reader",
   edits: [{
-    file: "lib/connector/sql/query/reader.ts",
+    file: "lib/sql/query/reader.ts",
     from: "pass ? queryResultSpansMax : querySpansMax",
     to: "querySpansMax",
   }],
@@ -277,7 +277,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "clickhouse acknowledges an asynchronous insert before it is stored",
   job: "connectors/clickhouse/mock_server",
   edits: [{
-    file: "lib/connector/builtin/clickhouse/server.ts",
+    file: "lib/builtin/clickhouse/server.ts",
     from: 'wait_for_async_insert: "1"',
     to: 'wait_for_async_insert: "0"',
   }],
@@ -286,7 +286,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/elasticsearch/mock_server",
   filter: "their later versions",
   edits: [{
-    file: "lib/connector/builtin/elasticsearch/bulk_answer.ts",
+    file: "lib/builtin/elasticsearch/bulk_answer.ts",
     from: 'if (action !== "create") retriedIds.add(idOf(i));',
     to: "",
   }],
@@ -294,29 +294,29 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "elasticsearch lets a late write of the same version pass",
   job: "connectors/elasticsearch/elasticsearch",
   edits: [{
-    file: "lib/connector/builtin/elasticsearch/sink.ts",
+    file: "lib/builtin/elasticsearch/sink.ts",
     from: '"version_type":"external"',
     to: '"version_type":"external_gte"',
   }],
 }, {
   name: "one key merges the rows of a snapshot's table",
-  job: "lib/connector/sql/table_driver",
+  job: "lib/sql/table_driver",
   edits: [{
-    file: "lib/connector/sql/options.ts",
+    file: "lib/sql/options.ts",
     from: "given && hasPlaceholder(options.table)",
     to: "given && !hasPlaceholder(options.table)",
   }],
 }, {
   name: "a string of a snapshot's JSON column loses its quotes",
-  job: "lib/connector/sql/table_driver",
+  job: "lib/sql/table_driver",
   edits: [{
-    file: "lib/connector/sql/json_texts.ts",
+    file: "lib/sql/json_texts.ts",
     from: "cells.setJson(column, i, cast(json));",
     to: "",
   }],
 }, {
   name: "two tables of a snapshot share a target",
-  job: "lib/connector/sql/table_driver",
+  job: "lib/sql/table_driver",
   edits: [{
     file: "lib/connector/names/snapshot_writer.ts",
     from: "if (owner === table) return name;",
@@ -326,7 +326,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "mysql swaps rows that refer to missing rows",
   job: "connectors/mysql/tables",
   edits: [{
-    file: "lib/connector/builtin/mysql/sink/drafts.ts",
+    file: "lib/builtin/mysql/sink/drafts.ts",
     from: "if (unchecked) await checkForeignKeys(connection, unchecked);",
     to: "",
   }],
@@ -334,7 +334,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a hidden foreign key of mysql stays with the old table",
   job: "connectors/mysql/tables",
   edits: [{
-    file: "lib/connector/builtin/mysql/sink/renames.ts",
+    file: "lib/builtin/mysql/sink/renames.ts",
     from: "if (!isReferred) return;",
     to: "return;",
   }],
@@ -342,7 +342,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "postgres makes NULL of a null in a json column",
   job: "connectors/postgres/sink",
   edits: [{
-    file: "lib/connector/builtin/postgres/sink/table.ts",
+    file: "lib/builtin/postgres/sink/table.ts",
     from: "/^jsonb?$/",
     to: "/^jsonb$/",
   }],
@@ -350,7 +350,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "a late write makes the folder of drafts again",
   job: "connectors/replace/drafts",
   edits: [{
-    file: "lib/connector/builtin/file/drafts/draft_writer.ts",
+    file: "lib/builtin/file/drafts/draft_writer.ts",
     from: "opened.defer(async () => void await writing);",
     to: "",
   }],
@@ -358,7 +358,7 @@ export const connectorMutants: readonly Mutant[] = [{
   name: "clickhouse drops a repair by the token of an earlier insert",
   job: "connectors/clickhouse/clickhouse",
   edits: [{
-    file: "lib/connector/builtin/clickhouse/sink.ts",
+    file: "lib/builtin/clickhouse/sink.ts",
     from: "replaces ? [this.#round] : []",
     to: "[]",
   }],

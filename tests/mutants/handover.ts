@@ -232,7 +232,7 @@ const unitBugs: typeof bugs = [
   ],
   [
     "takes a reader that stops for the end of a reread",
-    "lib/connector/host/reread_events.ts",
+    "lib/hosting/worker/reread_events.ts",
     "    }\n  } catch",
     '    }\n    yield { kind: "end" };\n  } catch',
   ],
@@ -333,7 +333,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
   "integration/late_writes": [
     [
       "does not see the cut of a reused connection",
-      "lib/connector/builtin/http/sink.ts",
+      "lib/builtin/http/sink.ts",
       "call.hasReplacesBy || replaces(method)",
       "false",
     ],

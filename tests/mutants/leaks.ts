@@ -3,9 +3,9 @@ import type { Mutant } from "./mutant.ts";
 
 export const leakMutants: readonly Mutant[] = [{
   name: "copy prints the password of a URL",
-  job: "clients/ctl/copy/hidden_secrets",
+  job: "lib/command/copy/hidden_secrets",
   edits: [{
-    file: "clients/ctl/copy/hidden_secrets.ts",
+    file: "lib/command/copy/hidden_secrets.ts",
     from: "urlWithSecret.test(text)",
     to: "false",
   }],
@@ -31,7 +31,7 @@ export const leakMutants: readonly Mutant[] = [{
   job: "connectors/hosting/quoted_secrets",
   filter: "quoted secrets stay out",
   edits: [{
-    file: "lib/connector/host/write_results.ts",
+    file: "lib/hosting/worker/write_results.ts",
     from: "hide(messageOf(error))",
     to: "messageOf(error)",
   }],
@@ -40,32 +40,32 @@ export const leakMutants: readonly Mutant[] = [{
   job: "connectors/hosting/quoted_secrets",
   filter: "warning of a connector",
   edits: [{
-    file: "lib/router/hosted/remote_driver.ts",
+    file: "lib/hosting/stages/remote_driver.ts",
     from: "[key, hide(text)]",
     to: "[key, text]",
   }],
 }, {
   // Undoes a fix of c1182c24.
   name: "postgres does not verify the server of a URL with ssl=true",
-  job: "lib/connector/builtin/postgres/login/parameters",
+  job: "lib/builtin/postgres/login/parameters",
   edits: [{
-    file: "lib/connector/builtin/postgres/login/parameters.ts",
+    file: "lib/builtin/postgres/login/parameters.ts",
     from: '["requiressl=1",',
     to: '["ssl=true", "sslmode=require"], ["requiressl=1",',
   }],
 }, {
   name: "http accepts the replay of an old webhook",
-  job: "lib/connector/builtin/http/signatures",
+  job: "lib/builtin/http/signatures",
   edits: [{
-    file: "lib/connector/builtin/http/signatures.ts",
+    file: "lib/builtin/http/signatures.ts",
     from: "Math.abs(age) * 1_000",
     to: "-age * 1_000",
   }],
 }, {
   name: "mirror sends an excluded column after a rename",
-  job: "lib/mirror/copy/exclusions",
+  job: "lib/mirror/backfill/exclusions",
   edits: [{
-    file: "lib/mirror/copy/exclusions.ts",
+    file: "lib/mirror/backfill/exclusions.ts",
     from: "column.number === number || column.name === name",
     to: "column.name === name",
   }],
@@ -73,7 +73,7 @@ export const leakMutants: readonly Mutant[] = [{
   name: "mirror sends an excluded column under the name of a new parent",
   job: "connectors/mirror/source_migrations",
   edits: [{
-    file: "lib/connector/builtin/postgres/copy/catalog.ts",
+    file: "lib/builtin/postgres/backfill/catalog.ts",
     from: "[...tree.slice(1), ...ancestors]",
     to: "[...tree.slice(0, 0), ...ancestors]",
   }],
@@ -81,24 +81,24 @@ export const leakMutants: readonly Mutant[] = [{
   name: "mirror sends the changes of an excluded partition that came and went",
   job: "connectors/mirror/source_migrations",
   edits: [{
-    file: "lib/connector/builtin/postgres/copy/stream_tables.ts",
+    file: "lib/builtin/postgres/backfill/stream_tables.ts",
     from: "catalog.withhold(table);",
     to: "",
   }],
 }, {
   name: "mysql sends an excluded column after an exchange of partitions",
-  job: "lib/connector/builtin/mysql/copy/admission",
+  job: "lib/builtin/mysql/backfill/admission",
   edits: [{
-    file: "lib/connector/builtin/mysql/copy/copy_state.ts",
+    file: "lib/builtin/mysql/backfill/copy_state.ts",
     from: "withoutPeers(state.exclusions, ids)",
     to: "withoutPeers(state.exclusions, ids.slice(0, 0))",
   }],
 }, {
   // Undoes a fix of 1d9fa99b.
   name: "mysql sends the shadow table of an excluded table",
-  job: "lib/connector/builtin/mysql/changes/selection",
+  job: "lib/builtin/mysql/changes/selection",
   edits: [{
-    file: "lib/connector/builtin/mysql/changes/selection.ts",
+    file: "lib/builtin/mysql/changes/selection.ts",
     from: "!excludes(schema, shadowName.exec(name)?.[1] ?? name) &&",
     to: "",
   }],

@@ -5,15 +5,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres undoes a change with an older row of its copy",
   job: "connectors/postgres/copy_rules",
   edits: [{
-    file: "lib/connector/builtin/postgres/copy/visibility.ts",
+    file: "lib/builtin/postgres/backfill/visibility.ts",
     from: "if (!this.#sees(xid)) this.#passed.push(xid);",
     to: "",
   }],
 }, {
   name: "mirror forgets the later tables of a group in a crash",
-  job: "lib/mirror/copy/mirror_read",
+  job: "lib/mirror/backfill/mirror_read",
   edits: [{
-    file: "lib/mirror/copy/progress.ts",
+    file: "lib/mirror/backfill/progress.ts",
     from: "queue: [...jobs, ...state.queue], again",
     to: "again",
   }],
@@ -21,7 +21,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror from postgres lets a setting of the server round floats",
   job: "connectors/postgres/server_settings",
   edits: [{
-    file: "lib/connector/builtin/postgres/changes/settings.ts",
+    file: "lib/builtin/postgres/changes/settings.ts",
     from: 'extra_float_digits: "3",',
     to: "",
   }],
@@ -29,7 +29,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror lets a type that the user has chosen round a value",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/converted_rows.ts",
+    file: "lib/builtin/postgres/mirror/converted_rows.ts",
     from: 'if (op !== "delete") this.#check(i, this.after, this.#checked);',
     to: "",
   }],
@@ -37,7 +37,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror misses a type that the user narrows while it runs",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/ledger.ts",
+    file: "lib/builtin/postgres/mirror/ledger.ts",
     from: "...guardOf(statements)",
     to: "...guardOf([])",
   }],
@@ -45,23 +45,23 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror reads the bounds of a kept partition in the target's zone",
   job: "connectors/mirror/chosen_types",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/ledger.ts",
+    file: "lib/builtin/postgres/mirror/ledger.ts",
     from: "sql`set local time zone 'UTC'`,",
     to: "",
   }],
 }, {
   name: "mirror from mysql reads a large unsigned number as negative",
-  job: "lib/connector/builtin/mysql/binlog/values",
+  job: "lib/builtin/mysql/binlog/values",
   edits: [{
-    file: "lib/connector/builtin/mysql/binlog/values.ts",
+    file: "lib/builtin/mysql/binlog/values.ts",
     from: "isUnsigned ? value : value << unused >> unused",
     to: "value << unused >> unused",
   }],
 }, {
   name: "mirror from mysql skips a purged binlog without a gap",
-  job: "lib/connector/builtin/mysql/changes/gaps",
+  job: "lib/builtin/mysql/changes/gaps",
   edits: [{
-    file: "lib/connector/builtin/mysql/changes/gaps.ts",
+    file: "lib/builtin/mysql/changes/gaps.ts",
     from: "return { cursor: at(done.union(purged)), gap };",
     to: "return { cursor: at(done.union(purged)) };",
   }],
@@ -79,7 +79,7 @@ export const mirrorMutants: readonly Mutant[] = [{
     "mirror shows a part of a transaction if one batch needs several commits",
   job: "connectors/mirror/kept_changes",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/transactions.ts",
+    file: "lib/builtin/postgres/mirror/transactions.ts",
     from: " || this.changes.goesOnAfter(last)",
     to: "",
   }],
@@ -88,15 +88,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/mirror/kept_changes",
   filter: "PostgreSQL",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/transactions.ts",
+    file: "lib/builtin/postgres/mirror/transactions.ts",
     from: "Math.max(last, changes.index - 1)",
     to: "first < 0 ? changes.index - 1 : last",
   }],
 }, {
   name: "mirror from mysql gives two transactions one number after a failover",
-  job: "lib/connector/builtin/mysql/changes/transactions",
+  job: "lib/builtin/mysql/changes/transactions",
   edits: [{
-    file: "lib/connector/builtin/mysql/changes/transactions.ts",
+    file: "lib/builtin/mysql/changes/transactions.ts",
     from: " && this.cursor.number === this.#start.number",
     to: "",
   }],
@@ -105,7 +105,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "connectors/conditions/postgres",
   filter: "into PgBouncer",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/target.ts",
+    file: "lib/builtin/postgres/mirror/target.ts",
     from: "await this.transactions?.commitNotices();",
     to: "await this.transactions?.commitNotices().catch(() => {});",
   }],
@@ -122,15 +122,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror's copy keeps the old rows that its own batch has written",
   job: "connectors/mirror/postgres_mirror_trips",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/table_copy.ts",
+    file: "lib/builtin/postgres/mirror/table_copy.ts",
     from: "target.known.noteWrite(place);",
     to: "",
   }],
 }, {
   name: "mirror keeps changes that a failover has lost",
-  job: "lib/mirror/copy/delivered",
+  job: "lib/mirror/backfill/delivered",
   edits: [{
-    file: "lib/mirror/copy/delivered.ts",
+    file: "lib/mirror/backfill/delivered.ts",
     from: "!await primary.has(sent, last.server)",
     to: "false",
   }],
@@ -146,74 +146,74 @@ export const mirrorMutants: readonly Mutant[] = [{
 }, {
   name:
     "mirror from mysql trusts a cascade through a table that is being copied",
-  job: "lib/connector/builtin/mysql/copy/stale_tables",
+  job: "lib/builtin/mysql/backfill/stale_tables",
   edits: [{
-    file: "lib/connector/builtin/mysql/copy/stale_tables.ts",
+    file: "lib/builtin/mysql/backfill/stale_tables.ts",
     from: "?.isSecond ?? !isRead(state, id)",
     to: "?.isSecond ?? true",
   }],
 }, {
   name:
     "mirror from mysql deletes a row before a cascade has found its children",
-  job: "lib/connector/builtin/mysql/copy/cascade_paths",
+  job: "lib/builtin/mysql/backfill/cascade_paths",
   edits: [{
-    file: "lib/connector/builtin/mysql/copy/cascade_paths.ts",
+    file: "lib/builtin/mysql/backfill/cascade_paths.ts",
     from: "found.paths.push(",
     to: "found.paths.unshift(",
   }],
 }, {
   name: "mirror from mysql misses the cascades of a table before its rename",
-  job: "lib/connector/builtin/mysql/copy/cascade_graph",
+  job: "lib/builtin/mysql/backfill/cascade_graph",
   edits: [{
-    file: "lib/connector/builtin/mysql/copy/cascade_graph.ts",
+    file: "lib/builtin/mysql/backfill/cascade_graph.ts",
     from: "? moved : [],",
     to: "? [] : [],",
   }],
 }, {
   name: "mirror moves a local time that the clocks skip",
-  job: "lib/connector/builtin/postgres/mirror/conversions",
+  job: "lib/builtin/postgres/mirror/conversions",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/conversions.ts",
+    file: "lib/builtin/postgres/mirror/conversions.ts",
     from: " && !(isLocal && isSkipped(text, zone))",
     to: "",
   }],
 }, {
   name: "mirror reads an instant as a local time",
-  job: "lib/connector/builtin/postgres/mirror/conversions",
+  job: "lib/builtin/postgres/mirror/conversions",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/conversions.ts",
+    file: "lib/builtin/postgres/mirror/conversions.ts",
     from: '!(from.kind === "time" && from.form === "instant")',
     to: "true",
   }],
 }, {
   name: "mirror makes each column of a table a boolean",
-  job: "lib/connector/builtin/postgres/mirror/fitting",
+  job: "lib/builtin/postgres/mirror/fitting",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/fitting.ts",
+    file: "lib/builtin/postgres/mirror/fitting.ts",
     from: "tinyint1 && details?.[at]?.isFlag",
     to: "tinyint1 && details?.[at]",
   }],
 }, {
   name: "cutover switches although the source was written meanwhile",
-  job: "lib/mirror/cutover/cutover",
+  job: "lib/cutover/cutover",
   edits: [{
-    file: "lib/mirror/cutover/cutover.ts",
+    file: "lib/cutover/cutover.ts",
     from: "yield* watch.requireUnchanged(before, only);",
     to: "",
   }],
 }, {
   name: "cutover with a proof misses a write to a mirrored table",
-  job: "lib/mirror/cutover/cutover",
+  job: "lib/cutover/cutover",
   edits: [{
-    file: "lib/mirror/cutover/source_watch.ts",
+    file: "lib/cutover/source_watch.ts",
     from: "(await move.ledger()).position",
     to: '""',
   }],
 }, {
   name: "cutover prints the secret of a setting",
-  job: "lib/connector/builtin/postgres/cutover/steps",
+  job: "lib/cutover/postgres/steps",
   edits: [{
-    file: "lib/connector/builtin/postgres/cutover/steps.ts",
+    file: "lib/cutover/postgres/steps.ts",
     from: "(secret|pass|",
     to: "(pass|",
   }],
@@ -221,15 +221,15 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover leaves the old rows of a late foreign key unchecked",
   job: "connectors/cutover/manual",
   edits: [{
-    file: "lib/connector/builtin/postgres/cutover/late_objects.ts",
+    file: "lib/cutover/postgres/late_objects.ts",
     from: "validation: all,",
     to: 'validation: ["select"],',
   }],
 }, {
   name: "a mirror of MySQL takes the expression from a generated column",
-  job: "lib/connector/builtin/postgres/mirror/table_plan",
+  job: "lib/builtin/postgres/mirror/table_plan",
   edits: [{
-    file: "lib/connector/builtin/postgres/mirror/table_plan.ts",
+    file: "lib/builtin/postgres/mirror/table_plan.ts",
     from: "serials && details &&",
     to: "details &&",
   }],
@@ -237,7 +237,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "cutover lets a sequence give its last number again",
   job: "connectors/cutover/manual",
   edits: [{
-    file: "lib/connector/builtin/postgres/cutover/target_switch.ts",
+    file: "lib/cutover/postgres/target_switch.ts",
     from: 'setval(name, value, "isCalled")',
     to: "setval(name, value, false)",
   }],

@@ -16,15 +16,15 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/kit_drain",
   filter: "whose caller has left",
   edits: [{
-    file: "lib/connector/kit/sink_flush.ts",
+    file: "lib/kit/sink_flush.ts",
     from: "if (this.#holdsRecords) await this.begin();",
     to: "",
   }],
 }, {
   name: "copy replaces the folder that has its input",
-  job: "clients/ctl/copy/copy_pipeline",
+  job: "lib/command/copy/copy_pipeline",
   edits: [{
-    file: "clients/ctl/copy/copy_pipeline.ts",
+    file: "lib/command/copy/copy_pipeline.ts",
     from: " || from.startsWith(`${to}/`)",
     to: "",
   }],
@@ -50,7 +50,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/records/flow/pipeline_versions",
   filter: "finds room during the update",
   edits: [{
-    file: "lib/records/flow/flow.ts",
+    file: "lib/records/flow/front/flow.ts",
     from: "this.#flushAcks(() => this.#pipelines.set(pipeline));",
     to: "this.#pipelines.set(pipeline);",
   }],
@@ -133,7 +133,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   // Undoes a fix of 2dbfb2d1.
   name: "cursor goes back when a partition moves",
-  job: "lib/connector/kit/cursor_pulls",
+  job: "lib/kit/cursor_pulls",
   filter: "does not set back",
   edits: [{
     file: "lib/connector/cursor/cursor_read.ts",
@@ -142,9 +142,9 @@ export const recordMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "source passes a gap that nobody has accepted",
-  job: "lib/connector/host/gap_gate",
+  job: "lib/hosting/worker/gap_gate",
   edits: [{
-    file: "lib/connector/host/gap_gate.ts",
+    file: "lib/hosting/worker/gap_gate.ts",
     from: "    hadGap = await gaps.pass(partition, signal);\n  }",
     to: "  }",
   }],
@@ -153,7 +153,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/buffer/drivers",
   filter: "buffer splits at max_payload",
   edits: [{
-    file: "lib/connector/builtin/jetstream/sink.ts",
+    file: "lib/builtin/jetstream/sink.ts",
     from: "writing.refusals.concat(rest.map((i) => failureAt(i)))",
     to: "writing.refusals",
   }],
@@ -179,7 +179,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/replace/once",
   filter: "only by all of its input",
   edits: [{
-    file: "lib/router/local/replaced_tables.ts",
+    file: "lib/once/replaced_tables.ts",
     from: "!empty && written > 0)",
     to: "written > 0)",
   }],
@@ -188,7 +188,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/replace/tables",
   filter: "replace in ",
   edits: [{
-    file: "lib/connector/sql/column_types.ts",
+    file: "lib/sql/column_types.ts",
     from: "usual ? this.#kept(usual, fresh) : fresh",
     to: "fresh",
   }],
@@ -197,7 +197,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/replace/tables",
   filter: "replace in ",
   edits: [{
-    file: "lib/connector/builtin/sqlite/replace/tables.ts",
+    file: "lib/builtin/sqlite/replace/tables.ts",
     from: "chosen && infersTypes",
     to: "chosen && !infersTypes",
   }],

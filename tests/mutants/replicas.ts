@@ -40,7 +40,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "keeps its stream open",
   edits: [{
-    file: "lib/router/local/address_to_end.ts",
+    file: "lib/once/address_to_end.ts",
     from: "if (this.#attempt?.settled) return cut.abort();",
     to: "cut.abort();",
   }],
@@ -58,7 +58,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "to its end",
   edits: [{
-    file: "lib/router/local/address_to_end.ts",
+    file: "lib/once/address_to_end.ts",
     from: "} else if (attempt.settled === 0) {",
     to: "} else {",
   }],
@@ -67,7 +67,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: "integration/addresses",
   filter: "two ids",
   edits: [{
-    file: "lib/router/addresses/source_channel.ts",
+    file: "lib/hosting/addresses/source_channel.ts",
     from: "if (sourceIds[i] === (this.#own ??= sourceIds[i]!)) continue;",
     to: "if (this.#own ??= sourceIds[i]!) continue;",
   }],

@@ -5,13 +5,13 @@
  */
 import { globSync, rmSync, writeFileSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
-import type { CopyState } from "../../lib/connector/builtin/mysql/copy/copy_state.ts";
-import { queueStale } from "../../lib/connector/builtin/mysql/copy/stale_tables.ts";
+import type { CopyState } from "../../lib/builtin/mysql/backfill/copy_state.ts";
+import { queueStale } from "../../lib/builtin/mysql/backfill/stale_tables.ts";
 import {
   notedParts,
   targetKeyName,
 } from "../../lib/connector/sink/target_key.ts";
-import { progressOf } from "../../lib/mirror/copy/progress.ts";
+import { progressOf } from "../../lib/mirror/backfill/progress.ts";
 import { claimed } from "../../lib/records/pull/share_record.ts";
 import { shareKey, StoredShare } from "../../lib/records/pull/stored_share.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";

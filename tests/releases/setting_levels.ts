@@ -4,8 +4,8 @@
  */
 import { assertEquals } from "@std/assert";
 import type { Root } from "protobufjs";
-import { builtins } from "../../lib/connector/builtin/connectors.ts";
-import { readOptions } from "../../lib/connector/connector_options.ts";
+import { builtins } from "../../lib/builtin/connectors.ts";
+import { readOptions } from "../../lib/builtin/connector_options.ts";
 import type { NamedConnector } from "../../lib/connector/defined_options.ts";
 import { namesOf, rolesOf } from "../../lib/connector/definition.ts";
 import { commandLevel } from "../../lib/metadata/state/command_levels.ts";

@@ -1,6 +1,6 @@
 /** Checks `tests/jobs.txt` against the tree, the planted faults and the budgets. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { builtins } from "../../lib/connector/builtin/connectors.ts";
+import { builtins } from "../../lib/builtin/connectors.ts";
 import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { gateOf, queueSeconds, turnsOf } from "./gate.ts";

@@ -27,7 +27,7 @@ export function jobOfFile(jobs: readonly Job[], file: string): Job | undefined {
 /** The tests of one connector: its unit tests, its own folder, and its runs of the acceptance suite. */
 export function testsOfConnector(name: string): string[] {
   return allTestFiles().filter((file) =>
-    file.startsWith(`tests/lib/connector/builtin/${name}/`) ||
+    file.startsWith(`tests/lib/builtin/${name}/`) ||
     file.startsWith(`tests/connectors/${name}/`) ||
     file.startsWith("tests/contract/") && file.endsWith(`/${name}_test.ts`)
   );

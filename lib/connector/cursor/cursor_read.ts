@@ -12,7 +12,7 @@ import {
   type Scheduler,
   systemScheduler,
 } from "../../base/scheduler.ts";
-import type { CursorSource, CursorStart } from "../kit/cursor_record.ts";
+import type { CursorSource, CursorStart } from "./cursor_record.ts";
 import { CursorLedger } from "./cursor_ledger.ts";
 import {
   advanceCursor,

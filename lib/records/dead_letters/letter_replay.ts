@@ -16,7 +16,7 @@ import { pause } from "../../base/pause.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { Replay, ReplayOutcome } from "../flow/admission/replayer.ts";
 import { codeName, isUnrouted } from "../flow/failure.ts";
-import type { Flow } from "../flow/flow.ts";
+import type { Flow } from "../flow/front/flow.ts";
 import { sourceLineage } from "../flow/lineage.ts";
 import {
   letterReplayBytesMax,

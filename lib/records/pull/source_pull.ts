@@ -13,7 +13,7 @@ import {
   type ConveyorError,
 } from "../../base/errors.ts";
 import type { Fence } from "../flow/acks/fence.ts";
-import type { Flow } from "../flow/flow.ts";
+import type { Flow } from "../flow/front/flow.ts";
 import { pullBackoffMs, pullBackoffMsMax, pullBeginMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { type Random, systemRandom } from "../../base/random.ts";

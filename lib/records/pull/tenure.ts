@@ -9,7 +9,7 @@ import type { Scheduler } from "../../base/scheduler.ts";
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { Fence } from "../flow/acks/fence.ts";
-import type { Flow } from "../flow/flow.ts";
+import type { Flow } from "../flow/front/flow.ts";
 import { tenureLookMs, tenureWriteMs } from "../limits.ts";
 import { Doubts, type DoubtsParts } from "./doubts.ts";
 import { Repairs, type RepairsParts } from "./repairs.ts";

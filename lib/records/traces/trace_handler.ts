@@ -9,7 +9,7 @@ import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { KvDeadLetters } from "../dead_letters/kv_dead_letters.ts";
 import { lettersOf } from "../dead_letters/letter_search.ts";
 import type { Places } from "../flow/admission/record_places.ts";
-import type { Flow } from "../flow/flow.ts";
+import type { Flow } from "../flow/front/flow.ts";
 import type { RecordName } from "../flow/tracing/sighting.ts";
 
 export class TraceHandler implements Handlers<RecordTracesMethods> {

@@ -9,8 +9,8 @@ import {
   readerSuffix,
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
-import { copyReports } from "../hosted/copy_reports.ts";
-import { type OpenGaps, openGaps } from "../hosted/open_gaps.ts";
+import { copyReports } from "../../hosting/stages/copy_reports.ts";
+import { type OpenGaps, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { causesOf } from "./blame.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";

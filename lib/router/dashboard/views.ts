@@ -14,7 +14,7 @@ import {
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
-import { cursorsInWords } from "../hosted/replicated_cursors.ts";
+import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
 import { reasonsMax, rowsMax } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";

@@ -19,11 +19,14 @@ import { commandLevel } from "../../metadata/state/command_levels.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { configOf, storedPlan } from "../../plan/stored_plan.ts";
 import type { ClusterLags } from "../cluster_lags.ts";
-import { copyWarnings, mirrorStatuses } from "../hosted/copy_reports.ts";
-import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
-import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
+import {
+  copyWarnings,
+  mirrorStatuses,
+} from "../../hosting/stages/copy_reports.ts";
+import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
+import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
-import { withExclusions } from "../placement/excluded_routers.ts";
+import { withExclusions } from "../../hosting/placement/excluded_routers.ts";
 import { audit, authorOf } from "./audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import { checkedPlan, checkHosted, versionOf } from "./pipeline_checks.ts";

@@ -25,7 +25,7 @@ import type { InboundBatch } from "../../records/flow/acks/inbound_batch.ts";
 import { Rejection } from "../../records/flow/acks/rejection.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Handover } from "../../records/flow/admission/receiver.ts";
-import type { Flow } from "../../records/flow/flow.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
 import { batchIn, readable } from "./batch_in.ts";
 import {
   handoverIn,

@@ -15,8 +15,8 @@ import { keyWarnings, withOwnKeys } from "../../plan/key_collisions.ts";
 import { type Plan, planOf } from "../../plan/plan.ts";
 import { hostedPlans, storedPlan } from "../../plan/stored_plan.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
-import { requireRoom } from "../hosted/hosted_bounds.ts";
-import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
+import { requireRoom } from "../../hosting/stages/hosted_bounds.ts";
+import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 
 /** The plan of a configuration without faults. */
 export function checkedPlan(written: PipelineConfig | undefined): Plan {

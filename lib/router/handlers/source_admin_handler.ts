@@ -14,9 +14,9 @@ import { neverIdle } from "../../net/rpc/never_idle.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import type { HostedLifecycle } from "../hosted/hosted_lifecycle.ts";
-import { gapsByStage, openGaps } from "../hosted/open_gaps.ts";
-import { noPipeline } from "../hosted/replicated_gaps.ts";
+import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
+import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
+import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 import { audit, authorOf } from "./audit.ts";
 
 type SourceAdminHandlers = Required<Handlers<SourceAdminMethods>>;

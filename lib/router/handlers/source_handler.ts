@@ -12,7 +12,7 @@ import { pushService, sourceService } from "../../../proto/services.ts";
 import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
-import type { Flow } from "../../records/flow/flow.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
 import { batchIn, readable } from "./batch_in.ts";
 import { ackMessage, grantMessage, pressureMessage } from "./push_messages.ts";
 import { PushReceiver, type PushWire } from "./push_receiver.ts";

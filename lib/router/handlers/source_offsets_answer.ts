@@ -15,7 +15,7 @@ import {
   sequenceAfter,
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { cursorsInWords } from "../hosted/replicated_cursors.ts";
+import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
 import { offsetsPerTurn } from "../limits.ts";
 
 const codec = checkpointService.methods.getSourceOffset.response;

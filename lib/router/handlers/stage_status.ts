@@ -3,7 +3,7 @@ import type { Failure } from "../../records/flow/failure.ts";
 import type {
   PipelineReport,
   StageReport,
-} from "../../records/flow/flow_report.ts";
+} from "../../records/flow/front/flow_report.ts";
 import type { StageStatus } from "../../../proto/messages/router.ts";
 import type { StageActivities } from "../../../proto/messages/sidecar.ts";
 

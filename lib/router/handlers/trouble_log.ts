@@ -2,7 +2,7 @@
  * Logs once when a stage starts to wait and why, when it resumes, and when a condition fails on
  * records.
  */
-import type { Flow } from "../../records/flow/flow.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
 import { troubleLogMs } from "../limits.ts";
 import { type Log, log } from "../../base/log.ts";
 import { onBeat, type Scheduler } from "../../base/scheduler.ts";

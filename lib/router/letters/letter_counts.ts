@@ -12,7 +12,7 @@ import type { ReplicatedState } from "../../metadata/consensus/replicated_state.
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
 import { letterStageId } from "../../records/pipeline/letter_stage.ts";
-import type { ReplicatedGaps } from "../hosted/replicated_gaps.ts";
+import type { ReplicatedGaps } from "../../hosting/stages/replicated_gaps.ts";
 import {
   countedPipelinesMax,
   lastLetterCountMs,
@@ -20,7 +20,7 @@ import {
   letterCountRetryMs,
   letterCountTimeoutMs,
 } from "../limits.ts";
-import type { WrittenFiles } from "../placement/written_files.ts";
+import type { WrittenFiles } from "../../hosting/placement/written_files.ts";
 import {
   lettersText,
   type Report,

@@ -25,7 +25,7 @@ import { wholeLetter } from "../../records/dead_letters/letter_message.ts";
 import { portions } from "../../records/dead_letters/letter_reader.ts";
 import { lettersAtOnceMax } from "../../records/limits.ts";
 import { handOverMs, lastMoveMs, leavingShutMs } from "../limits.ts";
-import type { Peers } from "../placement/peers.ts";
+import type { Peers } from "../../hosting/placement/peers.ts";
 import type { LetterCounts } from "./letter_counts.ts";
 import { lettersText } from "./letter_reports.ts";
 

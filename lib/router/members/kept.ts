@@ -15,7 +15,10 @@ import {
   reportsPrefix,
 } from "../letters/letter_reports.ts";
 import { keptNamesMax } from "../limits.ts";
-import { notesPrefix, writtenFiles } from "../placement/written_files.ts";
+import {
+  notesPrefix,
+  writtenFiles,
+} from "../../hosting/placement/written_files.ts";
 
 /** Of the checkpoints that say what the routers have. A restore changes no router's disk, so it keeps them. */
 export const keptPrefixes: string[] = [reportsPrefix, notesPrefix];

@@ -11,7 +11,7 @@ import {
   LaneBatch,
 } from "../../../lib/records/flow/calls/lane_batch.ts";
 import { areIdsOf } from "../../../lib/records/flow/calls/result_match.ts";
-import { Flow } from "../../../lib/records/flow/flow.ts";
+import { Flow } from "../../../lib/records/flow/front/flow.ts";
 import { RecordBuffer } from "../../../lib/records/flow/record_buffer.ts";
 import { RecordJoin } from "../../../proto/record_join.ts";
 import { RecordView } from "../../../proto/record_view.ts";

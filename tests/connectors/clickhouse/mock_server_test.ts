@@ -1,11 +1,11 @@
 /** `clickhouse` against a mock of its server. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { clickHouseSink } from "../../../lib/connector/builtin/clickhouse/definition.ts";
-import { checkDatabase } from "../../../lib/connector/builtin/clickhouse/mirror/database_check.ts";
-import { MirrorServer } from "../../../lib/connector/builtin/clickhouse/mirror/server.ts";
-import { ClickHouse } from "../../../lib/connector/builtin/clickhouse/server.ts";
-import { driver } from "../../../lib/connector/builtin/clickhouse/sink.ts";
+import { clickHouseSink } from "../../../lib/builtin/clickhouse/definition.ts";
+import { checkDatabase } from "../../../lib/builtin/clickhouse/mirror/database_check.ts";
+import { MirrorServer } from "../../../lib/builtin/clickhouse/mirror/server.ts";
+import { ClickHouse } from "../../../lib/builtin/clickhouse/server.ts";
+import { driver } from "../../../lib/builtin/clickhouse/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -8,12 +8,12 @@ import {
   assertObjectMatch,
   assertRejects,
 } from "@std/assert";
-import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
+import { fileSource } from "../../../lib/builtin/file/definition.ts";
 import {
   fileRemovalRetryMs,
   openFilesMax,
-} from "../../../lib/connector/builtin/file/limits.ts";
-import { driver } from "../../../lib/connector/builtin/file/source.ts";
+} from "../../../lib/builtin/file/limits.ts";
+import { driver } from "../../../lib/builtin/file/source.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";

@@ -2,21 +2,21 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { inputFlags } from "../../../clients/ctl/commands/shared_flags.ts";
-import { readRecords } from "../../../clients/ctl/records/record_input.ts";
-import { sourceReading } from "../../../clients/ctl/records/source_reading.ts";
+import { inputFlags } from "../../../lib/command/commands/shared_flags.ts";
+import { readRecords } from "../../../lib/command/records/record_input.ts";
+import { sourceReading } from "../../../lib/command/records/source_reading.ts";
 import { onWarning } from "../../../lib/base/log.ts";
 import { seededRandom } from "../../../lib/base/random.ts";
 import { readFlags } from "../../../lib/cli/flags.ts";
-import { podOf } from "../../../lib/connector/builtin/file/container_line.ts";
-import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
+import { podOf } from "../../../lib/builtin/file/container_line.ts";
+import { fileSource } from "../../../lib/builtin/file/definition.ts";
 import {
   eventBytesMax,
   eventLinesMax,
   fileQuietMs,
   lastRowQuietMs,
-} from "../../../lib/connector/builtin/file/limits.ts";
-import { driver } from "../../../lib/connector/builtin/file/source.ts";
+} from "../../../lib/builtin/file/limits.ts";
+import { driver } from "../../../lib/builtin/file/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {

@@ -1,7 +1,7 @@
 /** An idle `file` source skips its reads while nothing changes, so its short look must miss no change. */
 import { assert, assertEquals } from "@std/assert";
-import { fileScanMsMax } from "../../../lib/connector/builtin/file/limits.ts";
-import { folderVersion } from "../../../lib/connector/builtin/file/listing.ts";
+import { fileScanMsMax } from "../../../lib/builtin/file/limits.ts";
+import { folderVersion } from "../../../lib/builtin/file/listing.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { until } from "../../fixtures/time/until.ts";

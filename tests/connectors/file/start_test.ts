@@ -2,8 +2,8 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assertEquals } from "@std/assert";
-import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/source.ts";
+import { fileSource } from "../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../lib/builtin/file/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import {
   optionsOf,

@@ -1,17 +1,17 @@
 /** `when_done` and a writer that pauses with its file open. */
 import { existsSync } from "node:fs";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileSource } from "../../../lib/connector/builtin/file/definition.ts";
+import { fileSource } from "../../../lib/builtin/file/definition.ts";
 import {
   fileQuietMs,
   lastRowOnceQuietMs,
   removedBytesMax,
   removedFilesMax,
   removedFileWatchMs,
-} from "../../../lib/connector/builtin/file/limits.ts";
-import type { SourceFile } from "../../../lib/connector/builtin/file/open_binary_file.ts";
-import { RemovedFiles } from "../../../lib/connector/builtin/file/removed_files.ts";
-import { driver } from "../../../lib/connector/builtin/file/source.ts";
+} from "../../../lib/builtin/file/limits.ts";
+import type { SourceFile } from "../../../lib/builtin/file/open_binary_file.ts";
+import { RemovedFiles } from "../../../lib/builtin/file/removed_files.ts";
+import { driver } from "../../../lib/builtin/file/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {

@@ -1,12 +1,12 @@
 /** The option `merge` with real stores: the files that it makes, and what it does after a crash. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/sink.ts";
-import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
-import { s3Sink } from "../../../lib/connector/builtin/s3/definition.ts";
-import { uploadPartBytesMin } from "../../../lib/connector/builtin/s3/limits.ts";
-import { objectStore } from "../../../lib/connector/builtin/s3/object_store.ts";
-import { driver as s3Driver } from "../../../lib/connector/builtin/s3/sink.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../lib/builtin/file/sink.ts";
+import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
+import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
+import { uploadPartBytesMin } from "../../../lib/builtin/s3/limits.ts";
+import { objectStore } from "../../../lib/builtin/s3/object_store.ts";
+import { driver as s3Driver } from "../../../lib/builtin/s3/sink.ts";
 import { digest } from "../../../lib/connector/digest.ts";
 import { FileMerger } from "../../../lib/connector/files/file_merger.ts";
 import { FileChanged } from "../../../lib/connector/files/folder_store.ts";

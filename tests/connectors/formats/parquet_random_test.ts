@@ -1,8 +1,8 @@
 /** Random JSON, over several runs into one folder or one file: each record loads, keeps its values, and has the same columns. */
 import { globSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/sink.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../lib/builtin/file/sink.ts";
 import { changedColumns } from "../../../lib/formats/parquet/column_choice.ts";
 import { factsOf } from "../../../lib/formats/parquet/file_facts.ts";
 import {

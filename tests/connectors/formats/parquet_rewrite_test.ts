@@ -1,9 +1,9 @@
 /** Earlier files get a wider schema, and no row is lost or repeated: with two routers, a merge, a crash and S3. */
 import { globSync } from "node:fs";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/sink.ts";
-import { SinkFolder } from "../../../lib/connector/builtin/file/sink_folder.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../lib/builtin/file/sink.ts";
+import { SinkFolder } from "../../../lib/builtin/file/sink_folder.ts";
 import { FileChanged } from "../../../lib/connector/files/folder_store.ts";
 import { rewrittenBytesMax } from "../../../lib/connector/files/limits.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";

@@ -2,12 +2,9 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { seededRandom } from "../../../lib/base/random.ts";
-import {
-  s3Sink,
-  s3Source,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import { driver as s3Writer } from "../../../lib/connector/builtin/s3/sink.ts";
-import { driver as s3Reader } from "../../../lib/connector/builtin/s3/source.ts";
+import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
+import { driver as s3Writer } from "../../../lib/builtin/s3/sink.ts";
+import { driver as s3Reader } from "../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import {
   openSink,

@@ -1,6 +1,6 @@
 /** Sinks that write Parquet with the types that a source has announced. */
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver as files } from "../../../lib/connector/builtin/file/sink.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver as files } from "../../../lib/builtin/file/sink.ts";
 import type { StageContext } from "../../../lib/connector/contract.ts";
 import { messageFormat } from "../../../lib/formats/message_codec.ts";
 import type { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";

@@ -5,7 +5,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ConveyorError } from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
-import { driver } from "../../../lib/connector/builtin/function/source.ts";
+import { driver } from "../../../lib/builtin/function/source.ts";
 import type { Reader, StageContext } from "../../../lib/connector/contract.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";

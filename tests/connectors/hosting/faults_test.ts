@@ -14,7 +14,7 @@ import { ticks, upTo } from "./ticks.ts";
 
 async function withCrashingSink(folder: string): Promise<HostedRouter> {
   const driver = import.meta.resolve(
-    "../../../lib/connector/builtin/log/sink.ts",
+    "../../../lib/builtin/log/sink.ts",
   );
   const imports = {
     ...config.imports,

@@ -1,5 +1,5 @@
 /** A source without a router, for the tests of lag. */
-import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
+import { connectorNamed } from "../../../lib/builtin/connectors.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import {
   optionsOf,

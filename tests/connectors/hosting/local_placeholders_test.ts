@@ -1,10 +1,10 @@
 /** Goal: each record reaches the SQLite table or the file that it names, and no other. Method: the drivers, with odd values. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { cpSync, readdirSync } from "node:fs";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver as fileDriver } from "../../../lib/connector/builtin/file/sink_driver.ts";
-import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
-import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver as fileDriver } from "../../../lib/builtin/file/sink_driver.ts";
+import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/sink_driver.ts";
 import {
   openSink,
   optionsOf,

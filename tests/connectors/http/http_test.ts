@@ -5,12 +5,9 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { retryAfterMs } from "../../../lib/base/retry_after.ts";
 import { Backlog } from "../../../lib/connector/backlog.ts";
-import {
-  httpSink,
-  httpSource,
-} from "../../../lib/connector/builtin/http/definition.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/http/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/http/source.ts";
+import { httpSink, httpSource } from "../../../lib/builtin/http/definition.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/http/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/http/source.ts";
 import type {
   Deliver,
   Listener,

@@ -1,9 +1,9 @@
 /** The `http` sink logs in at a token server, and sends to a server that takes only the latest token. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { AdminClient } from "../../../clients/admin_client.ts";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { httpSink } from "../../../lib/connector/builtin/http/definition.ts";
-import { driver } from "../../../lib/connector/builtin/http/sink.ts";
+import { httpSink } from "../../../lib/builtin/http/definition.ts";
+import { driver } from "../../../lib/builtin/http/sink.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { Trial } from "../../contract/acceptance/trial.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";

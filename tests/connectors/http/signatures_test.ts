@@ -7,13 +7,10 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Webhook } from "standardwebhooks";
 import { Code } from "../../../lib/base/errors.ts";
-import {
-  httpSink,
-  httpSource,
-} from "../../../lib/connector/builtin/http/definition.ts";
+import { httpSink, httpSource } from "../../../lib/builtin/http/definition.ts";
 import { Backlog } from "../../../lib/connector/backlog.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/http/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/http/source.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/http/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/http/source.ts";
 import type { Listener } from "../../../lib/connector/listener_contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

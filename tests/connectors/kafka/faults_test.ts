@@ -5,9 +5,9 @@ import { Code } from "../../../lib/base/errors.ts";
 import {
   kafkaSink,
   kafkaSource,
-} from "../../../lib/connector/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/connector/builtin/kafka/sink.ts";
-import { driver as source } from "../../../lib/connector/builtin/kafka/source.ts";
+} from "../../../lib/builtin/kafka/definition.ts";
+import { driver } from "../../../lib/builtin/kafka/sink.ts";
+import { driver as source } from "../../../lib/builtin/kafka/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertRead, openReader } from "../../fixtures/drivers/open_reader.ts";

@@ -2,8 +2,8 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { kafkaSource } from "../../../lib/connector/builtin/kafka/definition.ts";
-import { TopicClient } from "../../../lib/connector/builtin/kafka/topic_client.ts";
+import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
+import { TopicClient } from "../../../lib/builtin/kafka/topic_client.ts";
 import { OAuthTokens } from "../../../lib/connector/login/oauth_tokens.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";

@@ -12,8 +12,8 @@ import {
   kafkaCollectingPartitionsMax,
   kafkaDecodedBytesMax,
   kafkaLongPollMs,
-} from "../../../lib/connector/builtin/kafka/limits.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+} from "../../../lib/builtin/kafka/limits.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { Pace } from "../../../lib/connector/source/pace.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { bytesOf, Reading } from "../../fixtures/drivers/direct_stage.ts";

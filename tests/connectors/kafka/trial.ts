@@ -6,18 +6,18 @@ import {
   ResourceTypes,
 } from "@platformatic/kafka";
 import { assertEquals } from "@std/assert";
-import { specOf } from "../../../lib/connector/builtin/connectors.ts";
+import { specOf } from "../../../lib/builtin/connectors.ts";
 import {
   kafkaSink,
   kafkaSource,
-} from "../../../lib/connector/builtin/kafka/definition.ts";
-import { driver as source } from "../../../lib/connector/builtin/kafka/source.ts";
+} from "../../../lib/builtin/kafka/definition.ts";
+import { driver as source } from "../../../lib/builtin/kafka/source.ts";
 import type {
   SinkDriver,
   StageContext,
 } from "../../../lib/connector/contract.ts";
 import type { Reader, ReadStart } from "../../../lib/connector/contract.ts";
-import { loadDriver } from "../../../lib/connector/host/load_driver.ts";
+import { loadDriver } from "../../../lib/hosting/worker/load_driver.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import {
   bytesOf,

@@ -1,11 +1,11 @@
 /** The proxy lowers the versions that the broker lists, and the real broker answers the older requests. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { wordsOf } from "../../../lib/connector/builtin/connectors.ts";
+import { wordsOf } from "../../../lib/builtin/connectors.ts";
 import {
   kafkaPartitionFetchBytes,
   kafkaUnwatchedMs,
-} from "../../../lib/connector/builtin/kafka/limits.ts";
+} from "../../../lib/builtin/kafka/limits.ts";
 import { viewOf } from "../../../lib/data/byte_writer.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { Reading, textOf } from "../../fixtures/drivers/direct_stage.ts";

@@ -5,7 +5,7 @@
 import { globSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import { stringify } from "yaml";
-import { AdminClient } from "../../../clients/admin_client.ts";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { binaryFormat } from "../../../lib/formats/binary_format.ts";
 import { RowList } from "../../../lib/formats/row_list.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";

@@ -1,8 +1,8 @@
 /** A PostgreSQL mirror writes into tables whose types the user has chosen. The test makes the records. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
-import { mirrorInspector } from "../../../lib/connector/builtin/postgres/mirror/inspector.ts";
+import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
+import { mirrorInspector } from "../../../lib/builtin/postgres/mirror/inspector.ts";
 import type { StageContext } from "../../../lib/connector/contract.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import {

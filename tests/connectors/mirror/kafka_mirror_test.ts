@@ -5,17 +5,17 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { kafkaSink } from "../../../lib/connector/builtin/kafka/definition.ts";
-import { FencedProducer } from "../../../lib/connector/builtin/kafka/mirror/fenced_producer.ts";
+import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
+import { FencedProducer } from "../../../lib/builtin/kafka/mirror/fenced_producer.ts";
 import {
   KafkaTarget,
   type Reports,
-} from "../../../lib/connector/builtin/kafka/mirror/target.ts";
+} from "../../../lib/builtin/kafka/mirror/target.ts";
 import {
   openTopic,
   withTemplate,
-} from "../../../lib/connector/builtin/kafka/mirror/topics.ts";
-import { TopicClient } from "../../../lib/connector/builtin/kafka/topic_client.ts";
+} from "../../../lib/builtin/kafka/mirror/topics.ts";
+import { TopicClient } from "../../../lib/builtin/kafka/topic_client.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { ChangeCursor } from "../../../lib/mirror/cursor.ts";
 import { MirrorSession } from "../../../lib/mirror/session.ts";

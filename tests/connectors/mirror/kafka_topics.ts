@@ -5,7 +5,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { driver } from "../../../lib/connector/builtin/kafka/mirror/sink.ts";
+import { driver } from "../../../lib/builtin/kafka/mirror/sink.ts";
 import { openSink } from "../../fixtures/drivers/direct_stage.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { compact, ids, type Situations, Trial } from "./kafka_trial.ts";

@@ -1,9 +1,9 @@
 /** PostgreSQL and SQLite show only whole transactions. The test makes the records, and so decides where batches end. */
 import { assertEquals, assertRejects } from "@std/assert";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { driver as postgres } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
-import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
-import { driver as sqlite } from "../../../lib/connector/builtin/sqlite/mirror/store.ts";
+import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
+import { driver as postgres } from "../../../lib/builtin/postgres/mirror/sink.ts";
+import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
+import { driver as sqlite } from "../../../lib/builtin/sqlite/mirror/store.ts";
 import type { StageContext } from "../../../lib/connector/contract.ts";
 import { mirrorKeptPartBytes } from "../../../lib/mirror/limits.ts";
 import {

@@ -1,7 +1,7 @@
 /** What is special to a mirror in OpenSearch. The first steps make their own records, and the last ones run a pipeline. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { elasticsearchSink } from "../../../lib/connector/builtin/elasticsearch/definition.ts";
-import { driver as elasticsearchMirror } from "../../../lib/connector/builtin/elasticsearch/mirror/store.ts";
+import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
+import { driver as elasticsearchMirror } from "../../../lib/builtin/elasticsearch/mirror/store.ts";
 import {
   openSink,
   optionsOf,

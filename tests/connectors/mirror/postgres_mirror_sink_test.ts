@@ -1,7 +1,7 @@
 /** The PostgreSQL mirror with records that the test makes, for repeats and races that a source rarely shows. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/mirror/sink.ts";
+import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
 import {
   openSink,
   optionsOf,

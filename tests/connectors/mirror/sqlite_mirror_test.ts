@@ -1,6 +1,6 @@
 /** What is special to a mirror in SQLite. The first steps make their own records, and the last ones run a pipeline. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
+import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
 import { levelName } from "../../../lib/connector/sink/router_level.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

@@ -1,7 +1,7 @@
 /** Runs the driver of changes without a router. */
 import { assertMatch } from "@std/assert";
-import { driver } from "../../../lib/connector/builtin/mysql/changes/source.ts";
-import { mysqlSource } from "../../../lib/connector/builtin/mysql/source_definition.ts";
+import { driver } from "../../../lib/builtin/mysql/changes/source.ts";
+import { mysqlSource } from "../../../lib/builtin/mysql/source_definition.ts";
 import type {
   Reader,
   ReadGap,

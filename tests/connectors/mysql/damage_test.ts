@@ -11,15 +11,15 @@ import { seededRandom } from "../../../lib/base/random.ts";
 import {
   DamagedBinlog,
   UnknownInBinlog,
-} from "../../../lib/connector/builtin/mysql/binlog/bytes.ts";
-import { charsetByRule } from "../../../lib/connector/builtin/mysql/binlog/charsets.ts";
-import { BinlogDecoder } from "../../../lib/connector/builtin/mysql/binlog/decoder.ts";
-import { alterationOf } from "../../../lib/connector/builtin/mysql/binlog/alteration.ts";
-import type { Rows } from "../../../lib/connector/builtin/mysql/binlog/rows.ts";
-import { GtidSet } from "../../../lib/connector/builtin/mysql/binlog/gtid_set.ts";
-import { ChangeRecords } from "../../../lib/connector/builtin/mysql/changes/change_records.ts";
-import { streamTableOf } from "../../../lib/connector/builtin/mysql/changes/stream_table.ts";
-import { Transaction } from "../../../lib/connector/builtin/mysql/changes/transactions.ts";
+} from "../../../lib/builtin/mysql/binlog/bytes.ts";
+import { charsetByRule } from "../../../lib/builtin/mysql/binlog/charsets.ts";
+import { BinlogDecoder } from "../../../lib/builtin/mysql/binlog/decoder.ts";
+import { alterationOf } from "../../../lib/builtin/mysql/binlog/alteration.ts";
+import type { Rows } from "../../../lib/builtin/mysql/binlog/rows.ts";
+import { GtidSet } from "../../../lib/builtin/mysql/binlog/gtid_set.ts";
+import { ChangeRecords } from "../../../lib/builtin/mysql/changes/change_records.ts";
+import { streamTableOf } from "../../../lib/builtin/mysql/changes/stream_table.ts";
+import { Transaction } from "../../../lib/builtin/mysql/changes/transactions.ts";
 import { viewOf } from "../../../lib/data/byte_writer.ts";
 import { stageOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";

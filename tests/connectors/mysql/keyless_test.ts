@@ -1,6 +1,6 @@
 /** Tables without a key, which a mirror copies whole after changes. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { mysqlKeylessRowsMax } from "../../../lib/connector/builtin/mysql/limits.ts";
+import { mysqlKeylessRowsMax } from "../../../lib/builtin/mysql/limits.ts";
 import { openLevelName } from "../../../lib/connector/sink/router_level.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -2,9 +2,9 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import {
   mysqlSink,
   mysqlSource,
-} from "../../../lib/connector/builtin/mysql/definition.ts";
-import { driver as source } from "../../../lib/connector/builtin/mysql/source.ts";
-import { driver } from "../../../lib/connector/builtin/mysql/sink.ts";
+} from "../../../lib/builtin/mysql/definition.ts";
+import { driver as source } from "../../../lib/builtin/mysql/source.ts";
+import { driver } from "../../../lib/builtin/mysql/sink.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import {
   bytesOf,

@@ -6,9 +6,9 @@ import {
   assertNotEquals,
   assertRejects,
 } from "@std/assert";
-import { natsSource } from "../../../lib/connector/builtin/nats/definition.ts";
-import { natsPullMessages } from "../../../lib/connector/builtin/nats/limits.ts";
-import { driver } from "../../../lib/connector/builtin/nats/source.ts";
+import { natsSource } from "../../../lib/builtin/nats/definition.ts";
+import { natsPullMessages } from "../../../lib/builtin/nats/limits.ts";
+import { driver } from "../../../lib/builtin/nats/source.ts";
 import { optionsOf, Reading } from "../../fixtures/drivers/direct_stage.ts";
 import {
   assertRead,

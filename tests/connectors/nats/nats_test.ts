@@ -1,13 +1,10 @@
 import type { StreamConfig } from "@nats-io/jetstream";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { withNats } from "../../../lib/connector/builtin/nats/connection.ts";
-import {
-  natsSink,
-  natsSource,
-} from "../../../lib/connector/builtin/nats/definition.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/nats/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/nats/source.ts";
+import { withNats } from "../../../lib/builtin/nats/connection.ts";
+import { natsSink, natsSource } from "../../../lib/builtin/nats/definition.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/nats/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/nats/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,

@@ -4,10 +4,10 @@ import {
   otlpSink,
   type Signal,
   signals,
-} from "../../../lib/connector/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/connector/builtin/otlp/messages.ts";
-import { driver } from "../../../lib/connector/builtin/otlp/sink.ts";
-import { decode } from "../../../lib/connector/builtin/otlp/transcoding.ts";
+} from "../../../lib/builtin/otlp/definition.ts";
+import { requests } from "../../../lib/builtin/otlp/messages.ts";
+import { driver } from "../../../lib/builtin/otlp/sink.ts";
+import { decode } from "../../../lib/builtin/otlp/transcoding.ts";
 import {
   openSink,
   optionsOf,

@@ -1,10 +1,10 @@
 /** `otlp` over HTTP, with compression and with `split`, against a mock. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { otlpSink } from "../../../lib/connector/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/connector/builtin/otlp/messages.ts";
-import { driver } from "../../../lib/connector/builtin/otlp/sink.ts";
-import { encode } from "../../../lib/connector/builtin/otlp/transcoding.ts";
+import { otlpSink } from "../../../lib/builtin/otlp/definition.ts";
+import { requests } from "../../../lib/builtin/otlp/messages.ts";
+import { driver } from "../../../lib/builtin/otlp/sink.ts";
+import { encode } from "../../../lib/builtin/otlp/transcoding.ts";
 import { compressed } from "../../../lib/formats/compression.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

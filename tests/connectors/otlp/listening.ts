@@ -1,7 +1,7 @@
 /** An `otlp` source without a router. */
 import { Backlog } from "../../../lib/connector/backlog.ts";
-import { otlpSource } from "../../../lib/connector/builtin/otlp/definition.ts";
-import { driver } from "../../../lib/connector/builtin/otlp/source.ts";
+import { otlpSource } from "../../../lib/builtin/otlp/definition.ts";
+import { driver } from "../../../lib/builtin/otlp/source.ts";
 import type {
   Deliver,
   Listener,

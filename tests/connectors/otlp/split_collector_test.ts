@@ -1,11 +1,8 @@
 /** Split records of `otlp` on their way to the Collector. */
 import { assertEquals } from "@std/assert";
-import {
-  type Signal,
-  signals,
-} from "../../../lib/connector/builtin/otlp/definition.ts";
-import { requests } from "../../../lib/connector/builtin/otlp/messages.ts";
-import { decode } from "../../../lib/connector/builtin/otlp/transcoding.ts";
+import { type Signal, signals } from "../../../lib/builtin/otlp/definition.ts";
+import { requests } from "../../../lib/builtin/otlp/messages.ts";
+import { decode } from "../../../lib/builtin/otlp/transcoding.ts";
 import { otlpSamples } from "../../fixtures/formats/otlp_samples.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { Collector, collectorMissing } from "../servers/collector.ts";

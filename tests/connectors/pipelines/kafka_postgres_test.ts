@@ -4,8 +4,8 @@ import {
   assertNotEquals,
   assertStringIncludes,
 } from "@std/assert";
-import { kafkaSource } from "../../../lib/connector/builtin/kafka/definition.ts";
-import { driver } from "../../../lib/connector/builtin/kafka/source.ts";
+import { kafkaSource } from "../../../lib/builtin/kafka/definition.ts";
+import { driver } from "../../../lib/builtin/kafka/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import {
   optionsOf,

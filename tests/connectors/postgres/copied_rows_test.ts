@@ -1,7 +1,7 @@
 /** Large batches of the sink, which it writes with COPY if that stores the same as INSERT. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { postgresSinkCopyRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
+import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
+import { postgresSinkCopyRowsMin } from "../../../lib/builtin/postgres/limits.ts";
 import { oddRows, rowsTo } from "../../contract/acceptance/rows.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";

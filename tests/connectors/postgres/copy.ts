@@ -1,12 +1,12 @@
 /** Reads a source with `existing_rows` without a router, and keeps a mirror of its tables in memory. */
 import { assert, assertEquals } from "@std/assert";
-import { stateOf } from "../../../lib/connector/builtin/postgres/copy/copy_state.ts";
-import { postgresSource } from "../../../lib/connector/builtin/postgres/definition.ts";
-import type { SourceOptions } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
+import { stateOf } from "../../../lib/builtin/postgres/backfill/copy_state.ts";
+import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
+import type { SourceOptions } from "../../../lib/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/builtin/postgres/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import type { ReadEvent, ReadGap } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import {
   changeEntry,
   type Notice,

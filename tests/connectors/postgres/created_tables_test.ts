@@ -1,6 +1,6 @@
 /** `create: true` in PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
 import { type DataType, decimalType } from "../../../lib/table/data_type.ts";
 import { typeNamed } from "../../../lib/table/postgres_types.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";

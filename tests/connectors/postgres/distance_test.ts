@@ -4,20 +4,17 @@ import { Buffer } from "node:buffer";
 import {
   type Answer,
   RowConnection,
-} from "../../../lib/connector/builtin/postgres/copy/row_connection.ts";
-import {
-  connect,
-  disconnect,
-} from "../../../lib/connector/builtin/postgres/database.ts";
+} from "../../../lib/builtin/postgres/backfill/row_connection.ts";
+import { connect, disconnect } from "../../../lib/builtin/postgres/database.ts";
 import {
   postgresSink,
   postgresSource,
-} from "../../../lib/connector/builtin/postgres/definition.ts";
+} from "../../../lib/builtin/postgres/definition.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { postgresSinkCopyRowsMin } from "../../../lib/connector/builtin/postgres/limits.ts";
-import { postgresDialect } from "../../../lib/connector/builtin/postgres/query/session.ts";
-import { copyIn } from "../../../lib/connector/builtin/postgres/wire/copy_in.ts";
-import { RowBuffer } from "../../../lib/connector/sql/query/row_buffer.ts";
+import { postgresSinkCopyRowsMin } from "../../../lib/builtin/postgres/limits.ts";
+import { postgresDialect } from "../../../lib/builtin/postgres/query/session.ts";
+import { copyIn } from "../../../lib/builtin/postgres/wire/copy_in.ts";
+import { RowBuffer } from "../../../lib/sql/query/row_buffer.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

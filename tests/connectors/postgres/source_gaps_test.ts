@@ -2,12 +2,12 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import postgres from "postgres";
-import { AdminClient } from "../../../clients/admin_client.ts";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
-import { postgresSource } from "../../../lib/connector/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
+import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/builtin/postgres/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,

@@ -4,9 +4,9 @@ import { Code } from "../../../lib/base/errors.ts";
 import {
   postgresSource,
   slotOf,
-} from "../../../lib/connector/builtin/postgres/definition.ts";
-import { driver } from "../../../lib/connector/builtin/postgres/source.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+} from "../../../lib/builtin/postgres/definition.ts";
+import { driver } from "../../../lib/builtin/postgres/source.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   optionsOf,

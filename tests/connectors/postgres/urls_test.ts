@@ -6,8 +6,8 @@ import {
   connect,
   disconnect,
   withDatabase,
-} from "../../../lib/connector/builtin/postgres/database.ts";
-import { postgresSink } from "../../../lib/connector/builtin/postgres/definition.ts";
+} from "../../../lib/builtin/postgres/database.ts";
+import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
 import { PacedSocket } from "../../../lib/connector/connection/paced_socket.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";

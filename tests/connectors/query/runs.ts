@@ -1,7 +1,7 @@
 /** Calls the driver of a query source as runs of `once` with one data directory do. */
-import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
+import { connectorNamed } from "../../../lib/builtin/connectors.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { optionsOf, textOf } from "../../fixtures/drivers/direct_stage.ts";

@@ -1,8 +1,8 @@
 /** `redis` behind a real Sentinel. Records go through a sink and a source while a replica takes over. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/redis/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/redis/source.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/redis/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/redis/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

@@ -1,6 +1,6 @@
 /** The interface of a database whose tables `replace` can replace, and SQLite behind it. */
-import { sqliteSink } from "../../../lib/connector/builtin/sqlite/definition.ts";
-import { driver as sqliteDriver } from "../../../lib/connector/builtin/sqlite/sink_driver.ts";
+import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
+import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/sink_driver.ts";
 import type { SinkDriver, Writer } from "../../../lib/connector/contract.ts";
 import type { Spec } from "../../../lib/connector/definition.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";

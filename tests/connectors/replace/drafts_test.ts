@@ -2,10 +2,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { nextTurn } from "../../../lib/base/pause.ts";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/sink_driver.ts";
-import { s3Sink } from "../../../lib/connector/builtin/s3/definition.ts";
-import { driver as s3Driver } from "../../../lib/connector/builtin/s3/sink_driver.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../lib/builtin/file/sink_driver.ts";
+import { s3Sink } from "../../../lib/builtin/s3/definition.ts";
+import { driver as s3Driver } from "../../../lib/builtin/s3/sink_driver.ts";
 import type { SinkDriver } from "../../../lib/connector/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

@@ -1,8 +1,8 @@
 /** Goal: a run says if it adds to earlier rows, or if the rows before a cursor are missing. Method: `once` on SQLite. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { AdminClient } from "../../../clients/admin_client.ts";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";

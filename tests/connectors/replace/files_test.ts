@@ -2,8 +2,8 @@
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { globSync } from "node:fs";
-import { fileSink } from "../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../lib/connector/builtin/file/sink_driver.ts";
+import { fileSink } from "../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../lib/builtin/file/sink_driver.ts";
 import type { StageContext } from "../../../lib/connector/contract.ts";
 import { type DataType, unknownType } from "../../../lib/table/data_type.ts";
 import {

@@ -5,10 +5,10 @@ import {
   s3Sink,
   s3Source,
   type S3SourceOptions,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import { objectFailuresMax } from "../../../lib/connector/builtin/s3/limits.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/s3/sink.ts";
-import { driver } from "../../../lib/connector/builtin/s3/source.ts";
+} from "../../../lib/builtin/s3/definition.ts";
+import { objectFailuresMax } from "../../../lib/builtin/s3/limits.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
+import { driver } from "../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

@@ -1,9 +1,9 @@
 /** How the `s3` source deals with the times of objects, against MinIO. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
-import { s3Source } from "../../../lib/connector/builtin/s3/definition.ts";
-import { objectsRememberedMax } from "../../../lib/connector/builtin/s3/limits.ts";
-import { driver } from "../../../lib/connector/builtin/s3/source.ts";
+import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
+import { s3Source } from "../../../lib/builtin/s3/definition.ts";
+import { objectsRememberedMax } from "../../../lib/builtin/s3/limits.ts";
+import { driver } from "../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
 import {

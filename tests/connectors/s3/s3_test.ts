@@ -6,15 +6,12 @@ import {
   assertNotEquals,
 } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
-import {
-  s3Sink,
-  s3Source,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/s3/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/s3/source.ts";
+import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
+import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {

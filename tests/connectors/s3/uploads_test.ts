@@ -1,15 +1,12 @@
 /** What `s3` needs in a company's bucket, against MinIO. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
-import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
-import {
-  s3Sink,
-  s3Source,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import { uploadPartBytesMin } from "../../../lib/connector/builtin/s3/limits.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/s3/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/s3/source.ts";
-import { upload } from "../../../lib/connector/builtin/s3/upload.ts";
+import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
+import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
+import { uploadPartBytesMin } from "../../../lib/builtin/s3/limits.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/s3/source.ts";
+import { upload } from "../../../lib/builtin/s3/upload.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
 import { element } from "../../../lib/connector/login/aws_xml.ts";

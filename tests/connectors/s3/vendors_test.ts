@@ -2,15 +2,15 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { Code } from "../../../lib/base/errors.ts";
-import { Bucket } from "../../../lib/connector/builtin/s3/bucket.ts";
+import { Bucket } from "../../../lib/builtin/s3/bucket.ts";
 import {
   bucketUrl,
   s3Sink,
   s3Source,
-} from "../../../lib/connector/builtin/s3/definition.ts";
-import { objectStore } from "../../../lib/connector/builtin/s3/object_store.ts";
-import { driver as sinkDriver } from "../../../lib/connector/builtin/s3/sink.ts";
-import { driver as sourceDriver } from "../../../lib/connector/builtin/s3/source.ts";
+} from "../../../lib/builtin/s3/definition.ts";
+import { objectStore } from "../../../lib/builtin/s3/object_store.ts";
+import { driver as sinkDriver } from "../../../lib/builtin/s3/sink.ts";
+import { driver as sourceDriver } from "../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { AwsCredentials } from "../../../lib/connector/login/aws_credentials.ts";
 import { roleUrl } from "../../../lib/connector/login/aws_options.ts";

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import type { SinkDriver } from "../../../lib/connector/contract.ts";
 import type { Spec } from "../../../lib/connector/definition.ts";
-import { createdColumnsMax } from "../../../lib/connector/sql/limits.ts";
+import { createdColumnsMax } from "../../../lib/sql/limits.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   openSink,

@@ -2,7 +2,7 @@
  * Defines the acceptance test of a connector: each situation of each role, with one server and one
  * router. Arguments choose situations by name: `deno task test FILE -- "sink outage"`.
  */
-import { AdminClient } from "../../../clients/admin_client.ts";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import type { Role } from "../../../lib/connector/contract.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";

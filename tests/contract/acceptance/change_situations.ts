@@ -3,7 +3,7 @@
  * and races that a source rarely shows. A new entry runs for all targets.
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
+import { connectorNamed } from "../../../lib/builtin/connectors.ts";
 import type { SinkDriver } from "../../../lib/connector/contract.ts";
 import { Changes, unchanged } from "../../connectors/mirror/changes.ts";
 import {

@@ -1,8 +1,8 @@
 /** The situations that every source must pass. A new entry runs for all sources. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { connectorNamed } from "../../../lib/connector/builtin/connectors.ts";
+import { connectorNamed } from "../../../lib/builtin/connectors.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
-import type { CursorRecord } from "../../../lib/connector/kit/cursor_record.ts";
+import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import { creditWindowRecords } from "../../../lib/records/limits.ts";
 import {
   optionsOf,

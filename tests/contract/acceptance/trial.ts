@@ -4,9 +4,9 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { stringify } from "yaml";
-import type { AdminClient } from "../../../clients/admin_client.ts";
+import type { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { DeadLetterClient } from "../../../clients/dead_letter_client.ts";
 import { SourceClient } from "../../../clients/source_client.ts";
 import { pause } from "../../../lib/base/pause.ts";

@@ -1,5 +1,5 @@
 /** The server of the connector `journal`, with one journal in memory. */
-import type { Page } from "./journal/client.ts";
+import type { Page } from "../../examples/journal/client.ts";
 
 export class Journal implements AsyncDisposable {
   readonly entries: string[] = [];

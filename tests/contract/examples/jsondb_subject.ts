@@ -1,7 +1,7 @@
 /** `jsondb` on the local disk. In an outage, its folder is away. */
 import type { TableName } from "../../../lib/connector/contract.ts";
 import { accept } from "../acceptance/accept.ts";
-import type { TableFile } from "../examples/jsondb/table_file.ts";
+import type { TableFile } from "../../examples/jsondb/table_file.ts";
 import { mirrorSources } from "../mirrors/sources.ts";
 
 accept({

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { commands } from "../../../clients/ctl/commands.ts";
-import { globalFlags } from "../../../clients/ctl/global_flags.ts";
+import { commands } from "../../../lib/command/commands.ts";
+import { globalFlags } from "../../../lib/command/global_flags.ts";
 import { complete } from "../../../lib/cli/completion.ts";
 
 function wordsAfter(line: string): readonly string[] | "files" {

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { commands } from "../../../clients/ctl/commands.ts";
-import { globalFlags } from "../../../clients/ctl/global_flags.ts";
+import { commands } from "../../../lib/command/commands.ts";
+import { globalFlags } from "../../../lib/command/global_flags.ts";
 import { subcommandHelp } from "../../../lib/cli/help_text.ts";
 import { readCommandLine } from "../../../lib/cli/subcommands.ts";
 import { ConveyorError } from "../../../lib/base/errors.ts";

@@ -4,7 +4,7 @@ import {
   type Output,
   ViewedRecord,
 } from "../../../lib/function/payload_views.ts";
-import type { FunctionRecord } from "../../../lib/connector/kit/serve_transform.ts";
+import type { FunctionRecord } from "../../../lib/kit/serve_transform.ts";
 
 type Change = (record: FunctionRecord) => Output;
 

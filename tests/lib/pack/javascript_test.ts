@@ -2,13 +2,13 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { compile } from "../../../lib/pack/javascript.ts";
 
 Deno.test("compile() leaves nothing that Node.js 20 cannot read", () => {
-  const files = compile(["clients/ctl/files.ts", "lib/base/log.ts"]);
+  const files = compile(["lib/apply/files.ts", "lib/base/log.ts"]);
   assertStringIncludes(
-    files.get("clients/ctl/files.js")!,
+    files.get("lib/apply/files.js")!,
     "Symbol.asyncDispose",
   );
   assertStringIncludes(
-    files.get("clients/ctl/files.d.ts")!,
+    files.get("lib/apply/files.d.ts")!,
     "readText(path: string)",
   );
   assertStringIncludes(

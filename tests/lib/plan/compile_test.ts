@@ -1,5 +1,5 @@
 import { assertEquals, assertFalse, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { runnable } from "../../../lib/plan/compile.ts";
 import { Plan } from "../../../lib/plan/plan.ts";
 import type { BatchSettings } from "../../../lib/records/pipeline/types.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { editWarnings } from "../../../lib/plan/cursor_checks.ts";
 
 const first = `id: p

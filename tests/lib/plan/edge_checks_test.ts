@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { ownSinks } from "../../../lib/plan/edge_checks.ts";
 import { planFrom } from "../../fixtures/flow/plans.ts";
 

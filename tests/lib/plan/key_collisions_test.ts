@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { keyWarnings, withOwnKeys } from "../../../lib/plan/key_collisions.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 

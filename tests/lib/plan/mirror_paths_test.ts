@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
 import { runnable } from "../../../lib/plan/compile.ts";
 import { sinksBehind } from "../../../lib/plan/mirror_paths.ts";
 

@@ -1,7 +1,7 @@
 /** The form in which the cluster stores types. Routers of d4ace07 read and write the same entries. */
 import { assertEquals } from "@std/assert";
-import { changeType } from "../../../lib/connector/builtin/postgres/changes/change_type.ts";
-import type { Column } from "../../../lib/connector/builtin/postgres/wire/pgoutput.ts";
+import { changeType } from "../../../lib/builtin/postgres/changes/change_type.ts";
+import type { Column } from "../../../lib/builtin/postgres/wire/pgoutput.ts";
 import { basicType } from "../../../lib/table/basic_type.ts";
 import {
   type DataType,

@@ -3,11 +3,15 @@
  * folder of a version. Each line of the input is a folder and words, as JSON. The output of a command ends with NUL,
  * its exit code and a line end. This file imports nothing of ours, so it runs with the libraries of that version.
  */
+import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import process from "node:process";
 
-const { runCtl } = await import(`${Deno.args[0]}clients/ctl/run_ctl.ts`);
-const { commands } = await import(`${Deno.args[0]}clients/ctl/commands.ts`);
+const root = Deno.args[0]!;
+const code = root +
+  (existsSync(`${root}lib/command`) ? "lib/command" : "clients/ctl");
+const { runCtl } = await import(`${code}/run_ctl.ts`);
+const { commands } = await import(`${code}/commands.ts`);
 for await (const line of createInterface(process.stdin)) {
   const [folder, ...words] = JSON.parse(line);
   Deno.chdir(folder);

@@ -1,8 +1,8 @@
 /** If releases read the same file in two ways, the source warns, and each option in its warning works. */
 import { Buffer } from "node:buffer";
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { s3Source } from "../../../../lib/connector/builtin/s3/definition.ts";
-import { driver } from "../../../../lib/connector/builtin/s3/source.ts";
+import { s3Source } from "../../../../lib/builtin/s3/definition.ts";
+import { driver } from "../../../../lib/builtin/s3/source.ts";
 import type { Reader } from "../../../../lib/connector/contract.ts";
 import { MockBucket } from "../../../connectors/s3/mock_bucket.ts";
 import {

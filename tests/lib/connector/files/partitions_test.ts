@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { fileSink } from "../../../../lib/connector/builtin/file/definition.ts";
+import { fileSink } from "../../../../lib/builtin/file/definition.ts";
 import { foldersOf } from "../../../../lib/connector/files/partitions.ts";
 import { batchOf } from "../../../fixtures/drivers/batches.ts";
 import { bytesOf, optionsOf } from "../../../fixtures/drivers/direct_stage.ts";

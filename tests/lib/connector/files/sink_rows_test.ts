@@ -1,8 +1,8 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { fileSink } from "../../../../lib/connector/builtin/file/definition.ts";
-import { driver } from "../../../../lib/connector/builtin/file/sink.ts";
+import { fileSink } from "../../../../lib/builtin/file/definition.ts";
+import { driver } from "../../../../lib/builtin/file/sink.ts";
 import { SinkRows } from "../../../../lib/connector/files/sink_rows.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { batchOf } from "../../../fixtures/drivers/batches.ts";

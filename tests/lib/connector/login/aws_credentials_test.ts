@@ -1,7 +1,7 @@
 /** The credentials of roles, against a mock on loopback. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { s3Sink } from "../../../../lib/connector/builtin/s3/definition.ts";
+import { s3Sink } from "../../../../lib/builtin/s3/definition.ts";
 import { AwsCredentials } from "../../../../lib/connector/login/aws_credentials.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";

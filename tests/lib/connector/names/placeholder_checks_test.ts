@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { readOptions } from "../../../../lib/connector/connector_options.ts";
+import { readOptions } from "../../../../lib/builtin/connector_options.ts";
 import type { Role } from "../../../../lib/connector/contract.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 

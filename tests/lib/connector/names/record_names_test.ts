@@ -1,8 +1,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { messageOf } from "../../../../lib/base/errors.ts";
-import { indexNaming } from "../../../../lib/connector/builtin/elasticsearch/index_names.ts";
-import { tableNaming as postgresNaming } from "../../../../lib/connector/builtin/postgres/sink/table_names.ts";
-import { tableNaming as sqliteNaming } from "../../../../lib/connector/builtin/sqlite/table_names.ts";
+import { indexNaming } from "../../../../lib/builtin/elasticsearch/index_names.ts";
+import { tableNaming as postgresNaming } from "../../../../lib/builtin/postgres/sink/table_names.ts";
+import { tableNaming as sqliteNaming } from "../../../../lib/builtin/sqlite/table_names.ts";
 import { pathNaming } from "../../../../lib/connector/files/path_names.ts";
 import {
   namesFor,

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 
 function warningsOf(connector: string): readonly string[] {
   const text = `id: a

@@ -6,7 +6,7 @@ import { unreadableType } from "../../../../lib/base/unreadable_type.ts";
 import {
   kafkaSink,
   kafkaSource,
-} from "../../../../lib/connector/builtin/kafka/definition.ts";
+} from "../../../../lib/builtin/kafka/definition.ts";
 import { schemaTypes } from "../../../../lib/formats/message_codec.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import type { Record } from "../../../../proto/messages/common.ts";

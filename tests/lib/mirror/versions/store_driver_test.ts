@@ -1,7 +1,7 @@
 /** The rules for targets that write by version. The tests use SQLite, because it needs no server. */
 import { assertEquals, assertRejects } from "@std/assert";
-import { sqliteSink } from "../../../../lib/connector/builtin/sqlite/definition.ts";
-import { driver } from "../../../../lib/connector/builtin/sqlite/mirror/store.ts";
+import { sqliteSink } from "../../../../lib/builtin/sqlite/definition.ts";
+import { driver } from "../../../../lib/builtin/sqlite/mirror/store.ts";
 import type { StageContext } from "../../../../lib/connector/contract.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { Changes } from "../../../connectors/mirror/changes.ts";

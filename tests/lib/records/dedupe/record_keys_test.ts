@@ -1,5 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 import {
   identityReader,
   keyReader,

@@ -1,6 +1,6 @@
 /** A dedupe stage in the flow. A record is written as its key and its number: "a1". */
 import { assert, assertEquals } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { KeyTable } from "../../../../lib/records/dedupe/key_table.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { numbers } from "../../../../lib/monitor/exposition.ts";
-import { flowMetrics } from "../../../../lib/records/flow/flow_metrics.ts";
+import { flowMetrics } from "../../../../lib/records/flow/front/flow_metrics.ts";
 import { batches, straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { edge, stage } from "../../../fixtures/flow/pipelines.ts";

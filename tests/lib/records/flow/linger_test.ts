@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { Flow } from "../../../../lib/records/flow/flow.ts";
+import type { Flow } from "../../../../lib/records/flow/front/flow.ts";
 import {
   batches,
   straight,

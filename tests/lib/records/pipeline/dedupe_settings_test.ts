@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { readPipelines } from "../../../../clients/ctl/pipeline_file/pipeline_file.ts";
+import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 
 function compiled(stage: string) {

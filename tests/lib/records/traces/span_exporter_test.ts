@@ -5,7 +5,7 @@ import { systemScheduler } from "../../../../lib/base/scheduler.ts";
 import {
   exportMethod,
   serviceNames,
-} from "../../../../lib/connector/builtin/otlp/protocol.ts";
+} from "../../../../lib/builtin/otlp/protocol.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
 import type { Span } from "../../../../lib/records/flow/tracing/tracer.ts";
 import {

@@ -6,7 +6,7 @@ import {
 } from "../../../../lib/router/dashboard/pipeline_views.ts";
 import { Query } from "../../../../lib/router/dashboard/query.ts";
 import { Survey } from "../../../../lib/router/dashboard/survey.ts";
-import { ReplicatedGaps } from "../../../../lib/router/hosted/replicated_gaps.ts";
+import { ReplicatedGaps } from "../../../../lib/hosting/stages/replicated_gaps.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { AdminClient } from "../../../../clients/admin_client.ts";
+import { AdminClient } from "../../../../lib/apply/admin_client.ts";
 import { BackupClient } from "../../../../clients/backup_client.ts";
 import { HistoryClient } from "../../../../clients/history_client.ts";
 import { Code } from "../../../../lib/base/errors.ts";

@@ -3,7 +3,7 @@ import type { LogFields } from "../../../../lib/base/log.ts";
 import { Histogram } from "../../../../lib/monitor/histogram.ts";
 import type { Failure } from "../../../../lib/records/flow/failure.ts";
 import type { FailedCondition } from "../../../../lib/records/flow/flow_context.ts";
-import type { StageReport } from "../../../../lib/records/flow/flow_report.ts";
+import type { StageReport } from "../../../../lib/records/flow/front/flow_report.ts";
 import { TroubleLog } from "../../../../lib/router/handlers/trouble_log.ts";
 import { troubleLogMs } from "../../../../lib/router/limits.ts";
 import { VirtualTime } from "../../../fixtures/time/virtual_time.ts";

@@ -1,0 +1,387 @@
+/** Manages the pipelines of a router, and reads the status of pipelines and cluster. */
+import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
+import { requiredString } from "../base/options.ts";
+import type { ConnectOptions } from "../net/channel_options.ts";
+import { callTimeoutMs } from "../net/limits.ts";
+import type { CallOptions } from "../net/transport.ts";
+import type { MessageInit } from "../../proto/codec.ts";
+import type {
+  DisablePipelineResponse,
+  GetClusterStatusResponse,
+  PendingRecords,
+  PipelineConfig,
+  PipelineStatus,
+  StageGaps,
+} from "../../proto/messages/router.ts";
+import type { RecordTrace } from "../../proto/messages/trace.ts";
+import {
+  adminService,
+  sourceAdminService,
+  traceService,
+} from "../../proto/services.ts";
+import { Client } from "../../clients/client.ts";
+import type { Pipeline } from "../../clients/forms/pipeline.ts";
+import {
+  type Applied,
+  type ChangePipelineOptions,
+  type PipelineInit,
+  pipelineMessage,
+  requireSupport,
+} from "../../clients/pipeline_init.ts";
+
+const { methods } = adminService;
+
+/** A pipeline with its status. */
+export interface PipelineDescription {
+  /** The configuration that the router runs. */
+  readonly config: PipelineConfig;
+  /** Its version, and the status of its stages on the router that answered. */
+  readonly status: PipelineStatus;
+}
+
+/** Options of `AdminClient.pipeline`. */
+export interface GetPipelineOptions extends CallOptions {
+  /** Also asks the sidecars for the status of their stages. @default false */
+  readonly includeSidecars?: boolean;
+  /** Also asks all routers for the lag of the sources. @default false */
+  readonly includeLag?: boolean;
+}
+
+/**
+ * Manages the pipelines of one router or of a cluster. If a router is lost, the call is repeated on
+ * another one, and still takes effect once.
+ *
+ * Every method rejects with a `ConveyorError`. `InvalidArgument` names every fault of a pipeline.
+ * `NotFound` means that there is no such pipeline. `FailedPrecondition` means that the current
+ * state does not allow the call: an id is taken, say, or a pipeline is still enabled. Other
+ * failures have the status of the call.
+ *
+ * @example
+ * ```ts
+ * import { AdminClient } from "@conveyor/grpc";
+ *
+ * async function passOn(url: string): Promise<void> {
+ *   await using admin = await AdminClient.connect(url);
+ *   await admin.apply({
+ *     id: "orders",
+ *     enabled: true,
+ *     stages: [{ id: "in", source: "shop" }, { id: "out", connector: "log" }],
+ *     edges: ["in -> out"],
+ *   });
+ * }
+ * ```
+ */
+export class AdminClient extends Client {
+  /**
+   * Connects to a router, or to the first of several that answers. Rejects with Unavailable if none
+   * answers in time.
+   */
+  static async connect(
+    routers: string | readonly string[],
+    options?: ConnectOptions,
+  ): Promise<AdminClient> {
+    const { RouterChannel } = await import("../../clients/router_channel.ts");
+    return new AdminClient(await RouterChannel.connect(routers, options));
+  }
+
+  /**
+   * Creates or replaces a pipeline, as `conveyor apply` does. It takes the values of a pipeline file,
+   * or its text. The other methods take the message that routers store.
+   */
+  async apply(
+    pipeline: Pipeline | string,
+    options: ChangePipelineOptions = {},
+  ): Promise<Applied> {
+    const { loadGiven } = await import("./pipeline_file.ts");
+    const { applied } = await import("./applied.ts");
+    // Connectors ask their servers during a change, so the call waits for one router.
+    const patient = { timeoutMs: callTimeoutMs, ...options };
+    return await applied(this, await loadGiven(pipeline), patient);
+  }
+
+  /** Adds a pipeline and resolves with its id. If `config` has no id, the router makes one. */
+  async createPipeline(
+    config: PipelineInit,
+    { onWarning, ...options }: ChangePipelineOptions = {},
+  ): Promise<string> {
+    const message = await this.call(
+      methods.createPipeline,
+      { config: await this.#supported(config, options) },
+      options,
+    );
+    refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
+    return message.pipelineId;
+  }
+
+  /**
+   * Replaces a pipeline and resolves with its new version. Records in flight finish on the old
+   * version before the new one takes any, so each partition keeps its order. If they cannot finish
+   * within 10 s, or a service does not answer, they restart on the new version. Its sinks may then
+   * get records that the old version had already written.
+   */
+  async updatePipeline(
+    pipelineId: string,
+    config: PipelineInit,
+    { onWarning, ...options }: ChangePipelineOptions = {},
+  ): Promise<bigint> {
+    const message = await this.call(
+      methods.updatePipeline,
+      {
+        pipelineId: requiredString("pipelineId", pipelineId),
+        config: await this.#supported(config, options),
+      },
+      options,
+    );
+    refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
+    return message.version;
+  }
+
+  /** An earlier router would accept fields that it does not know, and run the pipeline without them. */
+  async #supported(
+    written: PipelineInit,
+    options: CallOptions,
+  ): Promise<MessageInit<PipelineConfig>> {
+    const config = pipelineMessage(written);
+    await requireSupport(
+      config,
+      () => this.call(methods.getPipeline, { pipelineId: "any" }, options),
+    );
+    return config;
+  }
+
+  /**
+   * Creates or replaces the pipeline with the id of `config`, which is required. Resolves with its
+   * version. A pipeline is replaced as by `updatePipeline`.
+   */
+  async putPipeline(
+    config: PipelineInit,
+    options?: ChangePipelineOptions,
+  ): Promise<bigint> {
+    const id = requiredString("config.id", config.id);
+    if (await this.getPipeline(id, options) === undefined) {
+      try {
+        await this.createPipeline(config, options);
+        return 1n;
+      } catch (error) {
+        // Another client created it after the update failed.
+        const { code } = asConveyorError(error);
+        if (code !== Code.FailedPrecondition) throw error;
+        if (await this.getPipeline(id, options) === undefined) throw error;
+      }
+    }
+    return await this.updatePipeline(id, config, options);
+  }
+
+  /** Deletes a pipeline. With `force` it may be enabled or have records in flight. */
+  async deletePipeline(
+    pipelineId: string,
+    force = false,
+    { onWarning, ...options }: ChangePipelineOptions = {},
+  ): Promise<void> {
+    const message = await this.call(
+      methods.deletePipeline,
+      { pipelineId: requiredString("pipelineId", pipelineId), force },
+      options,
+    );
+    refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
+  }
+
+  /** A pipeline with its status, or undefined if there is none with that id. */
+  async getPipeline(
+    pipelineId: string,
+    { includeSidecars = false, includeLag = false, ...options }:
+      GetPipelineOptions = {},
+  ): Promise<PipelineDescription | undefined> {
+    const { found, config, status } = await this.call(
+      methods.getPipeline,
+      {
+        pipelineId: requiredString("pipelineId", pipelineId),
+        includeSidecars,
+        includeLag,
+      },
+      options,
+    );
+    return found && config && status ? { config, status } : undefined;
+  }
+
+  /** The enabled pipelines; with `includeDisabled` all of them. */
+  async listPipelines(
+    includeDisabled = false,
+    options?: CallOptions,
+  ): Promise<readonly PipelineConfig[]> {
+    const { pipelines } = await this.call(
+      methods.listPipelines,
+      { includeDisabled },
+      options,
+    );
+    return pipelines;
+  }
+
+  /** All pipelines with their status, disabled ones too, in order of their id. */
+  async describePipelines(
+    options: GetPipelineOptions = {},
+  ): Promise<readonly PipelineDescription[]> {
+    const { includeSidecars = false, includeLag = false, ...callOptions } =
+      options;
+    const found: PipelineDescription[] = [];
+    let pageToken = "";
+    do {
+      const page = await this.call(methods.listPipelines, {
+        includeDisabled: true,
+        includeStatus: true,
+        includeSidecars,
+        includeLag,
+        pageToken,
+      }, callOptions);
+      // Older routers ignore the token, and list all pipelines without their status.
+      if (page.statuses.length < page.pipelines.length) found.length = 0;
+      for (const [at, config] of page.pipelines.entries()) {
+        const status = page.statuses[at];
+        const pipeline = status
+          ? { config, status }
+          : await this.getPipeline(config.id, options);
+        if (pipeline !== undefined) found.push(pipeline);
+      }
+      pageToken = page.nextPageToken;
+    } while (pageToken !== "");
+    return found;
+  }
+
+  /** Enables a pipeline: it takes records. */
+  async enablePipeline(
+    pipelineId: string,
+    { onWarning, ...options }: ChangePipelineOptions = {},
+  ): Promise<void> {
+    const message = await this.call(
+      methods.enablePipeline,
+      { pipelineId: requiredString("pipelineId", pipelineId) },
+      options,
+    );
+    refuseUnless(message);
+    for (const warning of message.warnings) onWarning?.(warning);
+  }
+
+  /**
+   * Disables a pipeline: it no longer takes records. Resolves with the number of records in flight
+   * on all routers and sidecars. With `drain` it waits until there are none. If some are left when
+   * the time is up, it rejects with DeadlineExceeded, and `drainPipeline` says where they are.
+   */
+  async disablePipeline(
+    pipelineId: string,
+    drain = false,
+    options?: CallOptions,
+  ): Promise<bigint> {
+    const { pendingRecords } = await this.#disable(pipelineId, drain, options);
+    if (!drain || pendingRecords === 0n) return pendingRecords;
+    throw new ConveyorError(
+      Code.DeadlineExceeded,
+      `Drain timeout reached: pipeline "${pipelineId}" is disabled, but ` +
+        `${pendingRecords} records are in flight`,
+    );
+  }
+
+  /**
+   * Disables a pipeline, and waits until no router and no sidecar has records of it in flight.
+   * Resolves shortly before the call's timeout at the latest. The result lists the routers and
+   * sidecars that still have records or did not answer. If it is empty, the sinks get nothing more.
+   */
+  async drainPipeline(
+    pipelineId: string,
+    options?: CallOptions,
+  ): Promise<readonly PendingRecords[]> {
+    return (await this.#disable(pipelineId, true, options)).pending;
+  }
+
+  async #disable(
+    pipelineId: string,
+    drain: boolean,
+    options: CallOptions = {},
+  ): Promise<DisablePipelineResponse> {
+    const message = await this.call(
+      methods.disablePipeline,
+      { pipelineId: requiredString("pipelineId", pipelineId), drain },
+      // A drain waits for one router, so the call is not sent to another.
+      drain ? { timeoutMs: callTimeoutMs, ...options } : options,
+    );
+    refuseUnless(message);
+    return message;
+  }
+
+  /**
+   * Accepts the loss in the gaps that `status.gaps` of a pipeline lists, for all stages or for one.
+   * A source that waits at these gaps reads on. Resolves with the accepted gaps, by stage id.
+   */
+  async acceptGaps(
+    pipelineId: string,
+    stageId = "",
+    options?: CallOptions,
+  ): Promise<{ readonly [stageId: string]: StageGaps }> {
+    const { accepted } = await this.call(
+      sourceAdminService.methods.acceptGaps,
+      { pipelineId: requiredString("pipelineId", pipelineId), stageId },
+      options,
+    );
+    return accepted;
+  }
+
+  /** Copies these tables of a mirror again, or all. Resolves with their names before the copy begins. */
+  async recopy(
+    pipelineId: string,
+    tables: readonly string[] = [],
+    options?: CallOptions,
+  ): Promise<readonly string[]> {
+    const answer = await this.call(
+      sourceAdminService.methods.recopy,
+      { pipelineId: requiredString("pipelineId", pipelineId), tables },
+      options,
+    );
+    return answer.tables;
+  }
+
+  /**
+   * Says where a record is in the whole cluster: at which stages, which dead letters it became, or
+   * that it is settled. The partition is 0 by default.
+   */
+  async traceRecord({ sourceId, partition = 0, sequenceNumber }: {
+    readonly sourceId: string;
+    readonly partition?: number;
+    readonly sequenceNumber: bigint;
+  }, options?: CallOptions): Promise<RecordTrace> {
+    requiredString("sourceId", sourceId);
+    const request = { sourceId, partition, sequenceNumber };
+    return await this.call(traceService.methods.traceRecord, request, {
+      timeoutMs: callTimeoutMs,
+      ...options,
+    });
+  }
+
+  /** The cluster as the answering router sees it. */
+  async clusterStatus(
+    options?: CallOptions,
+  ): Promise<GetClusterStatusResponse> {
+    return await this.call(methods.getClusterStatus, {}, options);
+  }
+
+  /** Metrics of the answering router by name: the named ones, or all. */
+  async metrics(
+    metricNames: readonly string[] = [],
+    options?: CallOptions,
+  ): Promise<{ readonly [name: string]: number }> {
+    const { metrics } = await this.call(
+      methods.getMetrics,
+      { metricNames },
+      options,
+    );
+    return metrics;
+  }
+}
+
+/** A router reports such refusals in the body of its answer, not as a gRPC error. */
+function refuseUnless(
+  { success, error }: { readonly success: boolean; readonly error: string },
+): void {
+  if (!success) throw new ConveyorError(Code.FailedPrecondition, error);
+}

@@ -1,0 +1,43 @@
+/** Stores a pipeline through a client, unless the router has the same one. */
+import { hostedCount } from "../metadata/state/pipeline_outline.ts";
+import { keyWarnings } from "../plan/key_collisions.ts";
+import { Plan } from "../plan/plan.ts";
+import type { AdminClient } from "./admin_client.ts";
+import type {
+  Applied,
+  ChangePipelineOptions,
+} from "../../clients/pipeline_init.ts";
+import { type FilePipeline, withLines } from "./pipeline_file.ts";
+import { isUnchanged } from "./unchanged.ts";
+
+type StoredPlans = () => Promise<readonly Plan[]>;
+
+/** Lists the pipelines of the cluster at the first call only, because one `apply` can have thousands. */
+export function plansOnce(admin: AdminClient): StoredPlans {
+  let plans: readonly Plan[] | undefined;
+  return async () =>
+    plans ??= (await admin.listPipelines(true)).map((each) => new Plan(each));
+}
+
+export async function applied(
+  admin: AdminClient,
+  { config, refusal }: Pick<FilePipeline, "config" | "refusal">,
+  options: ChangePipelineOptions,
+  plans: StoredPlans = plansOnce(admin),
+): Promise<Applied> {
+  // The timeout of a change is long. With it, a read would not move on from a silent router.
+  const { timeoutMs: _, ...reading } = options;
+  const stored = (await admin.getPipeline(config.id, reading))?.config;
+  if (stored && isUnchanged(stored, config)) {
+    const all = hostedCount(stored) > 0 ? await plans() : [];
+    const plan = new Plan(stored);
+    for (const warning of [...plan.warnings, ...keyWarnings(plan, all)]) {
+      options.onWarning?.(warning);
+    }
+    return "unchanged";
+  }
+  const version = await admin.putPipeline(config, options).catch((thrown) => {
+    throw withLines({ refusal }, thrown);
+  });
+  return version === 1n ? "created" : "updated";
+}

@@ -1,0 +1,15 @@
+import { stringify } from "yaml";
+import { withKeysOf } from "../plan/key_collisions.ts";
+import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { writeForm } from "../../clients/forms/write_form.ts";
+import { pipelineType } from "./pipeline_file.ts";
+
+/** True if applying `config` would store the same pipeline again. */
+export function isUnchanged(
+  stored: PipelineConfig,
+  config: PipelineConfig,
+): boolean {
+  const textOf = (each: PipelineConfig) =>
+    stringify(writeForm(pipelineType, each));
+  return textOf(stored) === textOf(withKeysOf(stored, config));
+}

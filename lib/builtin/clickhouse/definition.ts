@@ -1,0 +1,142 @@
+/** Defines `clickhouse`. */
+import {
+  keepTextField,
+  mirrorConflict,
+  mirrorFields,
+} from "../../mirror/options.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import { readsJson, recordFields } from "../../connector/field_option.ts";
+import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+  compressionField,
+} from "../../connector/http/http_options.ts";
+import { nameOption } from "../../connector/names/name_option.ts";
+import {
+  choice,
+  group,
+  hostOf,
+  mapping,
+  optional,
+  parsed,
+  text,
+  type ValueOf,
+} from "../../connector/option.ts";
+import { bulkBatch } from "../../connector/sink/bulk_batch.ts";
+
+const setting = parsed(
+  "must be a text, a number, true or false",
+  (value) => typeof value === "object" ? undefined : String(value),
+  { kind: "scalar" },
+);
+
+const options = group({
+  ...clientFields({
+    url: "The URL of the HTTP port.",
+    headers: "Further headers of each request.",
+  }),
+  ...basicLoginFields,
+  compression: compressionField("gzip", "zstd"),
+  database: optional(text(), "The database of the table.", {
+    default: "default",
+  }),
+  table: optional(
+    nameOption(text(), /schema|table/),
+    "An existing table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
+    { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
+  ),
+  ...mirrorFields,
+  keep_text: keepTextField(
+    "`numeric` without a precision, and for each key that is no integer or UUID",
+  ),
+  columns: optional(
+    recordFields,
+    "The value of each column: `{ total: json.order.total, at: event_time, body: text }`.",
+    { unset: "the fields of the payload" },
+  ),
+  id_column: optional(
+    text(),
+    "A `String` column that gets the idempotency key.",
+  ),
+  unknown_fields: optional(
+    choice("warn", "ignore", "dead_letter"),
+    "What happens to a field without a column.",
+    { unset: "`dead_letter`", since: 3 },
+  ),
+  settings: optional(
+    mapping(setting),
+    "Settings of the queries: `{ insert_quorum: 2 }`.",
+    { readAs: new Map() },
+  ),
+}, (options) => {
+  const { mirror, table, columns, id_column, unknown_fields } = options;
+  const plain = { columns, id_column, unknown_fields };
+  return clientConflict(options) ??
+    mirrorConflict(options, ["table", table], plain) ??
+    (mirror || table ? undefined : 'must have "table", or mirror: true');
+});
+
+export type ClickHouseOptions = ValueOf<typeof options>;
+
+/** The setting is older than the option, so it still counts. */
+export function unknownFieldsOf(
+  options: ClickHouseOptions,
+): NonNullable<ClickHouseOptions["unknown_fields"]> {
+  const skips = isOn(options, "input_format_skip_unknown_fields");
+  return options.unknown_fields ?? (skips ? "warn" : "dead_letter");
+}
+
+export function isOn({ settings }: ClickHouseOptions, name: string): boolean {
+  return /^(1|true)$/i.test(settings.get(name) ?? "");
+}
+
+/** Names the entries of `settings` with which a record gets its ack, although the table may lack it. */
+export function settingWarnings(options: ClickHouseOptions): readonly string[] {
+  const isSet = (name: string) => options.settings.has(name);
+  const early = [
+    ...isOn(options, "async_insert") ? ["wait_for_async_insert"] : [],
+    "insert_distributed_sync",
+    "distributed_foreground_insert",
+  ].filter((name) => isSet(name) && !isOn(options, name));
+  const skipping = [
+    "input_format_allow_errors_num",
+    "input_format_allow_errors_ratio",
+  ].filter((name) => Number(options.settings.get(name)) > 0);
+  return [
+    ...early.map((name) =>
+      `With "${name}" off, the server answers before it has stored the rows, so a record can be lost after its ack: remove the setting`
+    ),
+    ...skipping.map((name) =>
+      `With "${name}", the server drops bad rows, and they become no dead letters: remove the setting`
+    ),
+    ...isOn(options, "materialized_views_ignore_errors")
+      ? [
+        'With "materialized_views_ignore_errors", a view can lack rows after their ack: remove the setting',
+      ]
+      : [],
+  ];
+}
+
+export const clickHouseSink: Spec<ClickHouseOptions> = {
+  options,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
+  facts: ({ url, table, mirror, columns }) => ({
+    uses: { hosts: [hostOf(url)] },
+    needsJson: readsJson(columns),
+    // Each insert makes a part on the server's disk, so inserts must be few and large.
+    batch: bulkBatch(1_000),
+    keyScope: mirror ? undefined : `the ClickHouse table "${table}"`,
+  }),
+};
+
+export const clickhouse: Connector = {
+  name: "clickhouse",
+  summary: "Inserts rows into a ClickHouse table.",
+  sink: clickHouseSink,
+};

@@ -1,0 +1,33 @@
+/** Collects the warnings about a batch while it is encoded. They count only if its insert succeeds. */
+import { warnedNamesMax } from "../../connector/limits.ts";
+import {
+  emptyColumn,
+  type ValueWarning,
+} from "../../connector/sink/value_warnings.ts";
+
+export type Doubt = readonly [ValueWarning, name: string, records: number];
+
+export class Doubts {
+  /** The entries of the option `columns` for which no record has had a value. */
+  readonly emptyColumns: Set<string> = new Set();
+  readonly #counts = new Map<ValueWarning, Map<string, number>>();
+
+  add(warning: ValueWarning, name: string): void {
+    let counts = this.#counts.get(warning);
+    if (!counts) this.#counts.set(warning, counts = new Map());
+    const count = counts.get(name) ?? 0;
+    if (count > 0 || counts.size < warnedNamesMax) counts.set(name, count + 1);
+  }
+
+  /** Ends a batch with this number of rows. */
+  take(rows: number): readonly Doubt[] {
+    const doubts = [...this.#counts].flatMap(([warning, counts]) =>
+      Array.from(counts, (count): Doubt => [warning, ...count])
+    );
+    this.#counts.clear();
+    for (const name of this.emptyColumns) {
+      doubts.push([emptyColumn, name, rows]);
+    }
+    return doubts;
+  }
+}

@@ -1,0 +1,81 @@
+/** The addresses of databases, and how each lists its columns. */
+import type { Address, Database, Surroundings } from "../connector/address.ts";
+import { serverOf } from "../connector/place.ts";
+import { identifier } from "../sql/clauses.ts";
+
+const postgres: Database = {
+  schemas: "kept",
+  quoted: identifier,
+  tablesQuery: `select nspname || '.' || relname as table,
+      (select count(*) from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped) as columns
+    from pg_class c join pg_namespace n on n.oid = relnamespace
+    where relkind in ('r', 'p', 'v', 'm', 'f') and not relispartition and nspname !~ '^(pg_|information_schema$)'
+    order by 1`,
+  columnsQuery: (table) =>
+    `select nspname::text as schema, pg_table_is_visible(c.oid) as visible, relname::text as table,
+      attname::text as column, format_type(atttypid, atttypmod) as type
+    from pg_class c join pg_namespace n on n.oid = relnamespace join pg_attribute on attrelid = c.oid
+    where attnum > 0 and not attisdropped and relkind in ('r', 'p', 'v', 'f')
+      and nspname !~ '^(pg_|information_schema$)' ${only("relname", table)}
+    order by 1, 3, attnum`,
+};
+
+const mysql: Database = {
+  schemas: "named",
+  quoted: (name) => `\`${name.replaceAll("`", "``")}\``,
+  // A query source makes each a derived table, which keeps its order only with a limit.
+  tablesQuery:
+    `select concat(table_schema, '.', table_name) as \`table\`, count(*) as columns
+    from information_schema.columns
+    where table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')
+    group by table_schema, table_name order by 1 limit 1000000`,
+  columnsQuery: (table) =>
+    `select table_schema as \`schema\`, table_schema = database() as visible, table_name as \`table\`,
+      column_name as \`column\`, cast(column_type as char) as type
+    from information_schema.columns
+    where true ${only("table_name", table?.replaceAll("\\", "\\\\"))}
+    order by 1, 3, ordinal_position limit 1000000`,
+};
+
+const sqlite: Database = {
+  schemas: "none",
+  quoted: identifier,
+  tablesQuery:
+    `select name as "table", (select count(*) from pragma_table_info(t.name)) as columns
+    from sqlite_schema t where type in ('table', 'view') and name not glob 'sqlite_*' order by 1`,
+  columnsQuery: (table) =>
+    `select 'main' as schema, 1 as visible, t.name as "table", c.name as "column", c.type
+    from sqlite_schema t, pragma_table_info(t.name) c
+    where t.type = 'table' ${only("t.name collate nocase", table)}
+    order by t.name, c.cid`,
+};
+
+function only(column: string, value: string | undefined): string {
+  return value ? `and ${column} = '${value.replaceAll("'", "''")}'` : "";
+}
+
+/** Undefined if the text names no database. */
+export function databaseAt(
+  text: string,
+  { fileAt }: Surroundings,
+): Address | undefined {
+  const at = (
+    connector: string,
+    database: Database,
+    place: string,
+    options: object,
+  ) => ({ connector, database, place, source: options, sink: options });
+  if (/^(jdbc:)?postgres[\w+]*:\/\//.test(text)) {
+    return at("postgres", postgres, serverOf(text, 5432), { url: text });
+  }
+  if (/^(jdbc:)?(mysql|mariadb)[\w+]*:\/\//.test(text)) {
+    return at("mysql", mysql, serverOf(text, 3306), { url: text });
+  }
+  const path = text.replace(/^sqlite:(\/\/)?/, "");
+  if (/:\/\/|\*|\/$/.test(path)) return undefined;
+  const { real, kind, start } = fileAt(path);
+  const isNamed = kind !== "folder" && /\.(db3?|sqlite3?)$/i.test(path);
+  return path !== text || isNamed || start.startsWith("SQLite format 3\0")
+    ? at("sqlite", sqlite, real, { path })
+    : undefined;
+}

@@ -1,0 +1,396 @@
+/** Defines `file`. */
+import { basename, dirname, resolve, sep } from "node:path";
+import {
+  type BinaryName,
+  binaryNames,
+  isBinary,
+  textFormat,
+} from "../../formats/binary_format.ts";
+import {
+  extensionOf,
+  type Format,
+  formatOfName,
+  formats,
+  type InputFormat,
+  readFormats,
+} from "../../formats/format.ts";
+import type { Breach } from "../../records/pipeline/faults.ts";
+import { textPattern } from "../../records/pipeline/text_pattern.ts";
+import { wordsBy } from "../../connector/cursor/words.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import type { Facts } from "../../connector/facts.ts";
+import { draftConflict, draftFacts, draftFields } from "./drafts/options.ts";
+import {
+  binaryConflict,
+  columnFacts,
+  columnsConflict,
+  compressionFields,
+  fileCompression,
+  formatChoice,
+  lakeFields,
+  needsJson,
+  readFields,
+  writeFields,
+} from "../../connector/files/format_options.ts";
+import {
+  parquetConflict,
+  parquetFields,
+} from "../../connector/files/parquet_options.ts";
+import { partitionField } from "../../connector/files/partitions.ts";
+import { nameOption } from "../../connector/names/name_option.ts";
+import { filledIn, hasPlaceholder } from "../../connector/names/template.ts";
+import {
+  choice,
+  duration,
+  flag,
+  group,
+  hostOf,
+  list,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+  type ValuesOf,
+} from "../../connector/option.ts";
+import {
+  fileSchemaField,
+  withSchemaUses,
+} from "../../connector/schemas/options.ts";
+import { bulkBatch } from "../../connector/sink/bulk_batch.ts";
+import { filesWords } from "./cursor_words.ts";
+import { baseFolder, filesBelow, isPathPattern } from "./path_pattern.ts";
+import { isStandardInput, isUrl } from "./stream_path.ts";
+
+const multiline = group(
+  {
+    first_line: optional(
+      text(),
+      "An RE2 expression for the lines that begin an event, such as `^\\d{4}-`.",
+    ),
+    next_line: optional(
+      text(),
+      "In its place: an expression for the lines that continue an event, such as `^\\s`.",
+    ),
+    timeout: optional(
+      duration(100, 600_000),
+      "An event ends after this time without a further line.",
+      { default: "2s" },
+    ),
+  },
+  ({ first_line, next_line }) =>
+    (first_line === undefined) === (next_line === undefined)
+      ? 'needs either "first_line" or "next_line"'
+      : undefined,
+);
+
+const whenDone = group(
+  {
+    delete: optional(flag, "`true` deletes the file.", { default: false }),
+    move_to: optional(
+      text(),
+      "In its place: a folder on the same file system that gets the file.",
+    ),
+    after: optional(
+      duration(0, 86_400_000),
+      "The file must not have changed for this time.",
+      { default: "5s" },
+    ),
+  },
+  (options) =>
+    options.delete === (options.move_to !== undefined)
+      ? 'needs either "delete: true" or "move_to"'
+      : undefined,
+);
+
+const sourcePath = since(
+  5,
+  text(
+    "must be the path of a file or a folder, without .. after a *",
+    (path) => isUrl(path) || isPathPattern(path),
+  ),
+  /^(-$|https?:\/\/)/i,
+);
+
+const sourceOptions = group({
+  path: required(
+    // Earlier routers refuse a `*` in a folder, and read these files as text.
+    since(
+      3,
+      since(4, sourcePath, /\/$|\.(zip|xls[xm])$/i),
+      /\*.*\/|\.(avro|parquet|zstd?)$/i,
+    ),
+    "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name. Or a [pipe or URL](#pipes-and-downloads).",
+  ),
+  exclude: optional(
+    list(text()),
+    "Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path.",
+    { since: 3 },
+  ),
+  follow: optional(
+    flag,
+    "`true` waits for new lines and files. `false` reads what is new when the stage starts, and nothing later.",
+    { default: false },
+  ),
+  start: optional(
+    choice("beginning", "end"),
+    "`end` skips the lines that exist at the first start. Later files are read from their beginning.",
+    { default: "beginning", since: 3 },
+  ),
+  last_line_after: optional(
+    duration(0, 86_400_000),
+    "A last line without a line end is taken after this time without a change, such as `5s`.",
+    { unset: "when the file looks finished" },
+  ),
+  multiline: optional(
+    multiline,
+    "Joins the lines of an event, such as a stack trace, into one record.",
+    { since: 3 },
+  ),
+  when_done: optional(
+    whenDone,
+    "Removes a file when all its records are settled.",
+    { unset: "files stay", since: 3 },
+  ),
+  ...lakeFields,
+  ...readFields,
+  format: optional(
+    since(
+      3,
+      formatChoice(...readFormats, ...binaryNames, "xlsx", "auto", "container"),
+      [
+        "json",
+      ],
+    ),
+    "`container` reads the logs of container runtimes.",
+    { unset: readFields.format.unset! },
+  ),
+}, ({ multiline, format = "text", records_at, encoding, start, when_done }) => {
+  if (when_done && start === "end") {
+    return 'has "when_done" and "start: end", which would remove unread files';
+  }
+  const found = records_at === undefined ? format : "json";
+  if (multiline && found !== "text" && found !== "container") {
+    const rule = 'has "multiline", which needs the format text or container';
+    return { rule, found: `"${found}"` };
+  }
+  if (format === "container" && (records_at ?? encoding) !== undefined) {
+    const name = encoding === undefined ? "records_at" : "encoding";
+    return `has "${name}", which does not apply to the format container`;
+  }
+});
+
+export type FileSourceOptions = ValueOf<typeof sourceOptions>;
+
+/** The options, with the compiled pattern of `multiline`. */
+export interface FileSettings extends FileSourceOptions {
+  readonly beginsEvent?: ((line: string) => boolean) | undefined;
+}
+
+export const fileSource: Spec<FileSourceOptions> = {
+  options: sourceOptions,
+  onGap: "continue",
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: sourceFacts,
+  words: wordsBy([/^file:(\S*)(.*)$/, filesWords]),
+};
+
+const sinkPath = nameOption(text(
+  "must be a path without .. after a placeholder",
+  (path) =>
+    path !== "" && !/\0.*\/\.\.(\/|$)/s.test(filledIn(path, () => "\0")),
+));
+
+const parquetName = /\.parquet$/i;
+
+const sinkFields = {
+  folder: optional(
+    sinkPath,
+    "Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have [placeholders](../connectors.md#placeholders).",
+  ),
+  path: optional(
+    // Earlier routers would append plain text to a compressed file, and to a Parquet file.
+    since(4, since(3, sinkPath, /\.(gz|zstd?)$/i), parquetName),
+    "Each batch is appended to this file, which may be rotated. It can be [one Parquet file](parquet.md#one-file).",
+  ),
+  format: optional(
+    formatChoice(...formats, ...binaryNames),
+    "The format of the files.",
+    {
+      unset: "`jsonl`, or by the name in `path`",
+    },
+  ),
+  ...compressionFields,
+  ...writeFields,
+  value_schema: fileSchemaField,
+  partition_by: partitionField,
+  ...parquetFields,
+  ...draftFields,
+};
+
+const sinkOptions = group(sinkFields, (options) => {
+  if ((options.folder === undefined) === (options.path === undefined)) {
+    return 'needs either "folder" or "path"';
+  }
+  const format = sinkFormat(options), conflict = draftConflict(options);
+  if (conflict) return conflict;
+  if (format === "parquet" && options.path) return oneFileConflict(options);
+  if ((options.gzip || options.compression) && options.path) {
+    const name = options.gzip ? "gzip" : "compression";
+    return `has "${name}", which needs "folder"; a "path" is compressed if it ends with ".gz" or ".zst"`;
+  }
+  // After a crash, no router would know in which folders a merge was running.
+  if (options.merge && hasPlaceholder(options.folder ?? "")) {
+    return 'has "merge", which needs a "folder" without placeholders: use "partition_by"';
+  }
+  if (options.partition_by && options.path) {
+    return 'has "partition_by", which needs "folder"';
+  }
+  if (isBinary(options.format) && options.path) {
+    return `has the format ${options.format}, which needs "folder"`;
+  }
+  return binaryConflict(options) ?? parquetConflict(options, format) ??
+    columnsConflict({ ...options, format });
+});
+
+function oneFileConflict(
+  options: ValuesOf<typeof sinkFields>,
+): Breach | undefined {
+  if (!parquetName.test(options.path!)) {
+    return 'has the format parquet, which needs "folder", or a "path" that ends with ".parquet"';
+  }
+  const name = (["partition_by", "merge", "rewrite"] as const)
+    .find((name) => options[name] !== undefined);
+  if (name) return `has "${name}", which needs "folder"`;
+  const parquet = { ...options, format: "parquet" };
+  return binaryConflict(parquet) ?? columnsConflict(parquet);
+}
+
+export type FileSinkOptions = ValueOf<typeof sinkOptions>;
+
+export const fileSink: Spec<FileSinkOptions> = {
+  options: sinkOptions,
+  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
+  facts: sinkFacts,
+};
+
+export const file: Connector = {
+  name: "file",
+  summary: "Follows files or reads them once, and writes files.",
+  explanations: [[
+    /UnknownIssuer/,
+    "The certificate is from an unknown authority: name its PEM file in the variable DENO_CERT",
+  ]],
+  source: fileSource,
+  sink: fileSink,
+  peek: { without: ["when_done", "start"] },
+};
+
+/** Files have no server. */
+const servers = ["local"];
+const eventRows = new URL("./event_rows.ts", import.meta.url);
+
+function sourceFacts(options: FileSourceOptions): Facts {
+  const { follow, format, when_done } = options;
+  const ofRows: Facts = {
+    gives: format === "text" ? "text" : "data",
+    readsFiles: true,
+    lacksKeys: true,
+    readsStandardInput: isStandardInput(options.path),
+    loadRowReader: hasEvents(options)
+      ? async () => (await import(eventRows.href)).eventRows.bind(null, options)
+      : undefined,
+  };
+  if (options.path === "-") return ofRows;
+  if (isUrl(options.path)) {
+    const hosts = URL.canParse(options.path) ? [hostOf(options.path)] : [];
+    return { ...ofRows, uses: { hosts } };
+  }
+  const path = options.path.endsWith("/")
+    ? filesBelow(options.path)
+    : options.path;
+  const wayOut = `write to a place that "${path}" does not match`;
+  return {
+    ...ofRows,
+    // A rotated file has another name in the same folder. The file can be a link to another folder.
+    uses: { paths: [baseFolder(path), path, when_done?.move_to ?? []].flat() },
+    files: { folder: baseFolder(path), path },
+    reads: {
+      servers,
+      loopWith: ({ name }) =>
+        (resolve(dirname(path)) === resolve(dirname(name)) &&
+            textPattern(basename(path))(basename(name)) ||
+          !options.exclude &&
+            resolve(name).startsWith(resolve(options.path) + sep)) &&
+        // Without `follow`, the records come back only at the next start.
+        { wayOut, isCertain: follow },
+    },
+    readsPart: options.start === "end"
+      ? 'skips the lines that exist. Remove "start"'
+      : when_done && 'removes the files that it has read. Remove "when_done"',
+    removesFilesBy: when_done && "when_done",
+    forgetsSettled: when_done !== undefined,
+  };
+}
+
+function sinkFacts(options: FileSinkOptions): Facts {
+  const { folder, path } = options, format = sinkFormat(options);
+  const isParquet = format === "parquet";
+  const name = path ??
+    `${folder}/0${extensionOf(format, fileCompression(options))}`;
+  return {
+    uses: withSchemaUses(options, {
+      paths: [sinkFolder(options), path ?? []].flat(),
+    }),
+    files: { folder: fixedFolder(options), path: path ?? folder! },
+    writes: { servers, name },
+    // A file named `.parquet` can have the text of an earlier version, and then gets more.
+    needsJson: needsJson(format) && (!isParquet || options.format === format),
+    batch: {},
+    ...columnFacts(format, options),
+    ...(folder !== undefined || isParquet) &&
+      { batch: bulkBatch(1_000, { ...options, format }) },
+    worksBetweenWrites: isParquet,
+    replacesBy: [],
+    ...draftFacts(options, path ? "file" : "folder", path ?? folder!),
+  };
+}
+
+/** True if a record can have several lines of a log. */
+export function hasEvents({ format, multiline }: FileSourceOptions): boolean {
+  return format === "container" || multiline !== undefined;
+}
+
+/** The format of a file that is not binary. */
+export function sourceFormat(
+  { format, records_at, multiline }: FileSourceOptions,
+  path: string,
+): InputFormat {
+  if (multiline || format === "container") return "text";
+  if (records_at || isBinary(format)) return "json";
+  return textFormat({ format }, path);
+}
+
+export function sinkFolder({ folder, path }: FileSinkOptions): string {
+  return folder ?? dirname(path!);
+}
+
+/** The folder before the first placeholder. */
+export function fixedFolder(options: FileSinkOptions): string {
+  return sinkFolder(options).replace(/[^/]*\{\{.*/s, "") || ".";
+}
+
+export function sinkFormat(
+  { format, path }: {
+    readonly format: Format | BinaryName | undefined;
+    readonly path: string | undefined;
+  },
+): Format | BinaryName {
+  if (format === undefined && parquetName.test(path ?? "")) return "parquet";
+  const found = format ?? (path === undefined ? "jsonl" : formatOfName(path));
+  return found === "json" ? "jsonl" : found;
+}

@@ -1,0 +1,374 @@
+/**
+ * Decides which files a `file` source must open, and at which bookmarks. A file is known by its
+ * identity, or else by its content. A file that is gone with unread bytes is a gap.
+ */
+import { messageOf } from "../../base/errors.ts";
+import type { ReadEvent, StageContext } from "../../connector/contract.ts";
+import { reportDoubts } from "../../connector/files/listing_doubts.ts";
+import { ClosedFiles } from "./closed_files.ts";
+import type { FileSettings } from "./definition.ts";
+import { isStartOf } from "./file_copy.ts";
+import {
+  type Bookmark,
+  bookmarksOf,
+  cursorStart,
+  firstBookmark,
+  spansOf,
+} from "./file_cursor.ts";
+import { FileLake } from "./file_lake.ts";
+import { openFilesMax } from "./limits.ts";
+import {
+  failOn,
+  filesAround,
+  type FoundFile,
+  hasSameNames,
+  inTurns,
+  type Listing,
+  openFound,
+  slashed,
+} from "./listing.ts";
+import { gapOf } from "./losses.ts";
+import { type SourceFile, sourceFile } from "./open_binary_file.ts";
+import {
+  findCopies,
+  missedRotations,
+  rotationsInNewFolders,
+  stemOf,
+  stemTest,
+  type Trace,
+} from "./rotation.ts";
+
+export class FileFinder implements Disposable {
+  readonly #options: FileSettings;
+  readonly #stage: StageContext;
+  readonly lake: FileLake;
+  readonly #partitionOf = ({ path }: FoundFile): number =>
+    this.lake.partitionOf(slashed(path));
+  /** By identity, in the order of reading. */
+  readonly open = new Map<string, SourceFile>();
+  /** The bookmarks of the cursor whose files are not open. */
+  readonly parked: Map<string, Bookmark>;
+  readonly closed: ClosedFiles;
+  /** The files to open, in this order. */
+  waiting = new Map<string, FoundFile>();
+  /** The errors of the files that cannot be opened or read, by their paths. */
+  faults = new Map<string, string>();
+  /** Files that were opened during a read, so that a rotation cannot take them away. */
+  readonly #held = new Map<string, { found: FoundFile; file: Deno.FsFile }>();
+  /** The matching files of the last scan. */
+  matching: Listing["files"] = new Map();
+  /** The same files by their paths without links. */
+  #byReal = new Map<string, FoundFile>();
+  /** The last listing whose new files are all held. */
+  #heldListing: Listing | undefined;
+  #scanned: Listing | undefined;
+  #isFirstScan = true;
+  /** After an edit of `path` or `exclude`, the files of the old path must not count as rotated or lost. */
+  readonly #isSamePath: boolean;
+
+  constructor(options: FileSettings, cursor: string, stage: StageContext) {
+    this.#options = options;
+    this.#stage = stage;
+    this.lake = new FileLake(options, stage, stage.log);
+    this.parked = bookmarksOf(cursor, options.follow);
+    this.closed = new ClosedFiles(spansOf(cursor));
+    this.#isSamePath = cursor.startsWith(cursorStart(options));
+  }
+
+  /** True if not all files can stay open. */
+  get isCrowded(): boolean {
+    const count = this.open.size + this.waiting.size;
+    return Math.max(count, this.matching.size) > openFilesMax;
+  }
+
+  /** True if a scan would list the same files as the last one. */
+  get hasSameNames(): boolean {
+    return hasSameNames(this.#scanned);
+  }
+
+  get subfolderCount(): number {
+    return (this.#scanned?.folders.length ?? 1) - 1;
+  }
+
+  /** True if the file matches, and is no rotation of another file that matches. */
+  isLive(id: string): boolean {
+    const file = this.matching.get(id);
+    return file !== undefined && this.#logOf(file) === undefined;
+  }
+
+  /** `wasAway` is true if files can have grown and been cut since the last read. */
+  async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
+    const { follow, when_done } = this.#options, stage = this.#stage;
+    const listing = this.#scanned = await this.lake.listing();
+    const { files } = listing;
+    // If the folder is at fault, its files are not gone.
+    if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
+    this.matching = files;
+    this.#byReal = new Map(files.values().map((file) => [file.real, file]));
+    const faultsBefore = this.faults;
+    this.faults = new Map(listing.faults);
+    for (const [id, { isOwed }] of this.#isFirstScan ? this.parked : []) {
+      // A new file with the content of a removed one must not count as its copy.
+      const isOver = !this.#isSamePath || when_done && !isOwed;
+      if (isOver && !files.has(id)) this.parked.delete(id);
+    }
+    const unnamed = [...files.values()].filter(({ id }) => !this.#isNamed(id));
+    const doubts = await this.closed.compare(inTurns(unnamed));
+    yield* reportDoubts(doubts, "files", stage);
+    let fresh = [
+      ...this.#held.values().map(({ found }) => found),
+      ...unnamed.filter((file) =>
+        !this.#held.has(file.id) && !this.closed.has(file)
+      ),
+    ];
+    // `copytruncate` makes the copy first. Its lines are still in the log.
+    const early = new Set(fresh.filter((file) => this.#isEarlyCopy(file)));
+    const found = yield* this.#follow(listing, fresh, wasAway);
+    fresh = fresh.filter((file) =>
+      follow
+        ? !early.has(file)
+        : this.#isFirstScan || this.waiting.has(file.id) ||
+          faultsBefore.has(file.path)
+    );
+    this.#warnOfRepeats(fresh);
+    this.waiting = new Map([...found, ...fresh].map((each) => [each.id, each]));
+    for (const [id, { file }] of this.#held) {
+      if (this.waiting.has(id)) continue;
+      this.#held.delete(id);
+      file.close();
+    }
+    this.#isFirstScan = false;
+  }
+
+  /** Returns false if the file stays unopened. The next scan then looks for it again. */
+  take(found: FoundFile): boolean {
+    const { id } = found;
+    const file = this.#held.get(id)?.file ?? this.#tryOpen(found);
+    if (file === undefined) return false;
+    const from = this.parked.get(id) ?? this.closed.bookmarkOf(id);
+    const opened = sourceFile(file, found, from, {
+      options: this.#options,
+      stage: this.#stage,
+      folders: this.lake.columnsOf(slashed(found.path)),
+      partition: this.#partitionOf(found),
+    });
+    // With so many files, the source cannot watch each one for a minute.
+    opened.countsAge = this.#options.follow && this.isCrowded;
+    this.open.set(id, opened);
+    for (const files of [this.#held, this.parked, this.waiting]) {
+      files.delete(id);
+    }
+    return true;
+  }
+
+  /** Opens new files for a later scan, as long as `mayHold` is true. */
+  async hold(mayHold: () => boolean): Promise<void> {
+    // To list a very large folder each few seconds would slow the read.
+    if (this.isCrowded && hasSameNames(this.#heldListing)) return;
+    const listing = await this.lake.listing();
+    for await (const [id, found] of inTurns(listing.files)) {
+      if (!mayHold()) return;
+      if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {
+        continue;
+      }
+      if (this.closed.has(found)) continue;
+      if (this.open.size + this.#held.size >= openFilesMax) {
+        throw new Error(`at most ${openFilesMax} files may be open`);
+      }
+      const file = this.#tryOpen(found);
+      if (file) this.#held.set(id, { found, file });
+    }
+    this.#heldListing = { ...listing, files: new Map() };
+  }
+
+  [Symbol.dispose](): void {
+    for (const file of this.open.values()) file.close();
+    for (const { file } of this.#held.values()) file.close();
+    this.open.clear();
+    this.#held.clear();
+  }
+
+  /** Follows the files that were renamed, replaced or cut. Returns the files that continue them. */
+  async *#follow(
+    listing: Listing,
+    fresh: readonly FoundFile[],
+    wasAway: boolean,
+  ): AsyncGenerator<ReadEvent, FoundFile[]> {
+    const options = this.#options, { path, follow } = options;
+    let around: Promise<FoundFile[]> | undefined;
+    const neighbors = () =>
+      around ??= filesAround(options, listing, this.#stage);
+    const { files } = listing;
+    const sought = new Set([...this.parked.keys(), ...this.waiting.keys()]);
+    const isMissing = sought.values().some((id) => !files.has(id));
+    const places = new Map([
+      ...(isMissing ? await neighbors() : []).map((each) =>
+        [each.id, each] as const
+      ),
+      ...this.#held.values().map(({ found }) => [found.id, found] as const),
+      ...sought.size > 0 ? files : [],
+    ]);
+    const located = [...places.values()].filter(({ id }) => sought.has(id))
+      .sort((a, b) => a.modifiedMs - b.modifiedMs);
+    const unopened = located.filter((file) =>
+      !(this.parked.has(file.id) && this.take(file))
+    );
+    const gone: Trace[] = [...sought].filter((id) => !places.has(id)).map((
+      id,
+    ) => ({
+      bookmark: this.parked.get(id) ?? this.closed.bookmarkOf(id) ??
+        firstBookmark(id),
+      file: this.waiting.get(id),
+      isIntact: false,
+    }));
+    const cut: SourceFile[] = [];
+    for await (const file of inTurns(this.open.values())) {
+      if (await file.checkOverwritten()) cut.push(file);
+    }
+    const continued = await this.#followReplaced(fresh);
+    const lost = [...gone, ...cut.map((file) => this.#traceOf(file, false))];
+    if (
+      lost.length === 0 && !(follow && this.#isFirstScan && this.#isSamePath)
+    ) {
+      return [...unopened, ...continued];
+    }
+    // An archive without a position was skipped, so it can be the copy of a file.
+    const candidates = (await neighbors()).filter((file) =>
+      (!this.#isNamed(file.id) ||
+        gone.length > 0 && this.open.get(file.id)?.isSkipped) &&
+      !this.closed.has(file)
+    );
+    const isFollowed = stemTest(options, listing);
+    const copies = await findCopies(
+      lost.map(({ bookmark }) => bookmark),
+      candidates.filter(({ id, real }) =>
+        files.has(id) || follow && isFollowed(stemOf(real))
+      ),
+      (file) => this.#tryOpen(file, new Map()),
+      this.#partitionOf,
+    );
+    const traces = [
+      ...lost.map((trace) => ({
+        ...trace,
+        file: copies.get(trace.bookmark.id)?.file ?? trace.file,
+      })),
+      ...this.open.values().filter((file) =>
+        !file.isOverwritten && !file.isSkipped
+      )
+        .map((file) => this.#traceOf(file, true, places)),
+    ];
+    const missed = follow
+      ? missedRotations(traces, candidates, isFollowed)
+      : [];
+    if (follow && this.#isFirstScan && this.#isSamePath) {
+      const others = candidates.filter((file) => !missed.includes(file));
+      missed.push(...rotationsInNewFolders(options, traces, others, fresh));
+    }
+    const losses = lost.filter(({ bookmark: { id, byte, isOwed }, file }) => {
+      // An unread file has no checksum, so its rotation counts as its copy.
+      const isRotated = byte === 0 &&
+        missed.some(({ real }) => stemOf(real) === file?.real);
+      if (copies.has(id) || isRotated) return false;
+      const open = this.open.get(id);
+      return open
+        ? open.hasUnreadBytes || isOwed && wasAway
+        : isOwed || file !== undefined && file.size > 0;
+    });
+    if (losses.length > 0) yield gapOf(losses, path);
+    for (const { bookmark } of gone) this.parked.delete(bookmark.id);
+    for (const file of missed) {
+      const { modifiedMs } = file;
+      this.#park({ ...firstBookmark(file.id), isOwed: true, modifiedMs });
+    }
+    for (const { bookmark } of copies.values()) this.#park(bookmark);
+    const restarted = cut.map((file) => this.#restart(file));
+    const copied = copies.values().map(({ file }) => file);
+    return [...copied, ...missed, ...unopened, ...continued, ...restarted];
+  }
+
+  /** Programs such as rsync replace a file by a longer copy. */
+  async #followReplaced(fresh: readonly FoundFile[]): Promise<FoundFile[]> {
+    const continued: FoundFile[] = [];
+    if (fresh.length === 0) return continued;
+    for (const [id, old] of this.open) {
+      const next = this.#byReal.get(old.found.real);
+      if (!next || this.#isNamed(next.id)) continue;
+      const { nlink, size } = old.handle.statSync();
+      if (nlink !== 0 || size !== old.bookmark.summed) continue;
+      const open = (file: FoundFile) => this.#tryOpen(file, new Map());
+      const copy =
+        (await findCopies([old.bookmark], [next], open, this.#partitionOf)).get(
+          id,
+        );
+      if (copy === undefined) continue;
+      this.open.delete(id);
+      old.close();
+      this.#park(copy.bookmark);
+      continued.push(next);
+    }
+    return continued;
+  }
+
+  #warnOfRepeats(fresh: readonly FoundFile[]): void {
+    const changed = fresh.filter((file) =>
+      !this.waiting.has(file.id) && this.closed.mayHaveHad(file)
+    );
+    if (changed.length === 0) return;
+    this.#stage.log.warn(
+      "Closed files may have changed: reading them from the start, which can repeat lines",
+      { file: changed[0]!.path, count: changed.length },
+    );
+  }
+
+  #restart(file: SourceFile): FoundFile {
+    const { id, generation, byte } = file.bookmark;
+    const found = this.matching.get(id) ?? file.found;
+    this.#stage.log.warn(
+      "File truncated or overwritten: reading it from the start",
+      { file: found.path, bytesRead: byte },
+    );
+    this.open.delete(id);
+    this.#held.set(id, { found, file: file.handle });
+    this.parked.set(id, { ...firstBookmark(id, generation + 1), isOwed: true });
+    return found;
+  }
+
+  #park(bookmark: Bookmark): void {
+    this.open.get(bookmark.id)?.close();
+    this.open.delete(bookmark.id);
+    this.parked.set(bookmark.id, bookmark);
+  }
+
+  #traceOf(
+    { bookmark, found }: SourceFile,
+    isIntact: boolean,
+    places = this.matching,
+  ): Trace {
+    return { bookmark, file: places.get(bookmark.id) ?? found, isIntact };
+  }
+
+  #isEarlyCopy(found: FoundFile): boolean {
+    const log = this.open.get(this.#logOf(found)?.id ?? "");
+    using file = log && this.#tryOpen(found, new Map());
+    return file !== undefined && isStartOf(file, log!.handle);
+  }
+
+  /** For a rotated file such as `app.log.1`, returns `app.log` if `path` matches that file. */
+  #logOf({ real }: FoundFile): FoundFile | undefined {
+    const stem = stemOf(real);
+    return stem === real ? undefined : this.#byReal.get(stem);
+  }
+
+  #isNamed(id: string): boolean {
+    return this.open.has(id) || this.parked.has(id);
+  }
+
+  #tryOpen(found: FoundFile, faults = this.faults): Deno.FsFile | undefined {
+    try {
+      return openFound(found, this.#stage);
+    } catch (error) {
+      faults.set(found.path, messageOf(error));
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,45 @@
+/** Joins the records of small files, because the router's work for a batch is more than that for a file. */
+import { joined as joinedType } from "../../table/widening.ts";
+import type { ReadRecords } from "../../connector/contract.ts";
+import { joinedBytesMax, smallEventBytes } from "./limits.ts";
+
+export async function* joinSmall(
+  events: AsyncIterable<ReadRecords>,
+): AsyncGenerator<ReadRecords> {
+  let small: ReadRecords[] = [], bytes = 0;
+  for await (const event of events) {
+    const size = event.batch.byteLength();
+    if (size > smallEventBytes || bytes + size > joinedBytesMax) {
+      if (small.length > 0) yield joined(small);
+      small = [];
+      bytes = 0;
+    }
+    if (size > smallEventBytes) yield event;
+    else {
+      small.push(event);
+      bytes += size;
+    }
+  }
+  if (small.length > 0) yield joined(small);
+}
+
+function joined(events: readonly ReadRecords[]): ReadRecords {
+  const { batch } = events[0]!;
+  const parts = events.map(({ batch: other, cursorAfter }) => {
+    if (other === batch) return { from: 0, cursorAfter };
+    const from = batch.count;
+    batch.append(other);
+    other.release();
+    return { from, cursorAfter };
+  });
+  const types = events.flatMap(({ type }) => type ?? []);
+  return {
+    kind: "records",
+    batch,
+    ...types.length > 0 && { type: types.reduce((a, b) => joinedType(a, b)) },
+    cursorAfter(i) {
+      const { from, cursorAfter } = parts.findLast(({ from }) => from <= i)!;
+      return cursorAfter(i - from);
+    },
+  };
+}

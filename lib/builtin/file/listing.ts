@@ -1,0 +1,203 @@
+/** Finds and opens the files of a `file` source. No link leads out of the granted folders. */
+import { basename, dirname, join, sep } from "node:path";
+import { systemClock } from "../../base/clock.ts";
+import { messageOf } from "../../base/errors.ts";
+import { nextTurn } from "../../base/pause.ts";
+import type { StageContext } from "../../connector/contract.ts";
+import { grantedPath, realPath } from "../../connector/files/granted_path.ts";
+import { Leftovers } from "../../connector/files/lake.ts";
+import { ifFound } from "./disk.ts";
+import { identityOf } from "./file_cursor.ts";
+import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
+import { type PathOptions, PathPattern, type Steps } from "./path_pattern.ts";
+
+export interface FoundFile {
+  readonly id: string;
+  readonly path: string;
+  /** The path without links. */
+  readonly real: string;
+  readonly size: number;
+  readonly modifiedMs: number;
+}
+
+export interface Listing {
+  /** By identity, the oldest file first. */
+  readonly files: ReadonlyMap<string, FoundFile>;
+  /** The errors of the names that cannot be looked at, by their paths. */
+  readonly faults: ReadonlyMap<string, string>;
+  /** The targets of the links, also if they do not exist. */
+  readonly targets: readonly string[];
+  readonly folders: readonly Folder[];
+  readonly leftovers: Leftovers;
+}
+
+/** A folder that a listing has looked into. */
+export interface Folder {
+  readonly path: string;
+  readonly real: string;
+  readonly steps: Steps;
+  /** Its version before the listing. */
+  readonly version: string | undefined;
+}
+
+export async function matchingFiles(
+  options: PathOptions,
+  stage: StageContext,
+  countMax = Infinity,
+): Promise<Listing> {
+  const { path } = options, pattern = new PathPattern(options);
+  if (ifFound(() => Deno.statSync(path))?.isDirectory) {
+    throw new Error(`it is a folder; to read its files, write "${path}/*"`);
+  }
+  const matches = (name: string, path: string) =>
+    pattern.matchesFile(name) && !pattern.excludes(path, false) &&
+    countMax-- > 0;
+  return await filesOf(pattern, matches, stage);
+}
+
+/** All files in the folders where a rotation can have put a matching file. */
+export async function filesAround(
+  options: PathOptions,
+  { targets, folders: listed }: Listing,
+  stage: StageContext,
+): Promise<FoundFile[]> {
+  // A cursor can name a leftover.
+  const pattern = new PathPattern({ ...options, all_files: true });
+  const listings = [await filesOf(pattern, () => true, stage)];
+  const folders = new Set(targets.map((target) => dirname(target)));
+  for (const { real, steps } of listed) {
+    if (pattern.hasFiles(steps)) folders.delete(real);
+  }
+  for (const folder of folders) {
+    const all = new PathPattern({ path: "*" }, folder);
+    // The source may be allowed to read a target, but not to list its folder.
+    const listing = await filesOf(all, () => true, stage).catch(() => {});
+    if (listing) listings.push(listing);
+  }
+  return listings.flatMap(({ files }) => [...files.values()]);
+}
+
+/** True if another listing would have the same names. The targets of links can change unseen. */
+export function hasSameNames(listing: Listing | undefined): boolean {
+  return listing?.targets.length === 0 &&
+    listing.folders.every(({ path, version }) =>
+      version !== undefined && version === folderVersion(path)
+    );
+}
+
+/** A text that changes with the names in a folder. Undefined just after a change. */
+export function folderVersion(folder: string): string | undefined {
+  let info: Deno.FileInfo;
+  try {
+    info = Deno.statSync(folder);
+  } catch {
+    // The listing reports the error.
+    return undefined;
+  }
+  const changedMs = info.ctime?.getTime() ?? Infinity;
+  return systemClock.nowMs() - changedMs > folderClockMs
+    ? `${identityOf(info)} ${changedMs}`
+    : undefined;
+}
+
+/** Returns undefined if the name is gone, or belongs to another file by now. */
+export function openFound(
+  { id, path }: FoundFile,
+  stage: StageContext,
+): Deno.FsFile | undefined {
+  const file = ifFound(() => Deno.openSync(grantedPath(path, stage)));
+  if (file === undefined || identityOf(file.statSync()) === id) return file;
+  file.close();
+  return undefined;
+}
+
+/** Throws the first of these errors of files. */
+export function failOn(faults: Listing["faults"]): void {
+  for (const [path, error] of faults) {
+    throw new Error(`${JSON.stringify(path)}: ${error}`);
+  }
+}
+
+/** Lets the other stages of the thread work during a loop over many files. */
+export async function* inTurns<T>(files: Iterable<T>): AsyncGenerator<T> {
+  let count = 0;
+  for (const file of files) {
+    if (++count % filesPerTurn === 0) await nextTurn();
+    yield file;
+  }
+}
+
+/** Throws if the base folder cannot be listed. A subfolder is only a fault, and may vanish at any time. */
+async function filesOf(
+  pattern: PathPattern,
+  matches: (name: string, path: string) => boolean,
+  stage: StageContext,
+): Promise<Listing> {
+  const files: FoundFile[] = [], targets: string[] = [], folders: Folder[] = [];
+  const faults = new Map<string, string>(), leftovers = new Leftovers();
+  const enter = (path: string, real: string, steps: Steps): void => {
+    if (folders.length >= foldersMax) {
+      throw new Error(`at most ${foldersMax} folders may match; use "exclude"`);
+    }
+    folders.push({ path, real, steps, version: folderVersion(path) });
+  };
+  const { base } = pattern;
+  enter(base, realPath(grantedPath(base, stage)), pattern.first);
+  let count = 0;
+  for (const folder of folders) {
+    let entries: Deno.DirEntry[] = [];
+    try {
+      entries = Array.from(Deno.readDirSync(folder.real));
+    } catch (error) {
+      if (folder === folders[0]) throw error;
+      if (!isGone(error)) faults.set(folder.path, messageOf(error));
+    }
+    const hasFiles = pattern.hasFiles(folder.steps);
+    const [start, realStart] = [folder.path, folder.real]
+      .map((each) => join(each, "x").slice(0, -1));
+    const parent = folder === folders[0] ? "" : basename(folder.path);
+    entries.sort((a, b) => a.name < b.name ? -1 : 1);
+    for (const { name, isSymlink, isFile } of entries) {
+      const path = start + name;
+      const leftover = pattern.leftover(folder.steps, name, parent);
+      if (leftover !== undefined) {
+        if (leftover) leftovers.add(slashed(path));
+        else leftovers.noteTable(slashed(path));
+        continue;
+      }
+      const mayBeFile = hasFiles && matches(name, path);
+      const steps = isFile ? [] : pattern.below(folder.steps, name, isSymlink);
+      const mayBeFolder = steps.length > 0 && !pattern.excludes(path, true);
+      if (!mayBeFile && !mayBeFolder) continue;
+      if (++count % filesPerTurn === 0) await nextTurn();
+      try {
+        const real = isSymlink
+          ? realPath(grantedPath(path, stage))
+          : realStart + name;
+        // `real` has no link. If it has become one, it is no file.
+        const info = ifFound(() => Deno.lstatSync(real));
+        if (isSymlink && (mayBeFile || !info)) targets.push(real);
+        if (info?.isSymlink) throw new Error("its links form a loop");
+        if (mayBeFolder && info?.isDirectory) enter(path, real, steps);
+        if (!mayBeFile || !info?.isFile) continue;
+        const { size } = info, modifiedMs = info.mtime?.getTime() ?? 0;
+        files.push({ id: identityOf(info), path, real, size, modifiedMs });
+      } catch (error) {
+        faults.set(path, messageOf(error));
+      }
+    }
+  }
+  files.sort((a, b) => a.modifiedMs - b.modifiedMs);
+  const byId = new Map<string, FoundFile>();
+  for (const file of files) if (!byId.has(file.id)) byId.set(file.id, file);
+  return { files: byId, faults, targets, folders, leftovers };
+}
+
+export function slashed(path: string): string {
+  return path.replaceAll(sep, "/");
+}
+
+function isGone(error: unknown): boolean {
+  return error instanceof Deno.errors.NotFound ||
+    error instanceof Deno.errors.NotADirectory;
+}

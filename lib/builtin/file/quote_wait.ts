@@ -1,0 +1,33 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Decides when an open quote at the end of a followed file counts as stray. The rest of a long cell comes
+ * soon. But the rows after a stray quote would wait for ever.
+ */
+import type { OpenQuote } from "../../formats/row.ts";
+import { openQuoteQuietMs, openQuoteWaitMs } from "./limits.ts";
+
+export class QuoteWait {
+  readonly #lastLineAfterMs: number;
+  /** The position of the row, and the time at which it was first seen open. */
+  #start = -1;
+  #sinceMs = 0;
+
+  constructor(lastLineAfterMs = Infinity) {
+    this.#lastLineAfterMs = lastLineAfterMs;
+  }
+
+  /** `quietMs` is the time since the file has changed. */
+  isOver(
+    quote: OpenQuote | undefined,
+    nowMs: number,
+    quietMs: number,
+  ): boolean {
+    if (quote === undefined) return false;
+    if (quote.start !== this.#start) {
+      [this.#start, this.#sinceMs] = [quote.start, nowMs];
+    }
+    const isLong = nowMs - this.#sinceMs >= openQuoteWaitMs ||
+      quietMs >= openQuoteQuietMs;
+    return isLong && (quote.looksStray || quietMs >= this.#lastLineAfterMs);
+  }
+}

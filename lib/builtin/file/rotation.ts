@@ -1,0 +1,122 @@
+/** Finds where a rotation or a copy has put the content of bookmarks. */
+import { basename, dirname, join } from "node:path";
+import { compressionOfName } from "../../formats/format.ts";
+import { fileComparisonsMax, rotatedArchivesMax } from "./limits.ts";
+import { bookmarkInCopy } from "./file_copy.ts";
+import type { Bookmark } from "./file_cursor.ts";
+import { type FoundFile, inTurns, type Listing } from "./listing.ts";
+import { type PathOptions, PathPattern } from "./path_pattern.ts";
+
+/** The path before a rotation: `app.log` for `app.log.1`, `app.log-20240101` and `app.log.2.gz`. */
+export function stemOf(path: string): string {
+  return path.replace(/([._-]\d[\d._T-]*)?(\.gz|\.zstd?)?$/, "");
+}
+
+/** Returns a test whether the source follows the file with this path, or a link to it. */
+export function stemTest(
+  options: PathOptions,
+  { targets, folders }: Listing,
+): (stem: string) => boolean {
+  const pattern = new PathPattern(options);
+  const stems = new Set(targets.map(stemOf));
+  const written = new Map(folders.map(({ real, path }) => [real, path]));
+  return (stem) => {
+    const name = basename(stem), folder = dirname(stem);
+    return stems.has(stem) || pattern.matchesFile(name) &&
+        !pattern.excludes(join(written.get(folder) ?? folder, name), false);
+  };
+}
+
+export interface Copy {
+  readonly file: FoundFile;
+  readonly bookmark: Bookmark;
+}
+
+/** Returns the copies by the identities of the lost files. Both lists begin with the oldest file. */
+export async function findCopies(
+  lost: readonly Bookmark[],
+  candidates: readonly FoundFile[],
+  open: (file: FoundFile) => Deno.FsFile | undefined,
+  partitionOf: (file: FoundFile) => number,
+): Promise<Map<string, Copy>> {
+  const copies = new Map<string, Copy>();
+  const left = new Set(candidates);
+  const bySize = Map.groupBy(candidates, ({ size }) => size);
+  // Each comparison unpacks an archive, so only the newest are tried.
+  const archives = candidates.filter(({ path }) => compressionOfName(path))
+    .slice(-rotatedArchivesMax).reverse();
+  function* likelyCopies({ byte, summed }: Bookmark): Generator<FoundFile> {
+    const size = Math.max(byte, summed);
+    yield* bySize.get(size) ?? [];
+    // The position in a compressed or binary file counts no bytes of the disk.
+    if (summed < size) yield* bySize.get(summed) ?? [];
+    for (const file of left) {
+      if (file.size > size && !compressionOfName(file.path)) yield file;
+    }
+    yield* archives;
+  }
+  let comparisons = 0;
+  for await (const each of inTurns(lost.filter(({ byte }) => byte > 0))) {
+    for await (const file of inTurns(likelyCopies(each))) {
+      if (!left.has(file)) continue;
+      if (each.partition && each.partition !== partitionOf(file)) continue;
+      if (++comparisons > fileComparisonsMax) return copies;
+      using opened = open(file);
+      const bookmark = opened && await bookmarkInCopy(opened, each);
+      if (bookmark === undefined) continue;
+      left.delete(file);
+      copies.set(each.id, { file, bookmark });
+      break;
+    }
+  }
+  return copies;
+}
+
+/** A bookmark, and the file that has its content or had it last. */
+export interface Trace {
+  readonly bookmark: Bookmark;
+  readonly file: FoundFile | undefined;
+  /** True if the file still has the content. */
+  readonly isIntact: boolean;
+}
+
+/** The rotated files that were written after the source last saw their log. The oldest comes first. */
+export function missedRotations(
+  traces: readonly Trace[],
+  candidates: readonly FoundFile[],
+  isFollowed: (stem: string) => boolean,
+): FoundFile[] {
+  const seenMs = new Map<string | undefined, number>();
+  for (const { bookmark: { byte, modifiedMs }, file, isIntact } of traces) {
+    if (modifiedMs === 0) continue;
+    const stem = file && stemOf(file.real);
+    const isUnrotated = isIntact && byte > 0 && stem === file?.real;
+    const ms = isUnrotated ? Infinity : modifiedMs;
+    seenMs.set(stem, Math.max(ms, seenMs.get(stem) ?? 0));
+  }
+  return candidates.filter(({ real, modifiedMs }) => {
+    const stem = stemOf(real);
+    return stem !== real && isFollowed(stem) &&
+      modifiedMs >= (seenMs.get(stem) ?? seenMs.get(undefined) ?? Infinity);
+  });
+}
+
+/**
+ * The rotated files of the logs in folders that are new to the source. A pod can start, and its log can
+ * be rotated, while the router is down.
+ */
+export function rotationsInNewFolders(
+  options: PathOptions,
+  traces: readonly Trace[],
+  candidates: readonly FoundFile[],
+  fresh: readonly FoundFile[],
+): FoundFile[] {
+  if (!new PathPattern(options).hasSubfolders) return [];
+  const known = new Set(traces.map(({ file }) => file && dirname(file.real)));
+  const logs = new Set(fresh.map(({ real }) => real));
+  const seenMs = Math.max(0, ...traces.map((each) => each.bookmark.modifiedMs));
+  return candidates.filter(({ real, modifiedMs }) =>
+    stemOf(real) !== real && logs.has(stemOf(real)) &&
+    !known.has(dirname(real)) && modifiedMs >= seenMs
+  );
+}

@@ -1,0 +1,123 @@
+/** The bytes of a stream: from a pipe, unpacked, and in the forms that the readers of formats need. */
+import { Buffer } from "node:buffer";
+import { nextTurn, pause } from "../../base/pause.ts";
+import type { BinaryInput } from "../../formats/binary_format.ts";
+import {
+  compressionOf,
+  decompressed,
+  magicBytes,
+} from "../../formats/compression.ts";
+import { DamagedFile } from "../../formats/format.ts";
+import { readChunkBytes } from "../../formats/limits.ts";
+import { readAt, writeAll } from "./disk.ts";
+import { emptyPipePauseMs, streamPackingsMax } from "./limits.ts";
+import type { Labels } from "./stream_format.ts";
+import { isStandardInput } from "./stream_path.ts";
+
+export interface Stream extends Labels {
+  /** Resolves with undefined at the end. */
+  read(): Promise<Uint8Array | undefined>;
+}
+
+/** Waits for the writer of a named pipe. `signal` closes it. */
+export async function openPipe(
+  path: string,
+  signal: AbortSignal,
+): Promise<Stream> {
+  const file = isStandardInput(path) ? undefined : await Deno.open(path);
+  if (signal.aborted) file?.close();
+  else signal.addEventListener("abort", () => file?.close());
+  const buffer = new Uint8Array(readChunkBytes);
+  const read: Stream["read"] = async () => {
+    for (;; await pause(emptyPipePauseMs)) {
+      signal.throwIfAborted();
+      try {
+        const length = await (file ?? Deno.stdin).read(buffer);
+        return length === null ? undefined : buffer.slice(0, length);
+      } catch (error) {
+        // The parent process can have made the pipe non-blocking.
+        if (!(error instanceof Deno.errors.WouldBlock)) throw error;
+      }
+    }
+  };
+  return { names: [path], mediaType: "", read };
+}
+
+export class StreamBytes {
+  readonly #read: Stream["read"];
+  /** What `start` has read ahead. */
+  #held: Uint8Array = new Uint8Array(0);
+  #position = 0;
+  #hasEnded = false;
+
+  constructor(read: Stream["read"]) {
+    this.#read = read;
+  }
+
+  /** A server can compress a compressed file again. */
+  async unpacked(packingsMax = streamPackingsMax): Promise<StreamBytes> {
+    const compression = compressionOf(await this.start(magicBytes));
+    if (!compression || packingsMax === 0) return this;
+    const chunks = decompressed(this.#chunks(), compression);
+    return new StreamBytes(async () => (await chunks.next()).value)
+      .unpacked(packingsMax - 1);
+  }
+
+  /** At least so many of the first bytes, or all. They stay unread. */
+  async start(bytesMin: number): Promise<Uint8Array> {
+    const chunks = [this.#held];
+    for (let size = this.#held.length; size < bytesMin;) {
+      const chunk = await this.#next();
+      if (chunk.length === 0) break;
+      chunks.push(chunk);
+      size += chunk.length;
+    }
+    return this.#held = Buffer.concat(chunks);
+  }
+
+  /** As `ReadAt`, but it cannot go back. */
+  readonly readAt = async (byte: number): Promise<Uint8Array> => {
+    if (byte !== this.#position) {
+      throw new DamagedFile(
+        "a quote is never closed, and a stream cannot go back to it. Save the input as a file, and read that",
+      );
+    }
+    const bytes = this.#held.length > 0 ? this.#held : await this.#next();
+    this.#held = new Uint8Array(0);
+    this.#position += bytes.length;
+    return bytes;
+  };
+
+  /** Copies all bytes into a temporary file. It loses its name at once, so even a kill leaves nothing. */
+  async seekable(stack: DisposableStack): Promise<BinaryInput> {
+    const path = Deno.makeTempFileSync({ prefix: "conveyor-stream-" });
+    const file = stack.use(Deno.openSync(path, { read: true, write: true }));
+    Deno.removeSync(path);
+    for await (const chunk of this.#chunks()) {
+      await writeAll(file, chunk).catch(({ message }) => {
+        throw new Error(`its copy in TMPDIR has failed: ${message}`);
+      });
+    }
+    return {
+      size: this.#position,
+      readAt: (byte, length) =>
+        nextTurn().then(() => readAt(file, byte, length)),
+    };
+  }
+
+  async *#chunks(): AsyncGenerator<Uint8Array> {
+    for (let chunk; (chunk = await this.readAt(this.#position)).length > 0;) {
+      yield chunk;
+    }
+  }
+
+  /** Empty only at the end. A terminal would wait for a second end. */
+  async #next(): Promise<Uint8Array> {
+    while (!this.#hasEnded) {
+      const chunk = await this.#read();
+      if (chunk?.length) return chunk;
+      this.#hasEnded = chunk === undefined;
+    }
+    return new Uint8Array(0);
+  }
+}

@@ -1,0 +1,42 @@
+/** Says what the labels of a stream of text make of its format. With `format: auto`, its content can override that. */
+import { encodingOf } from "../../formats/encoding.ts";
+import {
+  DamagedFile,
+  formatOfName,
+  type InputFormat,
+} from "../../formats/format.ts";
+import { type FileSourceOptions, sourceFormat } from "./definition.ts";
+
+/** What a stream says about itself. */
+export interface Labels {
+  /** The most telling name comes first. */
+  readonly names: readonly string[];
+  readonly mediaType: string;
+}
+
+/** A header of CSV can begin with `<DATE>`, so not every tag counts. */
+const webPage = /^<(!doctype html|!--|(html|head|body|script|meta)[\s>])/i;
+const oneName = /^"?[\p{L}_][\p{L}\w]*"?\r?\n/u;
+
+/** Throws DamagedFile for a web page, which servers send with the status 200 in place of the data. */
+export function streamFormat(
+  start: Uint8Array,
+  { names, mediaType }: Labels,
+  options: FileSourceOptions,
+): InputFormat {
+  const text = new TextDecoder(encodingOf(start, options.encoding))
+    .decode(start).trimStart();
+  const isPage = webPage.test(text) ||
+    mediaType.includes("html") && /^<[^\n]*(<\/|xml)/.test(text);
+  if (isPage && options.format !== "text") {
+    throw new DamagedFile(
+      'it is a web page (HTML), such as a login page, and no data. Use the address of the file itself, or "format: text" for the lines of the page',
+    );
+  }
+  const name = names.find((name) => formatOfName(name) !== "text");
+  const format = sourceFormat(options, name ?? names.at(-1)!);
+  // Only the server or the options can tell one column from lines of text.
+  const isTable = mediaType.includes("csv") ||
+    options.types !== undefined && oneName.test(text);
+  return format === "unknown" && isTable ? "csv" : format;
+}

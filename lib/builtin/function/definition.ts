@@ -1,0 +1,36 @@
+/**
+ * Defines the source behind a function with `every`. No pipeline file names this connector:
+ * `connectorOf` makes its options from the checked settings of the function.
+ */
+import { pollingName } from "../../records/pipeline/function_settings.ts";
+import type { PollOptions } from "../../records/pipeline/types.ts";
+import { wordsBy } from "../../connector/cursor/words.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+
+const source: Spec<PollOptions> = {
+  options: {
+    type: { kind: "group", fields: {} },
+    read: (value) => value as PollOptions,
+  },
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: ({ network: { hosts } }) => ({
+    uses: { hosts },
+    keysFrom: "stage and content",
+    // A poll can confirm or remove what it returns, and a reread would give new records to one stage only.
+    forgetsSettled: true,
+    readsLatest: true,
+  }),
+  // The function's own cursor can hold a secret.
+  words: wordsBy([/^function:(\d+):/, (count) => `after page ${count}`]),
+  startsProcesses: true,
+};
+
+export const pollingFunction: Connector = {
+  name: pollingName,
+  summary: "Calls a function at intervals.",
+  source,
+};

@@ -1,0 +1,174 @@
+/**
+ * Calls a function at intervals, and turns its pages into records. The cursor of a page is stored when all
+ * its records are settled. After a crash, the function gets the cursor of the last such page.
+ */
+import { createHash } from "node:crypto";
+import { systemClock } from "../../base/clock.ts";
+import { asConveyorError } from "../../base/errors.ts";
+import { pause } from "../../base/pause.ts";
+import { systemRandom } from "../../base/random.ts";
+import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
+import { BatchBuilder } from "../../data/batch_builder.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import { FunctionConsole } from "../../function/function_console.ts";
+import {
+  functionIdleMsMax,
+  functionPollBackoffMsMax,
+} from "../../function/limits.ts";
+import { NetworkProcess } from "../../function/network_process.ts";
+import type { PageRequest } from "../../function/network_protocol.ts";
+import type { PollOptions } from "../../records/pipeline/types.ts";
+import type {
+  Reader,
+  ReadEvent,
+  ReadStart,
+  SourceDriver,
+  StageContext,
+} from "../../connector/contract.ts";
+import { sourceKey } from "../../connector/source/source_key.ts";
+
+export const driver: SourceDriver<PollOptions> = {
+  open: (options, stage) => new Poller(options, stage),
+  check: async (options, stage) => {
+    const process = processFor(options, stage);
+    await process.load();
+    await process.close();
+    return [];
+  },
+};
+
+const retries = resolveRetryPolicy({ maxBackoffMs: functionPollBackoffMsMax });
+
+interface Position {
+  /** Counts the moves, so that a later poll with the same records gives them other idempotency keys. */
+  readonly step: number;
+  /** The function's own cursor, as JSON. */
+  readonly cursor: string;
+}
+
+class Poller implements Reader {
+  readonly #options: PollOptions;
+  readonly #stage: StageContext;
+  #process: NetworkProcess | undefined;
+  /** After a failure, the pause of the server and the rate still hold. */
+  #notBeforeMs = 0;
+  /** Polls that have failed since the cursor moved. */
+  #failures = 0;
+
+  constructor(options: PollOptions, stage: StageContext) {
+    this.#options = options;
+    this.#stage = stage;
+  }
+
+  async *read({ cursor, signal, until }: ReadStart): AsyncGenerator<ReadEvent> {
+    const { everyMs, network: { rate } } = this.#options;
+    const [, step = 0, own = ""] =
+      /^function:(\d+):(.*)$/s.exec(cursor ?? "") ??
+        [];
+    let position = { step: Number(step), cursor: own };
+    let process: NetworkProcess | undefined;
+    const end = (): void => void process?.close();
+    signal.addEventListener("abort", end);
+    try {
+      for (let dueMs = this.#notBeforeMs;;) {
+        await pause(Math.max(0, dueMs - systemClock.monotonicMs()), signal);
+        if (signal.aborted) return;
+        dueMs = systemClock.monotonicMs() + everyMs;
+        if (process?.isClosed !== false) {
+          process = this.#process = processFor(this.#options, this.#stage);
+          await process.load();
+        }
+        position = yield* this.#poll(process, position);
+        this.#failures = 0;
+        yield { kind: until ? "end" : "idle" };
+        if (until) return;
+        if (everyMs > functionIdleMsMax) await process.close();
+      }
+    } catch (error) {
+      if (signal.aborted) return;
+      const { retryDelayMs = 0 } = asConveyorError(error);
+      const backoff = backoffMs(retries, ++this.#failures, systemRandom);
+      this.#notBeforeMs = systemClock.monotonicMs() +
+        Math.max(
+          retryDelayMs,
+          rate && 1_000 / rate,
+          Math.min(backoff, everyMs),
+        );
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", end);
+      await process?.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#process?.close();
+  }
+
+  async *#poll(
+    process: NetworkProcess,
+    from: Position,
+  ): AsyncGenerator<ReadEvent, Position> {
+    const { config } = this.#options;
+    let request: PageRequest = { start: { cursor: from.cursor, config } };
+    // Pages without a cursor come again after a failure, so the position stays until the poll ends.
+    for (let position = from, open = 0;; request = {}) {
+      const { body, note: { cursor, isDone } } = await process.page(request);
+      const before = textOf(position);
+      const page = new BatchView(body), { count } = page;
+      const batch = batchOf(page, `${open}:${before}`, this.#stage);
+      if (count > 0) open++;
+      const hasMoved = cursor !== undefined && cursor !== position.cursor;
+      if (hasMoved || isDone && open > 0) {
+        position = {
+          step: position.step + 1,
+          cursor: cursor ?? position.cursor,
+        };
+        open = this.#failures = 0;
+      }
+      const after = textOf(position);
+      if (count > 0) {
+        const cursorAfter = (i: number) => i === count - 1 ? after : before;
+        yield { kind: "records", batch, cursorAfter };
+      } else if (after !== before) yield { kind: "progress", cursor: after };
+      if (isDone) return position;
+    }
+  }
+}
+
+function textOf({ step, cursor }: Position): string {
+  return `function:${step}:${cursor}`;
+}
+
+/**
+ * A page can have other records when it is fetched again. So an idempotency key is made of the content of
+ * its record, and not of its place in the page. Equal records of one page are counted.
+ */
+function batchOf(
+  page: BatchView,
+  name: string,
+  stage: StageContext,
+): BatchBuilder {
+  const batch = new BatchBuilder();
+  const ofPage = createHash("sha256").update(`${name}\0`);
+  const repeats = new Map<string, number>();
+  for (let i = 0; i < page.count; i++) {
+    const record = page.record(i);
+    const { key, payload } = record;
+    const digest = ofPage.copy().update(`${key.length}:`).update(key)
+      .update(payload).digest("hex").slice(0, 32);
+    const repeat = repeats.get(digest) ?? 0;
+    repeats.set(digest, repeat + 1);
+    const idempotencyKey = sourceKey(stage, `0/function:${digest}:${repeat}`);
+    batch.add({ ...record, id: { idempotencyKey } });
+  }
+  return batch;
+}
+
+function processFor(options: PollOptions, stage: StageContext): NetworkProcess {
+  return new NetworkProcess(
+    { ...options, code: decodeURIComponent(options.code) },
+    { ...options.network, isSource: true },
+    new FunctionConsole(`${stage.pipelineId}/${stage.stageId}`, stage.log),
+  );
+}

@@ -1,0 +1,197 @@
+/** Defines `http`. */
+import { findsColumns, formats } from "../../formats/format.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import {
+  columnsConflict,
+  formatChoice,
+  needsJson,
+  readFields,
+  writeFields,
+} from "../../connector/files/format_options.ts";
+import {
+  basicLoginFields,
+  clientConflict,
+  clientFields,
+  type ClientOptions,
+  compressionField,
+  headerName,
+  listenFields,
+  portFacts,
+  urlPlace,
+} from "../../connector/http/http_options.ts";
+import { oauthField, oauthHosts } from "../../connector/login/oauth_option.ts";
+import {
+  choice,
+  flag,
+  group,
+  hostOf,
+  integer,
+  list,
+  optional,
+  text,
+  type ValueOf,
+} from "../../connector/option.ts";
+import { hasReference } from "../../connector/references/secret_references.ts";
+import {
+  hasSchema,
+  schemaConflict,
+  schemaFields,
+  type SchemaOptions,
+  withSchemaUses,
+} from "../../connector/schemas/options.ts";
+import { sinkSignature, sourceSignature } from "./signature_options.ts";
+
+const sourceOptions = group({
+  ...listenFields,
+  path: optional(
+    text(
+      'must be a path such as "/orders"',
+      (path) => /^\/[!-~]*$/.test(path) && !/[?#]/.test(path),
+    ),
+    "The only path that is accepted.",
+    { unset: "any" },
+  ),
+  signature: sourceSignature,
+  id_header: optional(
+    headerName,
+    "Requests with the same value of this header and the same path get the same idempotency keys.",
+    { default: "Idempotency-Key" },
+  ),
+  id_with_body: optional(
+    flag,
+    "A request with a known id is a repeat only if its body is the same too.",
+    {
+      unset: "`false` for the id of a [signed event](#signatures), else `true`",
+      since: 4,
+    },
+  ),
+  keep_headers: optional(
+    list(headerName),
+    "Headers to copy into the metadata, in lower case.",
+    { readAs: [] },
+  ),
+  keep_query: optional(
+    list(text()),
+    "Fields of the query to copy into the metadata.",
+    { unset: "all that do not look secret", since: 3 },
+  ),
+  ...readFields,
+  format: optional(
+    formatChoice("raw", "json", "form", ...formats),
+    "With `raw`, the body is one record. With `json`, each value or element of an array is one.",
+    { unset: "by `Content-Type`" },
+  ),
+  ...schemaFields,
+}, rawConflict);
+
+function rawConflict(
+  options: SchemaOptions & { readonly format: string | undefined },
+): string | undefined {
+  return hasSchema(options) && options.format !== "raw"
+    ? "has a schema or a registry, which needs format: raw"
+    : schemaConflict(options);
+}
+
+export type HttpSourceOptions = ValueOf<typeof sourceOptions>;
+
+export const httpSource: Spec<HttpSourceOptions> = {
+  options: sourceOptions,
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: (options) => ({
+    ...portFacts(options.listen, options.path),
+    uses: withSchemaUses(options, { hosts: [options.listen] }),
+    // The key of a webhook comes from its request alone.
+    keysFrom: "content",
+    lacksKeys: true,
+  }),
+};
+
+const sinkOptions = group(
+  {
+    ...clientFields({
+      url: "The URL that gets the requests.",
+      headers:
+        'Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set.',
+    }),
+    check_path: optional(
+      text(
+        'must be a path such as "/me"',
+        (path) => /^\/(?![/\\])[!-~]*$/.test(path),
+      ),
+      "`apply` sends `GET` with the sink's login to this path of the same server, and needs a status of success.",
+      { since: 4 },
+    ),
+    ...basicLoginFields,
+    oauth: oauthField,
+    signature: sinkSignature,
+    compression: compressionField("gzip", "zstd"),
+    method: optional(
+      choice("POST", "PUT", "PATCH"),
+      "The method of the requests.",
+      { default: "POST" },
+    ),
+    format: optional(
+      formatChoice("raw", "json", ...formats),
+      "`raw` makes a request for each payload, and the others for each batch. `json` is an array.",
+      { default: "raw" },
+    ),
+    dead_letter_statuses: optional(
+      list(integer(400, 599)),
+      "Further statuses that make a dead letter at once, without a test of other records.",
+      { readAs: [] },
+    ),
+    concurrency: optional(
+      integer(1, 256),
+      "`raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`.",
+      { default: 1 },
+    ),
+    ...writeFields,
+    ...schemaFields,
+  },
+  (options) =>
+    clientConflict(options) ?? oauthConflict(options) ??
+      (findsColumns(options.format, options)
+        ? `needs "columns" for the format ${options.format}`
+        : columnsConflict(options)) ??
+      rawConflict(options),
+);
+
+function oauthConflict(
+  { oauth, username, headers }: ClientOptions & { readonly oauth: unknown },
+): string | undefined {
+  const hasLogin = username !== undefined ||
+    [...headers.keys()].some((name) => /^authorization$/i.test(name));
+  return oauth && hasLogin
+    ? 'has "oauth", and also "username" or the header Authorization: keep one login'
+    : undefined;
+}
+
+export type HttpSinkOptions = ValueOf<typeof sinkOptions>;
+
+export const httpSink: Spec<HttpSinkOptions> = {
+  options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  facts: ({ url, oauth, format, ...options }, { pipelineId }) => ({
+    uses: withSchemaUses(options, {
+      hosts: [hostOf(url), ...oauthHosts(oauth)],
+    }),
+    writes: urlPlace(url),
+    needsJson: needsJson(format),
+    needsKey: options.method !== "POST",
+    subjectStart: pipelineId,
+    keyScope: hasReference(url)
+      ? "an HTTP server"
+      : `the server ${hostOf(url)}`,
+  }),
+};
+
+export const http: Connector = {
+  name: "http",
+  summary: "Receives webhooks, and sends requests to a URL.",
+  source: httpSource,
+  sink: httpSink,
+};

@@ -1,0 +1,177 @@
+/** Sends each record, or each batch, as one request. */
+import { systemClock } from "../../base/clock.ts";
+import { Code } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import { replaces } from "../../base/seen_cuts.ts";
+import { requireValue } from "../../data/tombstone.ts";
+import { mediaTypes } from "../../formats/format.ts";
+import { rowWriter, withHead } from "../../formats/row_writer.ts";
+import type {
+  SinkDriver,
+  WriteCall,
+  Writer,
+} from "../../connector/contract.ts";
+import { digest } from "../../connector/digest.ts";
+import {
+  type Answer,
+  answerError,
+  blamelessCode,
+  codeOfAnswer,
+} from "../../connector/http/http_answer.ts";
+import { HttpClient } from "../../connector/http/http_client.ts";
+import { trialConnectionMs } from "../../connector/http/limits.ts";
+import { sendEach } from "../../connector/http/send_each.ts";
+import { tryConnection } from "../../connector/http/trial_connection.ts";
+import { OAuthTokens } from "../../connector/login/oauth_tokens.ts";
+import { hasSchema } from "../../connector/schemas/options.ts";
+import { repeatingBeforeHalving } from "../../connector/sink/unknown_fault.ts";
+import {
+  type Encoded,
+  writeEncoded,
+} from "../../connector/sink/write_encoded.ts";
+import type { HttpSinkOptions } from "./definition.ts";
+import { doubtOf } from "./doubtful_answer.ts";
+import { Signatures } from "./signatures.ts";
+
+export const driver: SinkDriver<HttpSinkOptions> = {
+  async check(options) {
+    await using tokens = options.oauth && new OAuthTokens(options.oauth);
+    const token = await tokens?.get();
+    // A request that the user has not named could have an effect.
+    if (options.check_path === undefined) await tryConnection(options);
+    else await tryLogin(options, options.check_path, token?.value);
+    return [];
+  },
+  open(options, { log }) {
+    const client = new HttpClient(options, options.compression);
+    const tokens = options.oauth && new OAuthTokens(options.oauth);
+    const post = poster(client, options);
+    return {
+      write: writer(tokens ? loggedIn(post, tokens) : post, options, log),
+      close: () => {
+        client.close();
+        return tokens?.close();
+      },
+    };
+  },
+};
+
+async function tryLogin(
+  options: HttpSinkOptions,
+  path: string,
+  token: string | undefined,
+): Promise<void> {
+  using client = new HttpClient(options);
+  const answer = await client.send(new URL(path, options.url), {
+    headers: token ? { authorization: `Bearer ${token}` } : {},
+    needsOnlyStatus: true,
+    deadlineMs: systemClock.monotonicMs() + trialConnectionMs,
+  });
+  if (!answer.ok) throw answerError(answer, blamelessCode(answer.status));
+}
+
+/** Sends one request. `key` is its idempotency key. */
+type Post = (
+  body: Uint8Array,
+  key: string,
+  call: WriteCall,
+  token?: string,
+) => Promise<Answer>;
+
+function poster(client: HttpClient, options: HttpSinkOptions): Post {
+  const { format, method } = options;
+  const url = new URL(options.url);
+  const type = hasSchema(options)
+    ? "application/octet-stream"
+    : format === "raw" || format === "json"
+    ? "application/json"
+    : `${mediaTypes[format]}; charset=utf-8`;
+  const signatures = options.signature && new Signatures(options.signature);
+  return (body, key, call, token) => {
+    const headers: Record<string, string> = {
+      "content-type": type,
+      "idempotency-key": key,
+    };
+    if (signatures) {
+      Object.assign(headers, signatures.sign(key, body, systemClock.nowMs()));
+    }
+    if (token) headers.authorization = `Bearer ${token}`;
+    return client.send(url, {
+      method,
+      headers,
+      body,
+      needsOnlyStatus: true,
+      ...call,
+      isReplacing: call.hasReplacesBy || replaces(method),
+    });
+  };
+}
+
+/** After a 401, the request is sent once more with a new token. */
+function loggedIn(post: Post, tokens: OAuthTokens): Post {
+  return async (body, key, call) => {
+    for (let isFirst = true;; isFirst = false) {
+      // If the request ran out of time because of this wait, the stage would suspect the record.
+      const leftMs = call.deadlineMs - systemClock.monotonicMs();
+      const token = await tokens.get(leftMs / 2);
+      const answer = await post(body, key, call, token.value);
+      if (answer.status === 401 && isFirst && tokens.refused(token)) continue;
+      return answer;
+    }
+  };
+}
+
+function writer(
+  post: Post,
+  options: HttpSinkOptions,
+  log: Log,
+): Writer["write"] {
+  const { format, concurrency } = options;
+  let hasWarned = false;
+  const send = async (
+    body: Uint8Array,
+    keys: readonly Uint8Array[],
+    call: WriteCall,
+  ): Promise<void> => {
+    const answer = await post(body, digest(keys), call);
+    if (options.dead_letter_statuses.includes(answer.status)) {
+      throw answerError(answer, Code.InvalidArgument);
+    }
+    if (!answer.ok) throw answerError(answer, codeOfAnswer(answer));
+    const found = hasWarned ? undefined : doubtOf(answer);
+    if (found === undefined) return;
+    hasWarned = true;
+    log.warn(
+      "Records settled by the status of an answer that may report a failure. Check that the server has them",
+      { server: answer.origin, found },
+    );
+  };
+  if (format === "raw") {
+    return (batch, call) =>
+      sendEach(batch, call, concurrency, (i) => {
+        requireValue(batch, i);
+        return send(batch.payload(i), [batch.idempotencyKey(i)], call);
+      });
+  }
+  const { head, row } = rowWriter(
+    format === "json" ? "jsonl" : format,
+    options,
+    log,
+  );
+  return repeatingBeforeHalving((batch, call) =>
+    writeEncoded(batch, row, (rows) => {
+      const body = format === "json"
+        ? jsonArray(rows)
+        : withHead(head, rows.bytes);
+      return send(body, rows.indexes.map((i) => batch.idempotencyKey(i)), call);
+    })
+  );
+}
+
+/** Each line end becomes a comma, and the last one the closing bracket. */
+function jsonArray({ bytes, ends }: Encoded): Uint8Array {
+  const array = withHead(Uint8Array.of(0x5b), bytes);
+  for (const end of ends) array[end] = 0x2c;
+  array[bytes.length] = 0x5d;
+  return array;
+}

@@ -1,0 +1,128 @@
+/** Receives webhooks. A request is answered when its records are settled. */
+import { systemClock } from "../../base/clock.ts";
+import { asConveyorError, Code, quote } from "../../base/errors.ts";
+import type { SourceDriver, StageContext } from "../../connector/contract.ts";
+import type { Deliver, Listener } from "../../connector/listener_contract.ts";
+import { requireSender } from "../../connector/http/http_credentials.ts";
+import { HttpPort } from "../../connector/http/http_port.ts";
+import { RefusedRequest } from "../../connector/http/refused_request.ts";
+import type { HttpSourceOptions } from "./definition.ts";
+import { recordsOfRequest } from "./request_records.ts";
+import { RequestTyping } from "./request_typing.ts";
+import { Signatures } from "./signatures.ts";
+
+export const driver: SourceDriver<HttpSourceOptions> = {
+  open: webhook,
+};
+
+const headersByStatus: Readonly<Record<number, HeadersInit>> = {
+  401: { "www-authenticate": "Bearer" },
+  405: { allow: "POST, PUT" },
+  429: { "retry-after": "1" },
+  503: { "retry-after": "1" },
+};
+
+function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
+  const port = new HttpPort(options);
+  const signatures = options.signature && new Signatures(options.signature);
+  const typing = options.types && new RequestTyping(options.types, stage);
+  // The body and its records end with this function, because the answer can take long.
+  const take = async (request: Request, deliver: Deliver) => {
+    let body: Uint8Array | undefined;
+    try {
+      const { headers, url } = request;
+      const path = pathOf(url);
+      requireAllowed(request, path, options);
+      body = await port.bodies.read(request);
+      const coding = headers.get("content-encoding")?.toLowerCase();
+      const plain = coding === undefined
+        ? body
+        : await port.bodies.decompress(body, coding);
+      const signed = signatures?.check(
+        headers,
+        plain,
+        systemClock.nowMs(),
+        body,
+      );
+      if (signed?.kind === "challenge") return new Response(signed.challenge);
+      if (signed?.kind === "refused") {
+        throw new RefusedRequest(401, signed.reason);
+      }
+      const read = recordsOfRequest(
+        headers,
+        path,
+        queryOf(url),
+        plain,
+        options,
+        signed?.id,
+      );
+      const records = typing ? await typing.typed(read, path) : read;
+      const count = records.length;
+      return { count, settled: count > 0 ? deliver(records) : [] };
+    } finally {
+      if (body) port.bodies.release(body);
+    }
+  };
+  const answer = async (request: Request, deliver: Deliver) => {
+    try {
+      const taken = await take(request, deliver);
+      if (taken instanceof Response) return taken;
+      const reasons = await taken.settled;
+      // Slack would show the body of the answer to its user.
+      if (options.signature?.scheme === "slack" && reasons.length === 0) {
+        return new Response();
+      }
+      const accepted = taken.count - reasons.length;
+      return reasons.length === 0
+        ? Response.json({ accepted })
+        : Response.json({ accepted, error: reasons[0] }, { status: 422 });
+    } catch (error) {
+      return refusalOf(error);
+    } finally {
+      port.finish();
+    }
+  };
+  return {
+    listen: (deliver, backlog) =>
+      port.listen((request) => answer(request, deliver), backlog),
+    dismissSenders: () => port.dismissSenders(),
+    close: () => port.close(),
+  };
+}
+
+/** A URL whose path the parser would not change: it has no folder "." and nothing to escape. */
+const plainUrl = /^https?:\/\/[\w.:[\]-]+((?:\/(?!\.)[\w.~-]*)+)(?:\?|$)/;
+
+function pathOf(url: string): string {
+  return plainUrl.exec(url)?.[1] ?? new URL(url).pathname;
+}
+
+function queryOf(url: string): string {
+  const at = url.indexOf("?");
+  return at < 0 ? "" : url.slice(at + 1);
+}
+
+function requireAllowed(
+  { method, headers }: Request,
+  pathname: string,
+  { path, token, signature }: HttpSourceOptions,
+): void {
+  requireSender(headers, token, signature !== undefined);
+  if (path !== undefined && pathname !== path) {
+    throw new RefusedRequest(404, `The path ${quote(pathname)} is unknown`);
+  }
+  if (method !== "POST" && method !== "PUT") {
+    throw new RefusedRequest(
+      405,
+      `The method must be POST or PUT, found ${quote(method)}`,
+    );
+  }
+}
+
+function refusalOf(error: unknown): Response {
+  const { code, message } = asConveyorError(error);
+  const temporary = code === Code.ResourceExhausted ? 429 : 503;
+  const status = error instanceof RefusedRequest ? error.status : temporary;
+  const headers = headersByStatus[status] ?? {};
+  return Response.json({ error: message }, { status, headers });
+}

@@ -1,0 +1,114 @@
+/** Defines the durable buffer `jetstream`. Its sink writes the stream, and its source reads it. */
+import { storedAt, wordsBy } from "../../connector/cursor/words.ts";
+import {
+  type BufferConnector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import type { Uses } from "../../connector/facts.ts";
+import {
+  flag,
+  group,
+  hostOf,
+  integer,
+  list,
+  optional,
+  required,
+  url,
+  type ValueOf,
+} from "../../connector/option.ts";
+import {
+  connectionConflict,
+  connectionFields,
+  nats,
+  natsLibraries,
+  streamName,
+} from "../nats/definition.ts";
+import {
+  bufferMessageBytes,
+  bufferMessageRecords,
+  bufferPartitionsMax,
+  bufferStreamBytes,
+} from "./limits.ts";
+
+const options = group({
+  ...connectionFields,
+  stream: required(
+    streamName,
+    "A name that no other pipeline, cluster or program uses.",
+  ),
+  partitions: optional(
+    integer(1, bufferPartitionsMax),
+    "Partitions for each source stage. The routers share them.",
+    { default: 4 },
+  ),
+  replicas: optional(
+    integer(1, 5),
+    "Copies of the stream. The default applies only when the stream is created.",
+    { unset: "3 with three or more `servers`, else 1" },
+  ),
+  max_bytes: optional(
+    integer(2 * bufferMessageBytes, Number.MAX_SAFE_INTEGER),
+    "The size of the stream. An update can raise it, but not lower it.",
+    { default: bufferStreamBytes },
+  ),
+  monitoring: optional(
+    list(url("http", "https")),
+    "URLs of the monitoring ports. Unless they show `sync_interval: always`, `apply` and the log warn.",
+    { readAs: [] },
+  ),
+  id_metadata: optional(
+    flag,
+    "Adds the metadata `conveyor.source_id`, `conveyor.partition` and `conveyor.sequence`.",
+    { default: false },
+  ),
+  drain: optional(flag, "Sources wait, and the stages empty the stream.", {
+    default: false,
+  }),
+}, (options) => connectionConflict(options));
+
+export type BufferOptions = ValueOf<typeof options>;
+
+export const bufferReader: Spec<BufferOptions> = {
+  options,
+  onGap: "continue",
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: (options) => ({ uses: uses(options), forgetsSettled: true }),
+  words: wordsBy(
+    [/^buffer \d+ 0 /, () => "at the start of the buffer"],
+    [
+      /^buffer \d+ (\d+) (\d+) (\d+)/,
+      (number, ns, left) =>
+        `${left === "0" ? "after" : "in"} batch ${number} of the buffer${
+          storedAt(ns)
+        }`,
+    ],
+  ),
+};
+
+export const bufferWriter: Spec<BufferOptions> = {
+  ...bufferReader,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  facts: (options) => ({
+    uses: uses(options),
+    creates: `stream "${options.stream}"`,
+    replacesBy: [],
+    batch: {
+      maxRecords: 4 * bufferMessageRecords,
+      maxBytes: 4 * bufferMessageBytes,
+    },
+  }),
+};
+
+export const jetstream: BufferConnector = {
+  name: "jetstream",
+  summary: "Keeps the records of a pipeline in a NATS JetStream stream.",
+  forStages: nats.name,
+  libraries: natsLibraries,
+  source: bufferReader,
+  sink: bufferWriter,
+};
+
+function uses({ servers, monitoring }: BufferOptions): Uses {
+  return { hosts: [...servers, ...monitoring.map((each) => hostOf(each))] };
+}

@@ -1,0 +1,235 @@
+/**
+ * The writing side of the durable buffer. A record counts as written when the stream has confirmed
+ * its message. Each partition has one publish at a time, so no message overtakes a failed one.
+ */
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { KeyedMutex } from "../../base/keyed_mutex.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import type { Connections } from "../../connector/connection/pool.ts";
+import type { Redialer } from "../../connector/connection/redialer.ts";
+import type {
+  Failure,
+  SinkDriver,
+  StageContext,
+  StageName,
+  WriteCall,
+  Writer,
+} from "../../connector/contract.ts";
+import { failureAt } from "../../connector/sink/write_encoded.ts";
+import {
+  joinNats,
+  type Nats,
+  requireAck,
+  unlessMissing,
+  withNats,
+} from "../nats/connection.ts";
+import { natsRequestMs } from "../nats/limits.ts";
+import { checkPublishRights, requireReadRights } from "../nats/rights.ts";
+import type { BufferOptions } from "./definition.ts";
+import { bufferMessageBytes } from "./limits.ts";
+import { pack, sharesOf, subjectOf, subjectPrefix } from "./messages.ts";
+import {
+  checkStream,
+  ownStream,
+  prepareStream,
+  requireRoom,
+} from "./stream.ts";
+import { syncWarning } from "./sync_interval.ts";
+
+export const driver: SinkDriver<BufferOptions> = {
+  check: async (options, stage) => {
+    const { stream } = options;
+    const { info, rights } = await withNats(options, async (nats) => {
+      const info = await checkStream(nats, options, stage);
+      if (!info) await requireRoom(nats, options);
+      await requireReadRights(
+        nats,
+        stream,
+        subjectOf(stream, stage.stageId, 0),
+      );
+      const rights = await checkPublishRights(nats, [
+        `${subjectPrefix(stream)}.>`,
+        `$JS.API.STREAM.PURGE.${stream}`,
+      ]);
+      return { info, rights };
+    });
+    const bytesMax = info?.config.max_bytes ?? 0;
+    return [
+      ...rights,
+      await syncWarning(options),
+      bytesMax > options.max_bytes
+        ? `Stream "${stream}" keeps its "max_bytes" of ${bytesMax}: a buffer does not shrink`
+        : undefined,
+    ].filter((warning) => warning !== undefined);
+  },
+  open: (options, stage) => new BufferWriter(options, stage),
+  holds: async (options, stage) => {
+    const info = await findStream(options, stage);
+    return info?.state.messages
+      ? `stream "${options.stream}" holds ${info.state.bytes} bytes of records`
+      : undefined;
+  },
+  exists: async (options, stage) => !!await findStream(options, stage),
+  remove: (options, stage) =>
+    withNats(options, async (nats) => {
+      if (!await ownStream(nats, options, stage)) return;
+      await unlessMissing(nats.manager.streams.delete(options.stream));
+    }),
+};
+
+function findStream(options: BufferOptions, stage: StageName) {
+  return withNats(options, (nats) => ownStream(nats, options, stage));
+}
+
+/** One call of `write`. */
+interface Writing {
+  readonly batch: BatchView;
+  readonly call: WriteCall;
+  /** 1 for each record that is written or refused. */
+  readonly settled: Uint8Array;
+  readonly refusals: Failure[];
+}
+
+class BufferWriter implements Writer {
+  readonly #options: BufferOptions;
+  readonly #stage: StageContext;
+  readonly #connections: Connections<Redialer<Nats>>;
+  readonly #publishing = new KeyedMutex();
+  /** False again after a failure, because the stream may be gone. */
+  #isPrepared = false;
+  /** The highest number that the stream has confirmed. */
+  #lastSequence = 0;
+  /** The setting `max_msg_size` of the stream. */
+  #messageBytesMax = Infinity;
+
+  constructor(options: BufferOptions, stage: StageContext) {
+    this.#options = options;
+    this.#stage = stage;
+    this.#connections = joinNats(options);
+  }
+
+  write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]> {
+    // A publish that outlasts its call must still get its answer before the next one of its partition starts.
+    return this.#connections.use(
+      (connection) => connection.use((nats) => this.#write(nats, batch, call)),
+      { timeoutMs: call.timeoutMs + natsRequestMs },
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#connections.close();
+  }
+
+  async #write(
+    nats: Nats,
+    batch: BatchView,
+    call: WriteCall,
+  ): Promise<readonly Failure[]> {
+    const { stream, partitions, drain } = this.#options;
+    if (drain) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        'The buffer takes no records while "drain" is set',
+      );
+    }
+    if (!this.#isPrepared) {
+      this.#messageBytesMax = await prepareStream(
+        nats,
+        this.#options,
+        this.#stage,
+      );
+    }
+    const settled = new Uint8Array(batch.count);
+    const writing: Writing = { batch, call, settled, refusals: [] };
+    const outcomes = await Promise.allSettled(
+      sharesOf(batch, partitions).map((share, partition) => {
+        if (share.length === 0) return;
+        const subject = subjectOf(stream, this.#stage.stageId, partition);
+        return this.#publishing.run(
+          [subject],
+          () => this.#publish(nats, subject, share, writing),
+        );
+      }),
+    );
+    const failure = outcomes.find((each) => each.status === "rejected");
+    this.#isPrepared = failure === undefined;
+    if (!failure && writing.refusals.length === 0) return [];
+    if (!settled.includes(1)) throw this.#explainFull(failure!.reason);
+    // If the whole batch were sent again, its repeats could keep a nearly full stream full.
+    const rest = [...settled.keys()].filter((i) => !settled[i]);
+    return writing.refusals.concat(rest.map((i) => failureAt(i)));
+  }
+
+  async #publish(
+    { client, payloadBytesMax }: Nats,
+    subject: string,
+    share: readonly number[],
+    { batch, call, settled, refusals }: Writing,
+  ): Promise<void> {
+    const bytesMax = Math.min(
+      payloadBytesMax,
+      this.#messageBytesMax,
+      bufferMessageBytes,
+    );
+    for (const { indexes, bytes } of pack(batch, share, bytesMax)) {
+      await call.checkLease?.();
+      call.signal.throwIfAborted();
+      const refusal =
+        tooLarge(bytes, '"max_payload" of the NATS server', payloadBytesMax) ??
+          tooLarge(
+            bytes,
+            '"max_msg_size" of the stream',
+            this.#messageBytesMax,
+          ) ??
+          tooLarge(
+            bytes,
+            'half of "max_bytes"',
+            Math.floor(this.#options.max_bytes / 2),
+          );
+      if (!refusal) {
+        const before = this.#lastSequence;
+        const { seq } = requireAck(await client.publish(subject, bytes));
+        this.#noteSequence(seq, before);
+      }
+      for (const i of indexes) {
+        settled[i] = 1;
+        if (refusal) refusals.push(failureAt(i, refusal));
+      }
+      // Before a mirror, a refused record is sent again. No later record may overtake it.
+      if (refusal) return;
+    }
+  }
+
+  /** The reader cannot notice lost messages that lay beyond its cursor. `before` is from before the publish. */
+  #noteSequence(sequence: number, before: number): void {
+    if (sequence > before) {
+      this.#lastSequence = Math.max(this.#lastSequence, sequence);
+    } else if (this.#lastSequence >= before) {
+      this.#lastSequence = sequence;
+      this.#stage.log.error(
+        "Acked records may be lost: NATS no longer has the latest messages of the buffer",
+        { stream: this.#options.stream, from: sequence, to: before },
+      );
+    }
+  }
+
+  #explainFull(error: unknown): unknown {
+    if (!messageOf(error).includes("maximum bytes exceeded")) return error;
+    return new ConveyorError(
+      Code.Unavailable,
+      `The buffer is full: stream "${this.#options.stream}" has reached "max_bytes", so sources wait`,
+    );
+  }
+}
+
+function tooLarge(
+  { length }: Uint8Array,
+  limit: string,
+  bytesMax: number,
+): ConveyorError | undefined {
+  if (length <= bytesMax) return undefined;
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot buffer a record of ${length} bytes: ${limit} is ${bytesMax}`,
+  );
+}

@@ -1,0 +1,57 @@
+/** A table with the texts that its records and its notice have, for changes and copied rows alike. */
+import type { CopiedTable } from "../../../mirror/backfill/records.ts";
+import {
+  type SourceColumn,
+  type TableNotice,
+  tableText,
+} from "../../../data/table_change.ts";
+import type { Admitted, Shape } from "./admission.ts";
+import { declaredType, typeNames } from "../type_names.ts";
+import { type CopyState, noteOf } from "./copy_state.ts";
+
+export interface DescribedTable extends CopiedTable {
+  readonly notice: TableNotice;
+}
+
+export function describeTable(
+  state: CopyState,
+  table: Admitted<Shape>,
+): DescribedTable {
+  const { id, schema, name, key, columns, excluded } = table,
+    seen = state.tables[id]!;
+  return {
+    id,
+    name: `${schema}.${name}`,
+    text: tableText({
+      ...{
+        origin: state.origin,
+        database: schema,
+        id: `${id}`,
+        schema,
+        name,
+        key,
+      },
+      // Targets take an interval only in the form of ISO 8601, and a time can exceed a day.
+      columns: columns.map((
+        { name, type },
+      ): SourceColumn => [name, type === "interval" ? "text" : type]),
+    }),
+    notice: {
+      kind: "table",
+      types: [],
+      details: columns.map(({ name, type, size, definition }) => {
+        const { id, fill, isFlag: wasAddedAsFlag } = noteOf(seen, name),
+          declared = declaredType(type, size);
+        const isFlag = definition?.startsWith("tinyint(1)") ??
+          (wasAddedAsFlag && type === typeNames.short);
+        return {
+          id,
+          ...fill !== undefined && { fill },
+          ...declared && { declared },
+          ...isFlag && { isFlag },
+        };
+      }),
+      excluded: excluded.map((name) => ({ id: noteOf(seen, name).id, name })),
+    },
+  };
+}

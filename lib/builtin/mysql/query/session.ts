@@ -1,0 +1,287 @@
+/** Reads the result of a query. The socket is read only while the rows are taken, so a result needs little memory. */
+import { quote } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
+import type { DataType } from "../../../table/data_type.ts";
+import { takeTurn } from "../../../connector/connection/dial_turns.ts";
+import { poolConnectionsMax } from "../../../connector/connection/limits.ts";
+import { subquery } from "../../../connector/lookup/lookup_query.ts";
+import type {
+  Described,
+  Dialect,
+  Holdings,
+  ListedTable,
+  QuerySession,
+  RowWriter,
+} from "../../../sql/query/dialect.ts";
+import type { QueryOptions } from "../../../sql/query/options.ts";
+import { zeroDateWarning } from "../changed_values.ts";
+import { Connection, quoted, withConnection } from "../connection.ts";
+import type { QuerySourceOptions } from "../definition.ts";
+import { misfit, serverFault, serverOf } from "../faults.ts";
+import { mysqlQueryHeldMs } from "../limits.ts";
+import { loginPlanOf } from "../login_plan.ts";
+import { placeOf } from "../server_options.ts";
+import {
+  columnsOf,
+  isZeroDate,
+  queryMode,
+  raw,
+  type RawRow,
+  type ResultColumn,
+  textLiteral,
+} from "./result_columns.ts";
+import { listTables, type OpenTable, openTables } from "./tables.ts";
+
+type Options = QuerySourceOptions & QueryOptions;
+type Warn = (message: string, column: string) => void;
+
+export function dialectOf(options: Options, log: Log): Dialect {
+  const max = options.max_connections ?? loginPlanOf(options.url).poolSize ??
+    poolConnectionsMax;
+  const warned = new Set<string>();
+  const warnOnce: Warn = (message, column) => {
+    if (!warned.has(column)) log.warn(message, { column });
+    warned.add(column);
+  };
+  return {
+    letters: "exact",
+    server: serverOf(options),
+    turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
+    open: () => new Session(options, warnOnce),
+  };
+}
+
+const lockWaitTimeout = 1205;
+const jsonNullWarning =
+  "The column has a null of JSON, which a sink stores as NULL. To keep them apart, select it with cast(… as char)";
+
+class Session implements QuerySession {
+  readonly #connection: Connection;
+  #query: string;
+  #tables: readonly OpenTable[] = [];
+  /** In a snapshot, it names the table before a column. */
+  #prefix = "";
+  #columns: readonly ResultColumn[] = [];
+  #cursor: ResultColumn | undefined;
+  /** The rows that have arrived, and the end of their result. */
+  #rows: RawRow[] = [];
+  #end: Promise<unknown> | undefined;
+  #wakeReader = (): void => {};
+  #wakeSocket = (): void => {};
+
+  constructor(readonly options: Options, readonly warnOnce: Warn) {
+    this.#query = subquery(options.query, (n) => `$${n}`);
+    this.#connection = new Connection(options, {
+      sql_mode: queryMode,
+      net_write_timeout: mysqlQueryHeldMs / 1_000,
+    });
+    this.#connection.socket.pace = () =>
+      this.#rows.length > 0
+        ? new Promise((wake) => this.#wakeSocket = wake)
+        : undefined;
+  }
+
+  /** A session that waits for the lock of a table also makes new readers wait. To see that needs no further right. */
+  readonly holdings: Holdings = {
+    areAwaited: () =>
+      withConnection(
+        this.options,
+        (other) =>
+          columnsOf(other, this.#query).then(
+            () => false,
+            (error) => error.errno === lockWaitTimeout || Promise.reject(error),
+          ),
+        { sql_mode: queryMode, lock_wait_timeout: 1 },
+      ),
+    release: (reason) => this.close(reason),
+  };
+
+  async tables(): Promise<readonly ListedTable[]> {
+    await this.#logIn();
+    return await this.#orFault(listTables(this.#connection));
+  }
+
+  async beginSnapshot(
+    tables: readonly ListedTable[],
+  ): Promise<readonly DataType[]> {
+    this.#tables = await this.#orFault(openTables(this.#connection, tables));
+    return this.#tables.map(({ columns }) => rowType(columns));
+  }
+
+  selectTable(n: number): Promise<unknown> {
+    const { schema, name, query, columns } = this.#tables[n]!;
+    this.#query = query;
+    this.#columns = columns;
+    this.#prefix = `${schema}.${name}.`;
+    return this.select("");
+  }
+
+  async #logIn(): Promise<void> {
+    const connection = this.#connection;
+    await this.#orFault(connection.ready());
+    await this.#orFault(
+      connection.query(
+        `set ${
+          connection.isMariaDb ? "max_statement_time" : "max_execution_time"
+        } = 0`,
+      ),
+    );
+    await this.#orFault(connection.query("set session transaction read only"));
+  }
+
+  async describe(): Promise<Described> {
+    const connection = this.#connection, { url, cursor } = this.options;
+    await this.#logIn();
+    this.#columns = await this.#orFault(columnsOf(connection, this.#query));
+    this.#cursor = this.#columns.find(({ name }) => name === cursor);
+    if (this.#cursor?.canBeCursor === false) {
+      throw misfit(
+        `"cursor" has ${
+          quote(cursor)
+        }, which must be an integer, a decimal, a double, a time or a text`,
+      );
+    }
+    return {
+      origin: `${placeOf(url)}/${loginPlanOf(url).database}`,
+      names: this.#columns.map(({ name }) => name),
+    };
+  }
+
+  column(name: string): string {
+    return quoted("q", name);
+  }
+
+  literal(value: string): string {
+    if (value[0] !== '"') return value;
+    const text = JSON.parse(value);
+    return textLiteral(
+      this.#cursor!.type.kind === "time"
+        ? text.replace("T", " ").replace("Z", "")
+        : text,
+    );
+  }
+
+  select(clauses: string): Promise<DataType> {
+    const connection = this.#connection, columns = this.#columns;
+    // MariaDB ignores the order of a subquery.
+    const isBare = clauses === "" &&
+      columns.every(({ name, sql }) => sql === this.column(name));
+    const sql = isBare
+      ? this.#query.slice(1, -1)
+      : `select ${
+        columns.map(({ sql }) => sql)
+      } from ${this.#query} as q ${clauses}`;
+    this.#end = undefined;
+    const end = connection.call((done) => {
+      connection.client.once("error", done);
+      connection.client.query({ sql, ...raw }).on("error", done).on(
+        "end",
+        () => {
+          connection.client.off("error", done);
+          done(null);
+        },
+      ).on("result", (row) => {
+        this.#rows.push(row as unknown as RawRow);
+        this.#wakeReader();
+      });
+    });
+    void end.catch(() => {}).then(() => {
+      this.#end = end;
+      this.#wakeReader();
+    });
+    return Promise.resolve(rowType(columns));
+  }
+
+  async fetch(out: RowWriter): Promise<boolean> {
+    while (this.#rows.length === 0 && !this.#end) {
+      await new Promise<void>((wake) => this.#wakeReader = wake);
+    }
+    const rows = this.#rows, columns = this.#columns;
+    if (rows.length === 0) {
+      return await this.#orFault(this.#end!).then(() => false);
+    }
+    this.#rows = [];
+    this.#wakeSocket();
+    const labels = columns.map(({ name }) => `${JSON.stringify(name)}:`);
+    const key = this.options.key?.map((key) =>
+      columns.findIndex(({ name }) => name === key)
+    );
+    const cursor = columns.indexOf(this.#cursor!);
+    for (const row of rows) {
+      const members = columns.map((column, n) => {
+        const json = row[n] ? column.json(row[n]) : "null";
+        if (n === cursor) out.cursors.text(json);
+        const warning = isZeroDate(column, json)
+          ? zeroDateWarning
+          : row[n] && json === "null" && jsonNullWarning;
+        if (!warning) return labels[n] + json;
+        this.warnOnce(warning, this.#prefix + column.name);
+        return `${labels[n]}null`;
+      });
+      out.batch.payload.text(`{${members}}`);
+      if (key) out.batch.key.text(`{${key.map((n) => members[n])}}`);
+      out.end();
+    }
+    return true;
+  }
+
+  async value(expression: string, clauses = ""): Promise<string | undefined> {
+    const connection = this.#connection,
+      sql = `select ${expression} from ${this.#query} as q ${clauses}`;
+    const rows = await this.#orFault(
+      connection.call<RawRow[]>((done) =>
+        connection.client.query({ sql, ...raw }, done)
+      ),
+    );
+    const value = rows[0]?.[0], cursor = this.#cursor!;
+    if (!value) return undefined;
+    return expression.includes(cursor.sql) ? cursor.json(value) : `${value}`;
+  }
+
+  async hasIndex(): Promise<boolean> {
+    const { sql } = this.#cursor!;
+    const plan = await this.#orFault(
+      this.#connection.lists(
+        `explain format = traditional select ${sql} from ${this.#query} as q order by ${sql} limit 1`,
+      ),
+    );
+    return !`${plan}`.includes("filesort");
+  }
+
+  hasTimes(): Promise<boolean> {
+    return Promise.resolve(this.#cursor!.type.kind === "time");
+  }
+
+  timeFloor(
+    ms: number,
+    floor: string | undefined,
+  ): Promise<string | undefined> {
+    const { sql, type } = this.#cursor!;
+    const isDate = "form" in type && type.form === "date";
+    const time = `cast(max(${sql}) - interval ${ms * 1_000} microsecond as ${
+      isDate ? "date" : "datetime(6)"
+    })`;
+    return this.value(
+      time,
+      `where ${sql} <= now(6)${
+        floor ? ` having ${time} > ${this.literal(floor)}` : ""
+      }`,
+    );
+  }
+
+  close(reason?: string): void {
+    this.#connection.close(reason);
+    this.#wakeSocket();
+  }
+
+  #orFault<T>(work: Promise<T>): Promise<T> {
+    return work.catch((error) =>
+      Promise.reject(serverFault(this.options, error))
+    );
+  }
+}
+
+function rowType(columns: readonly ResultColumn[]): DataType {
+  const fields = columns.map(({ name, type }) => [name, type] as const);
+  return { kind: "object", name: "query", fields };
+}

@@ -1,0 +1,22 @@
+/** Reads the result of a query, or changes. The router asks for the further steps only about changes. */
+import type { SourceDriver } from "../../connector/contract.ts";
+import { selectDriver } from "../../sql/query/driver.ts";
+import { driver as changes } from "./changes/source.ts";
+import type { QuerySourceOptions, SourceOptions } from "./definition.ts";
+import { dialectOf } from "./query/session.ts";
+
+const selecting = selectDriver<QuerySourceOptions>((options, { log }) =>
+  dialectOf(options, log)
+);
+
+export const driver: SourceDriver<SourceOptions> = {
+  ...changes,
+  check: (options, stage, ...others) =>
+    "query" in options
+      ? selecting.check(options, stage)
+      : changes.check!(options, stage, ...others),
+  open: (options, stage) =>
+    "query" in options
+      ? selecting.open(options, stage)
+      : changes.open(options, stage),
+};

@@ -1,0 +1,261 @@
+/**
+ * Reads the messages of a stream in order, without acks. A missed delivery or a lost consumer ends the read
+ * with an error. The ordered consumer of the library would continue at its sequence number, and so
+ * skip the first messages of a recreated stream.
+ */
+import {
+  AckPolicy,
+  type ConsumerInfo,
+  DeliverPolicy,
+  type StreamState,
+} from "@nats-io/jetstream";
+import { createInbox, type Msg, nanos } from "@nats-io/transport-node";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { Redialer } from "../../connector/connection/redialer.ts";
+import { hasNatsCode, type Nats } from "./connection.ts";
+import {
+  natsConsumerIdleMs,
+  natsPullBytes,
+  natsPullMessages,
+  natsPullMs,
+} from "./limits.ts";
+import { nanosOf, type Position } from "./position.ts";
+import { requirePullRight } from "./rights.ts";
+
+export interface StreamMessage extends Position {
+  readonly message: Msg;
+}
+
+export interface Selection {
+  readonly stream: string;
+  readonly subject: string;
+  readonly firstSequence: number;
+  /** Also reports the two ends of the stream, which costs a request for each pull. */
+  readonly watches?: boolean;
+}
+
+export interface Pulled {
+  readonly messages: readonly StreamMessage[];
+  /** The number of the oldest message in the stream, when a pull began before these messages. */
+  readonly firstKept?: number | undefined;
+  /** The end of the stream, if a pull has waited until now and no message is pending. */
+  readonly end?: Position | undefined;
+}
+
+/** The error code of JetStream for an idle time above the `consumer_limits` of the stream. */
+const idleTimeTooLong = 10153;
+/** The status of a request that has reached no subscriber. */
+const noResponders = 503;
+
+/** Yields messages as soon as they arrive, and no messages while the stream is idle. */
+export async function* orderedMessages(
+  connection: Redialer<Nats>,
+  selection: Selection,
+  signal: AbortSignal,
+): AsyncGenerator<Pulled> {
+  const consumer = await connection.use((nats) =>
+    OrderedConsumer.create(nats, selection)
+  );
+  const stop = (): void => consumer.endPull();
+  signal.addEventListener("abort", stop);
+  try {
+    while (!signal.aborted) {
+      yield await connection.use(() => consumer.next(signal));
+    }
+  } finally {
+    signal.removeEventListener("abort", stop);
+    consumer.close();
+  }
+}
+
+/** Adds a consumer without acks, which the server removes after `idleMs` without a request. */
+export function addConsumer(
+  { manager }: Nats,
+  { stream, subject, firstSequence }: Selection,
+  idleMs: number,
+): Promise<ConsumerInfo> {
+  return manager.consumers.add(stream, {
+    name: `conveyor-${crypto.randomUUID()}`,
+    ...subject !== ">" && { filter_subject: subject },
+    deliver_policy: DeliverPolicy.StartSequence,
+    opt_start_seq: firstSequence,
+    ack_policy: AckPolicy.None,
+    inactive_threshold: nanos(idleMs),
+    mem_storage: true,
+    num_replicas: 1,
+  });
+}
+
+/** Has one pull request open at a time, which bounds the messages in memory. */
+class OrderedConsumer {
+  readonly #nats: Nats;
+  readonly #stream: string;
+  readonly #name: string;
+  readonly #watches: boolean;
+  /** The server can have a lower limit than ours. */
+  readonly #pullMessages: number;
+  readonly #arrived: Msg[] = [];
+  #delivered = 0;
+  #wasPullEmpty = false;
+  /** True if the server has ended the latest pull with a status message. */
+  #wasPullAnswered = false;
+  #failure: Error | undefined;
+  #cancelPull: (() => void) | undefined;
+  #wake: () => void = () => {};
+
+  static async create(
+    nats: Nats,
+    selection: Selection,
+  ): Promise<OrderedConsumer> {
+    const add = (idleMs: number) => addConsumer(nats, selection, idleMs);
+    const info = await add(natsConsumerIdleMs).catch((error) => {
+      if (!hasNatsCode(error, idleTimeTooLong)) throw error;
+      // The consumer then gets the limit of the stream.
+      return add(0);
+    });
+    return new OrderedConsumer(nats, selection, info);
+  }
+
+  private constructor(
+    nats: Nats,
+    { stream, watches = false }: Selection,
+    { name, config }: ConsumerInfo,
+  ) {
+    this.#nats = nats;
+    this.#stream = stream;
+    this.#name = name;
+    this.#watches = watches;
+    this.#pullMessages = Math.min(
+      natsPullMessages,
+      config.max_batch || Infinity,
+    );
+  }
+
+  /** The next messages. None if a pull has ended without further messages. */
+  async next(signal: AbortSignal): Promise<Pulled> {
+    let firstKept: number | undefined, end: Position | undefined;
+    if (this.#arrived.length === 0) {
+      if (this.#failure) throw this.#failure;
+      if (this.#wasPullEmpty) await this.#verify();
+      if (signal.aborted) return { messages: [] };
+      const woken = new Promise<void>((resolve) => this.#wake = resolve);
+      if (!this.#cancelPull) {
+        this.#pull();
+        if (this.#watches) firstKept = (await this.#state()).first_seq;
+      }
+      await woken;
+      const isIdle = this.#wasPullAnswered && this.#arrived.length === 0;
+      if (this.#watches && isIdle && !this.#failure) end = await this.#end();
+    }
+    const messages = this.#arrived.splice(0).map((each) => this.#located(each));
+    return { messages, firstKept, end };
+  }
+
+  endPull(): void {
+    this.#cancelPull?.();
+    this.#cancelPull = undefined;
+    this.#wake();
+  }
+
+  close(): void {
+    this.endPull();
+    // If this request fails, the server removes the idle consumer later.
+    this.#nats.manager.consumers.delete(this.#stream, this.#name).catch(
+      () => {},
+    );
+  }
+
+  #pull(): void {
+    const { core, payloadBytesMax } = this.#nats;
+    const reply = createInbox();
+    const subscription = core.subscribe(reply, {
+      callback: (error, message) => {
+        if (error || !message.reply) {
+          // A server of a cluster may not yet have the route to the consumer. `#verify` finds out if it is gone.
+          if (!error && message.headers?.code === noResponders) return;
+          this.#wasPullAnswered = true;
+          this.#failure = error ?? failureOf(message);
+          return this.endPull();
+        }
+        this.#wasPullEmpty = false;
+        this.#arrived.push(message);
+        if (subscription.getReceived() === this.#pullMessages) this.endPull();
+        this.#wake();
+      },
+    });
+    // The server ends a pull with a status message, unless the server or the consumer is gone.
+    let received = 0;
+    const timer = setInterval(() => {
+      if (subscription.getReceived() === received) this.endPull();
+      received = subscription.getReceived();
+    }, 2 * natsPullMs);
+    this.#cancelPull = () => {
+      clearInterval(timer);
+      subscription.unsubscribe();
+    };
+    this.#wasPullEmpty = true;
+    this.#wasPullAnswered = false;
+    const request = JSON.stringify({
+      batch: this.#pullMessages,
+      max_bytes: natsPullBytes + payloadBytesMax,
+      expires: nanos(natsPullMs),
+    });
+    core.publish(
+      `$JS.API.CONSUMER.MSG.NEXT.${this.#stream}.${this.#name}`,
+      request,
+      { reply },
+    );
+  }
+
+  /**
+   * Notices a lost consumer, and lost messages that no later message follows. Returns the number of
+   * pending messages.
+   */
+  async #verify(): Promise<number> {
+    // The server drops a pull without an answer if the login lacks the right.
+    if (!this.#wasPullAnswered) {
+      await requirePullRight(this.#nats, this.#stream);
+    }
+    const { delivered, num_pending: pending } = await this.#nats.manager
+      .consumers.info(this.#stream, this.#name);
+    if (delivered.consumer_seq !== this.#delivered) throw this.#missed();
+    this.#wasPullEmpty = false;
+    return pending;
+  }
+
+  async #end(): Promise<Position | undefined> {
+    const { last_seq: sequence, last_ts: time } = await this.#state();
+    return await this.#verify() === 0
+      ? { sequence, timeNs: nanosOf(time) }
+      : undefined;
+  }
+
+  async #state(): Promise<StreamState> {
+    return (await this.#nats.manager.streams.info(this.#stream)).state;
+  }
+
+  #located(message: Msg): StreamMessage {
+    // The long form of the reply subject also has a domain and an account before the numbers.
+    const tokens = message.reply!.split(".");
+    const [sequence, delivery, timeNs] = tokens.slice(
+      tokens.length > 9 ? 7 : 5,
+    );
+    if (Number(delivery) !== ++this.#delivered) throw this.#missed();
+    return { message, sequence: Number(sequence), timeNs: BigInt(timeNs!) };
+  }
+
+  #missed(): ConveyorError {
+    return new ConveyorError(
+      Code.Unavailable,
+      `Cannot continue to read stream "${this.#stream}": a message did not arrive and must be read again`,
+    );
+  }
+}
+
+/** The error in a status message. Undefined if the pull has only reached one of its limits. */
+function failureOf({ headers }: Msg): Error | undefined {
+  const text = headers?.description || "the consumer is gone";
+  return /request timeout|batch completed|exceeds maxbytes/i.test(text)
+    ? undefined
+    : new Error(text);
+}

@@ -1,0 +1,259 @@
+/** Publishes each record to JetStream. Its message id lets the stream drop repeats. */
+import { JetStreamApiError } from "@nats-io/jetstream";
+import { headers, type MsgHdrs } from "@nats-io/transport-node";
+import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import { fieldText } from "../../data/field.ts";
+import type { Failure, SinkDriver } from "../../connector/contract.ts";
+import { warnedNamesMax } from "../../connector/limits.ts";
+import { unknownFault } from "../../connector/sink/unknown_fault.ts";
+import {
+  encodingFault,
+  failureAt,
+} from "../../connector/sink/write_encoded.ts";
+import {
+  deniedSubject,
+  hasNatsCode,
+  joinNats,
+  missingRight,
+  type Nats,
+  noStorage,
+  requireAck,
+  requireJetStream,
+  withNats,
+} from "./connection.ts";
+import {
+  filterOf,
+  isSubject,
+  type NatsSinkOptions,
+  subjectRule,
+} from "./definition.ts";
+import { checkPublishRights } from "./rights.ts";
+
+/** The error codes of JetStream for a message, and for headers, that are too large. */
+const tooLarge = [10054, 10097];
+/** A stream that is full or busy. A small message could pass, and that would prove nothing. */
+const isBusy =
+  /maximum (bytes|messages) exceeded|too many|temporarily|offline|in process/;
+
+const commandWarning =
+  'Metadata dropped: a header that begins with "Nats-" is a command to the server. To keep the value, rename it in a function';
+const spaceWarning =
+  "Metadata changed: NATS drops the spaces around the value of a header";
+
+type Warn = (text: string, header: string) => void;
+
+interface Message {
+  /** The index of its record in the batch. */
+  readonly i: number;
+  readonly subject: string;
+  readonly payload: Uint8Array;
+  readonly msgID: string;
+  readonly headers: MsgHdrs;
+}
+
+export const driver: SinkDriver<NatsSinkOptions> = {
+  check: (options) =>
+    withNats(options, async (nats) => {
+      const streams = await requireStream(nats, options);
+      // Of several streams, the records may need only some.
+      if (streams.length === 1) await requireWritable(nats, streams[0]!);
+      return await checkPublishRights(nats, [filterOf(options)]);
+    }),
+  open: (options, { log }) => {
+    const connections = joinNats(options);
+    const warned = new Set<string>();
+    const warn: Warn = (text, header) => {
+      if (warned.has(header) || warned.size >= warnedNamesMax) return;
+      warned.add(header);
+      log.warn(text, { header });
+    };
+    return {
+      write: async (batch, call) => {
+        const messages: Message[] = [];
+        const refusals: Failure[] = [];
+        for (let i = 0; i < batch.count; i++) {
+          try {
+            messages.push(messageFor(batch, i, options, warn));
+          } catch (error) {
+            refusals.push(failureAt(i, encodingFault(error)));
+          }
+        }
+        if (messages.length === 0) return refusals;
+        return refusals.concat(
+          await connections.use((connection) =>
+            connection.use(async (nats) => {
+              await call.checkLease?.();
+              return await publishAll(nats, messages, options, log);
+            }), call),
+        );
+      },
+      close: () => connections.close(),
+    };
+  },
+};
+
+/** Returns the names of the sink's streams, at least one. */
+async function requireStream(
+  nats: Nats,
+  options: NatsSinkOptions,
+): Promise<readonly string[]> {
+  requireJetStream(nats);
+  const filter = filterOf(options);
+  const streams = await streamsOf(nats, filter);
+  if (streams.length > 0) return streams;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot publish to "${filter}": no stream has this subject; add it to a stream, or change "subject"`,
+  );
+}
+
+function streamsOf({ manager }: Nats, subject: string): Promise<string[]> {
+  return manager.streams.names(subject).next();
+}
+
+async function requireWritable(nats: Nats, stream: string): Promise<void> {
+  const info = await nats.manager.streams.info(stream).catch((error) => {
+    // The sink does not need this right.
+    if (!deniedSubject(error)) throw error;
+  });
+  const reason = info?.config.sealed
+    ? 'it is sealed; choose another "subject"'
+    : info?.config.no_ack && 'it confirms no message; turn its "no_ack" off';
+  if (!reason) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot publish to stream "${stream}": ${reason}`,
+  );
+}
+
+async function publishAll(
+  nats: Nats,
+  messages: readonly Message[],
+  options: NatsSinkOptions,
+  log: Log,
+): Promise<Failure[]> {
+  const failures: Failure[] = [];
+  const outages: unknown[] = [];
+  let lastStored = -1;
+  await Promise.all(
+    messages.map(async ({ i, subject, payload, msgID, headers }) => {
+      try {
+        requireAck(
+          await nats.client.publish(subject, payload, { msgID, headers }),
+        );
+        if (i > lastStored) lastStored = i;
+      } catch (error) {
+        const refused = isRecordFault(error)
+          ? refusal(messageOf(error))
+          : undefined;
+        if (!refused) outages.push(error);
+        failures.push(failureAt(i, refused));
+      }
+    }),
+  );
+  if (failures.some(({ from, error }) => !error && from < lastStored)) {
+    log.warn(
+      "Records out of order: NATS stored records that follow a failed record",
+      {
+        reason: messageOf(outages[0]),
+      },
+    );
+  }
+  if (outages.length < messages.length) return failures;
+  // A subject that no stream has looks like an outage, but no retry would help.
+  const { subject: first } = messages[0]!;
+  if (
+    hasManySubjects(options) && await isOutsideStreams(nats, first, options)
+  ) {
+    const error = refusal(`no stream has the subject ${quote(first)}`);
+    return messages.map(({ i, subject }) =>
+      failureAt(i, subject === first ? error : undefined)
+    );
+  }
+  throw faultOf(outages[0], options);
+}
+
+/** A right or a limit can apply to one subject only. Other records then show who is at fault. */
+function faultOf(error: unknown, options: NatsSinkOptions): unknown {
+  const denied = hasManySubjects(options) && deniedSubject(error);
+  if (denied) {
+    return new ConveyorError(unknownFault, missingRight(denied).message);
+  }
+  if (
+    !(error instanceof JetStreamApiError) || hasNatsCode(error, ...noStorage)
+  ) {
+    return error;
+  }
+  const words = messageOf(error);
+  return new ConveyorError(
+    isBusy.test(words) ? Code.Unavailable : unknownFault,
+    `The NATS stream does not take the message: ${words}`,
+  );
+}
+
+/** Throws if the sink has no stream at all, before or after the subject is looked up. Then records wait. */
+async function isOutsideStreams(
+  nats: Nats,
+  subject: string,
+  options: NatsSinkOptions,
+): Promise<boolean> {
+  await requireStream(nats, options);
+  if ((await streamsOf(nats, subject)).length > 0) return false;
+  await requireStream(nats, options);
+  return true;
+}
+
+function messageFor(
+  batch: BatchView,
+  i: number,
+  options: NatsSinkOptions,
+  warn: Warn,
+): Message {
+  const subject = subjectOf(batch, i, options);
+  const sent = headers();
+  for (const [name, value] of Object.entries(batch.metadata(i))) {
+    // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
+    if (/^nats-/i.test(name)) {
+      warn(commandWarning, name);
+      continue;
+    }
+    sent.append(name, value);
+    if (value !== value.trim()) warn(spaceWarning, name);
+  }
+  // A stream compares the ids of all its subjects, and two sinks can get the same record.
+  const msgID = `${subject}:${batch.idempotencyKey(i).toBase64()}`;
+  return { i, subject, payload: batch.payload(i), msgID, headers: sent };
+}
+
+function isRecordFault(error: unknown): boolean {
+  return hasNatsCode(error, ...tooLarge) ||
+    error instanceof Error && error.name === "InvalidArgumentError";
+}
+
+function hasManySubjects(options: NatsSinkOptions): boolean {
+  return Boolean(options.subjectOf ?? options.subject_suffix);
+}
+
+function subjectOf(
+  batch: BatchView,
+  i: number,
+  options: NatsSinkOptions,
+): string {
+  const { subject_suffix: suffix } = options;
+  const subject = options.subjectOf?.(batch, i) ?? options.subject;
+  if (!suffix) return subject;
+  const whole = `${subject}.${fieldText(suffix(batch, i)) ?? ""}`;
+  if (isSubject(whole)) return whole;
+  throw refusal(
+    `"subject" with "subject_suffix" ${subjectRule}, found ${quote(whole)}`,
+  );
+}
+
+function refusal(reason: string): ConveyorError {
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot publish the record: ${reason}`,
+  );
+}

@@ -1,0 +1,148 @@
+/** Receives OTLP. A request is answered when all its records are settled. */
+import { Buffer } from "node:buffer";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import { withIpv6 } from "../../base/dual_stack.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import { RpcServer } from "../../net/rpc/server.ts";
+import { decompressing } from "../../net/runtime/compressed_calls.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
+import type { SourceDriver } from "../../connector/contract.ts";
+import type { Deliver, Listener } from "../../connector/listener_contract.ts";
+import { digest } from "../../connector/digest.ts";
+import { hasToken } from "../../connector/http/http_credentials.ts";
+import { brokenTextWarning } from "./broken_text.ts";
+import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
+import { grpcCoding } from "./grpc_coding.ts";
+import { httpReceiver } from "./http_receiver.ts";
+import { itemRecords } from "./items.ts";
+import { otlpDrainMs } from "./limits.ts";
+import {
+  type Accept,
+  countItems,
+  exportMethod,
+  type Receiver,
+  recordTypeOf,
+  serviceNames,
+  writeAnswer,
+} from "./protocol.ts";
+import { OpenKeys } from "./request_keys.ts";
+
+export const driver: SourceDriver<OtlpSourceOptions> = {
+  open(options, { log }): Listener {
+    const receiver = options.protocol === "grpc"
+      ? grpcReceiver(options, log)
+      : httpReceiver(options, brokenTextWarning(log));
+    return {
+      listen: (deliver, backlog) =>
+        receiver.listen(acceptor(deliver, options.split), backlog),
+      dismissSenders: () => receiver.dismissSenders(),
+      close: () => receiver.close(),
+    };
+  },
+};
+
+function acceptor(deliver: Deliver, split: boolean): Accept {
+  const openKeys = new OpenKeys();
+  // The records end with this function, because the answer can take long.
+  const take = (signal: Signal, payload: Uint8Array) => {
+    const itemsEach = split ? 1 : countItems(signal, payload);
+    const { records, release } = split
+      ? keyedItems(signal, payload, openKeys)
+      : { records: [requestRecord(signal, payload, itemsEach)] };
+    return { itemsEach, release, settled: deliver(records) };
+  };
+  return async (signal, payload, onLeft) => {
+    const success = new Uint8Array(0);
+    if (payload.length === 0) return success;
+    const { itemsEach, release, settled } = take(signal, payload);
+    let isAnswered = false;
+    if (release) onLeft(() => isAnswered || release());
+    const reasons = await settled.catch((error) => {
+      release?.();
+      // Every exporter retries after Unavailable. After ResourceExhausted, many drop their data.
+      throw new ConveyorError(Code.Unavailable, messageOf(error));
+    });
+    isAnswered = true;
+    const [message] = reasons;
+    return message === undefined
+      ? success
+      : writeAnswer({ rejected: reasons.length * itemsEach, message });
+  };
+}
+
+function requestRecord(
+  signal: Signal,
+  payload: Uint8Array,
+  items: number,
+): MessageInit<Record> {
+  const metadata = { items: `${items}` };
+  return { recordType: recordTypeOf(signal), payload, metadata };
+}
+
+/** `release` keeps the keys for a retry. It is absent if the content gives the keys. */
+function keyedItems(
+  signal: Signal,
+  request: Uint8Array,
+  openKeys: OpenKeys,
+): { records: MessageInit<Record>[]; release?: (() => void) | undefined } {
+  const { records, isUnique } = itemRecords(signal, request);
+  const content = digest([signal, request]);
+  const taken = isUnique ? undefined : openKeys.take(content);
+  const key = taken?.key ?? content;
+  return {
+    records: records.map((record, at) => ({
+      ...record,
+      id: { idempotencyKey: Buffer.from(`${key}:${at}`) },
+    })),
+    release: taken?.release,
+  };
+}
+
+interface Methods {
+  readonly export: { request: Uint8Array; response: Uint8Array; kind: "unary" };
+}
+
+function grpcReceiver(
+  { listen, token, tls, max_bytes: messageBytesMax }: OtlpSourceOptions,
+  log: Log,
+): Receiver {
+  let server: RpcServer | undefined;
+  return {
+    async listen(accept, backlog) {
+      // The port may have been in use at the last attempt.
+      await server?.close();
+      server = new RpcServer(
+        { messageBytesMax, ...tls && { tls } },
+        (path, error) =>
+          log.error("Request failed", { path, error: messageOf(error) }),
+        decompressing(grpcCoding("zstd", messageBytesMax)),
+        backlog.counts.bytesMax / 4,
+      );
+      for (const signal of signals) {
+        const methods = { export: exportMethod(signal) };
+        server.add<Methods>({ name: serviceNames[signal], methods }, {
+          export: (request, call) => {
+            if (hasToken(call.metadata["authorization"]?.[0], token)) {
+              const accepted = accept(
+                signal,
+                request,
+                (listener) => call.signal.addEventListener("abort", listener),
+              );
+              releaseBytes(request);
+              return accepted;
+            }
+            throw new ConveyorError(
+              Code.Unauthenticated,
+              "The bearer token is missing or wrong",
+            );
+          },
+        });
+      }
+      await server.listen(listen, "listen", withIpv6(listen));
+    },
+    dismissSenders: () => server?.dismissClients(),
+    close: () => server?.close(otlpDrainMs),
+  };
+}

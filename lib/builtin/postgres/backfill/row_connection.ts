@@ -1,0 +1,128 @@
+/**
+ * A connection that returns rows as the bytes that the server sent. The library only logs in. An
+ * answer that grows too large is cut, and the connection is closed, so the size of rows need not be known.
+ */
+import { Buffer } from "node:buffer";
+import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { chunkBytesMax } from "../../../mirror/limits.ts";
+import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
+import { connect, disconnect, type Settings, type Sql } from "../database.ts";
+import type { ServerOptions } from "../definition.ts";
+import { postgresSmallReadBytes } from "../limits.ts";
+import { errorOf, frame, FrameReader } from "../wire/frames.ts";
+import { requestOf } from "../wire/request.ts";
+import type { Rows } from "./chunk.ts";
+
+export interface Answer extends Rows {
+  readonly bytes: number;
+  /** True if the query has more rows. The answer has at least one then. */
+  readonly isCut: boolean;
+  /** Ends the use of the rows, so that a later answer can have their memory. */
+  release(): void;
+}
+
+export class RowConnection {
+  isClosed = false;
+  readonly #socket = new PacedSocket();
+  readonly #sql: Sql;
+  readonly #frames = new FrameReader();
+  readonly #unsent: Uint8Array[] = [];
+  readonly #unanswered: PromiseWithResolvers<Answer>[] = [];
+  /** The memory of released answers. */
+  readonly #spares: ByteWriter[] = [];
+  #opening: Promise<void> | undefined;
+  /** Of the answer that is arriving: its position among the frames, and those of its rows in it. */
+  #first = 0;
+  #starts: number[] = [];
+  #error: Error | undefined;
+
+  constructor(options: ServerOptions, settings: Settings) {
+    this.#sql = connect(options, settings, { transport: this.#socket });
+  }
+
+  /**
+   * Each value has one character for each byte. A query need not wait for the one before it: each is a
+   * transaction of its own, and they are answered in order. Those behind a cut answer fail.
+   */
+  query(text: string, values: readonly string[] = []): Promise<Answer> {
+    if (this.isClosed) return Promise.reject(closed());
+    const answer = Promise.withResolvers<Answer>();
+    this.#unanswered.push(answer);
+    if (this.#unsent.push(requestOf(text, values)) === 1) {
+      (this.#opening ??= this.#open()).then(
+        () => this.#socket.write(Buffer.concat(this.#unsent.splice(0))),
+        (error) => this.#fail(error),
+      );
+    }
+    return answer.promise;
+  }
+
+  close(): Promise<void> {
+    this.#fail(closed());
+    this.#socket.close();
+    return disconnect(this.#sql);
+  }
+
+  async #open(): Promise<void> {
+    await this.#sql.reserve();
+    this.#socket.takeOver({
+      data: (bytes) => this.#receive(bytes),
+      pace: () => undefined,
+      end: (error) => this.#fail(this.#error ?? error ?? closed()),
+    });
+  }
+
+  #fail(error: Error): void {
+    this.isClosed = true;
+    for (const { reject } of this.#unanswered.splice(0)) reject(error);
+  }
+
+  #receive(bytes: Uint8Array): void {
+    if (this.isClosed) return;
+    const frames = this.#frames;
+    frames.add(bytes);
+    while (frames.hasFrame && !this.#isTooLarge) {
+      const type = frames.next();
+      if (type === frame.row) this.#starts.push(frames.start - this.#first);
+      else if (type === frame.error) this.#error = errorOf(frames.body);
+      else if (type === frame.ready) this.#settle(false);
+    }
+    if (this.#isTooLarge) {
+      this.#settle(true);
+      void this.close();
+    }
+  }
+
+  get #isTooLarge(): boolean {
+    return this.#frames.nextEnd - this.#first > chunkBytesMax &&
+      this.#frames.nextType === frame.row && this.#starts.length > 0;
+  }
+
+  #settle(isCut: boolean): void {
+    const frames = this.#frames, first = this.#first, starts = this.#starts;
+    const bytes = frames.end - first, waiting = this.#unanswered.shift();
+    const { buffer } = frames.view;
+    // Small answers are copied, and the others take the reader's memory with them.
+    let memory = frames.end < postgresSmallReadBytes
+      ? undefined
+      : frames.take(this.#spares.pop());
+    const view = memory
+      ? new DataView(buffer, first)
+      : new DataView(buffer.slice(first, first + bytes));
+    const release = (): void => {
+      // The memory of a very large row is not kept.
+      if (memory && memory.bytes.length > 2 * chunkBytesMax) memory.free();
+      else if (memory) this.#spares.push(memory);
+      memory = undefined;
+    };
+    if (this.#error) waiting?.reject(this.#error);
+    else waiting?.resolve({ view, starts, bytes, isCut, release });
+    this.#first = frames.end;
+    this.#starts = [];
+    this.#error = undefined;
+  }
+}
+
+function closed(): Error {
+  return new Error("the server closed the connection");
+}

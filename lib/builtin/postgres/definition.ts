@@ -1,0 +1,385 @@
+/** Defines `postgres`. */
+import { crc32c } from "../../base/crc32c.ts";
+import { mirrorFields } from "../../mirror/options.ts";
+import { poolConnectionsMax } from "../../connector/connection/limits.ts";
+import type { StageName } from "../../connector/contract.ts";
+import { wordsBy } from "../../connector/cursor/words.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import type { Facts, Uses } from "../../connector/facts.ts";
+import { tls } from "../../connector/login/tls_option.ts";
+import { nameOption } from "../../connector/names/name_option.ts";
+import {
+  hasParts,
+  hasWildcard,
+  matcherOf,
+} from "../../connector/names/table_patterns.ts";
+import {
+  checked,
+  choice,
+  flag,
+  group,
+  integer,
+  list,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../connector/option.ts";
+import { loopBy, serverAt } from "../../connector/place.ts";
+import { hasReference } from "../../connector/references/secret_references.ts";
+import { queryField } from "../../sql/lookup_options.ts";
+import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import {
+  queryConflict,
+  queryFacts,
+  queryFields,
+  queryWords,
+  selects,
+} from "../../sql/query/options.ts";
+import {
+  replaceConflict,
+  replaceFacts,
+  replaceField,
+  requireEmptyField,
+} from "../../sql/replace/options.ts";
+import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
+import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
+import { UrlFault } from "./login/url.ts";
+import { fittingFacts } from "./mirror/fitting.ts";
+import { targetFields } from "./mirror/options.ts";
+
+/** Routers before level 4 take only one host in its usual place, and send these parameters to the server. */
+const urlOfLevel4 =
+  /^\w+:\/\/([^/]*@)?([^@/?]*[,%][^@/?]*|:\d*)?([/?]|$)|[?&](host|hostaddr|port|passfile|ssl(rootcert|cert|key|password|sni|certmode|accept)|keepalives\w*|gssencmode|load_balance_hosts|schema|pgbouncer|supa|connection_limit)=/;
+
+const url = checked(text(), (url, path, faults) => {
+  const fault = !hasReference(url) && faultOf(url);
+  if (fault) faults.addDescription(path, fault);
+});
+
+const server = {
+  url: required(
+    since(4, url, urlOfLevel4),
+    '`postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`.',
+  ),
+  tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {
+    unset: "by the URL's `sslmode`",
+  }),
+  max_connections: optional(
+    integer(1, 1_000),
+    "The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share.",
+    {
+      unset: `the URL's \`connection_limit\`, or ${poolConnectionsMax}`,
+      since: 4,
+    },
+  ),
+};
+
+const sinkOptions = group(
+  {
+    ...server,
+    table: optional(
+      nameOption(text(), /schema|table/),
+      "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
+      { unset: "required; for a mirror `{{schema}}.{{table}}`", readAs: "" },
+    ),
+    ...mirrorFields,
+    ...targetFields,
+    ...rowFields,
+    replace: replaceField,
+    require_empty: requireEmptyField,
+  },
+  (options) =>
+    tableConflict(options) ?? replaceConflict(options) ??
+      unmetNeed(options, targetFields, "mirror") ??
+      (options.mirror && !/^$|^[^.]+\..|\$\{/s.test(options.table)
+        ? 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"'
+        : undefined),
+);
+
+const columnPatterns = list(
+  text(
+    'must name a table and a column, such as "users.password" or "*.*.secret"',
+    (name) => hasParts(name, 2, 3),
+  ),
+);
+
+/** The options that need `existing_rows`. */
+const migrationFields = {
+  include_columns: optional(
+    columnPatterns,
+    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns).",
+    { since: 4 },
+  ),
+  renames: optional(
+    choice("follow", "copy"),
+    "With `copy`, a renamed table or column is a new one, and the table is copied again.",
+    { unset: "`follow`, in a new mirror", since: 4 },
+  ),
+  new_columns: optional(
+    choice("fill", "copy"),
+    "With `copy`, each new column makes the source send all rows of its table again.",
+    { unset: "`fill`", since: 4 },
+  ),
+  old_partitions: optional(
+    choice("remove", "keep"),
+    "What a mirror does with the rows of a partition that is dropped or detached.",
+    { unset: "`remove`, in a new mirror", since: 4 },
+  ),
+};
+
+const sourceOptions = group(
+  {
+    ...server,
+    tables: optional(
+      list(
+        since(
+          3,
+          text(
+            'must be a table, or a pattern such as "public.*"',
+            (name) =>
+              name !== "" && (!hasWildcard(name) || hasParts(name, 1, 2)),
+          ),
+          /\*/,
+        ),
+      ),
+      "The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database.",
+    ),
+    exclude: optional(
+      list(
+        text(
+          'must be a table, or a pattern such as "public.tmp_*"',
+          (name) => hasParts(name, 1, 2),
+        ),
+      ),
+      "Tables that the patterns in `tables` or `snapshot` do not stand for.",
+      { since: 3 },
+    ),
+    existing_rows: optional(
+      flag,
+      "Also copies the rows that the tables have, for a [mirror](../mirror.md).",
+      { default: false, since: 3 },
+    ),
+    exclude_columns: optional(
+      columnPatterns,
+      "Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`.",
+      { since: 3 },
+    ),
+    ...migrationFields,
+    publication: optional(
+      text(),
+      "An existing publication, which must be older than the slot. Set either `tables` or `publication`.",
+    ),
+    slot: optional(
+      text(
+        "must have 1 to 63 lower-case letters, digits and underscores",
+        (text) => /^[a-z\d_]{1,63}$/.test(text),
+      ),
+      "The name of the replication slot. Set it if two clusters run the same pipeline on one server.",
+      { unset: "`conveyor_PIPELINE_STAGE_…`" },
+    ),
+    ...queryFields,
+  },
+  (options) => {
+    const {
+      tables,
+      publication,
+      exclude,
+      exclude_columns,
+      existing_rows,
+      slot,
+    } = options;
+    const ofChanges = Object.entries({
+      tables,
+      publication,
+      exclude: !options.snapshot && exclude,
+      exclude_columns,
+      existing_rows,
+      slot,
+    }).find(([, value]) => value)?.[0];
+    return unmetNeed(options, migrationFields, "existing_rows") ??
+      queryConflict(options) ??
+      (selects(options)
+        ? ofChanges &&
+          `has "${
+            options.snapshot ? "snapshot" : "query"
+          }" and "${ofChanges}", but a source reads either a query or changes`
+        : (tables === undefined) === (publication === undefined)
+        ? `must have either "tables" or "publication"${
+          tables ? "" : ', or a "query"'
+        }`
+        : exclude && !tables?.some(hasWildcard)
+        ? 'has "exclude", which needs a pattern with * in "tables"'
+        : exclude_columns && !existing_rows
+        ? 'has "exclude_columns", which needs existing_rows: true'
+        : undefined);
+  },
+);
+
+const lookupOptions = group({ ...server, query: queryField });
+
+export type LookupOptions = ValueOf<typeof lookupOptions>;
+export type SourceOptions = ValueOf<typeof sourceOptions>;
+export type SinkOptions = ValueOf<typeof sinkOptions>;
+export type ServerOptions =
+  & Pick<SinkOptions, "url" | "tls">
+  & Partial<Pick<SinkOptions, "max_connections">>;
+
+export const postgresSink: Spec<SinkOptions> = {
+  options: sinkOptions,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
+  facts: (options) => {
+    const { url, table, mirror } = options, maxBytes = postgresBatchBytes;
+    return {
+      ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
+      ...replaceFacts(options, url),
+      ...serverFacts(options),
+      replacesBy: [],
+      hasTransactions: true,
+      ...fittingFacts(options),
+      ...!mirror && { batch: { maxRecords: postgresBatchRecords, maxBytes } },
+      // A mirror asks the servers whether it is in a loop.
+      writes: mirror ? undefined : { servers: databasesOf(url), name: table },
+    };
+  },
+};
+
+export const postgresSource: Spec<SourceOptions> = {
+  options: sourceOptions,
+  onGap: "continue",
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: (options, stage) =>
+    selects(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
+      ...serverFacts(options),
+      creates: `replication slot "${slotOf(options, stage)}"`,
+      ifUnused: unusedSlotAdvice(slotOf(options, stage)),
+      holdsLog: true,
+      forgetsSettled: true,
+      reads: {
+        servers: databasesOf(options.url),
+        loopWith: ({ name }) =>
+          readsTable(options, name) && loopBy("table", name, false),
+      },
+      gives: "data",
+      readsPart: 'reads changes, and not all rows. Give it a "query"',
+      feedsMirror: options.existing_rows,
+      cannotGoBack: options.existing_rows
+        ? undefined
+        : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
+    }),
+  words: (cursor) => queryWords(cursor) ?? slotWords(cursor),
+};
+
+const slotWords = wordsBy([
+  /(?:^|\n)postgres:\d+:\d+:.*:(\w+)@(\d+):(\d+):\d+$/,
+  (slot, commit, change) =>
+    `${change === "0" ? "at" : "in the transaction that commits at"} LSN ${
+      lsnText(BigInt(commit))
+    } of slot ${slot}`,
+]);
+
+export const postgresLookup: Spec<LookupOptions> = {
+  options: since(3, lookupOptions),
+  load: driverAt(new URL("./lookup.ts", import.meta.url)),
+  facts: serverFacts,
+};
+
+export const postgres: Connector = {
+  name: "postgres",
+  summary:
+    "Reads the changes of PostgreSQL tables or the result of a query, writes rows, and looks them up.",
+  libraries: ["postgres"],
+  explanations: [[
+    /write CONNECTION_CLOSED/,
+    "The server has closed the connection. If that lasts, check the port",
+  ]],
+  source: postgresSource,
+  sink: postgresSink,
+  lookup: postgresLookup,
+  peek: { needs: "query" },
+};
+
+/** The name of the slot. The checksum separates ids that differ only in case or punctuation. */
+export function slotOf(
+  { slot }: SourceOptions,
+  { pipelineId, stageId }: StageName,
+): string {
+  const id = `${pipelineId}/${stageId}`;
+  const readable = id.toLowerCase().replace(/[^a-z\d]/g, "_").slice(0, 45);
+  const checksum = crc32c(new TextEncoder().encode(id)).toString(16);
+  return slot ?? `conveyor_${readable}_${checksum}`;
+}
+
+export function unusedSlotAdvice(slot: string): string {
+  return `It keeps all WAL. If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
+}
+
+function faultOf(url: string): string | undefined {
+  try {
+    loginPlanOf(url);
+  } catch (error) {
+    if (error instanceof UrlFault) return error.message;
+    throw error;
+  }
+}
+
+/** Undefined for a text that becomes a URL only with its secrets. */
+function planOf(url: string): LoginPlan | undefined {
+  return faultOf(url) ? undefined : loginPlanOf(url);
+}
+
+function serverFacts({ url, max_connections }: ServerOptions): Facts {
+  const size = max_connections ?? planOf(url)?.known.connection_limit;
+  const pool = size === undefined ? undefined : databasesOf(url).join();
+  return { uses: uses(url), pool };
+}
+
+function uses(url: string): Uses {
+  const { servers, files } = planOf(url) ?? {};
+  if (!servers || !files) return { hosts: [url] };
+  const paths = [...servers.flatMap(({ path }) => path ?? []), ...files];
+  return {
+    hosts: servers.filter(({ path }) => !path).map(addressOf),
+    ...paths.length > 0 && { paths },
+  };
+}
+
+/** A reference to a secret stands for itself. */
+function databasesOf(url: string): readonly string[] {
+  const plan = planOf(url);
+  return plan?.servers.map((server) =>
+    `${serverAt(addressOf(server))}/${plan.database}`
+  ) ?? [url.replace(/(?<=:\/\/).*@/, "")];
+}
+
+/** A name without a schema is usually in "public". */
+function readsTable(
+  { tables, exclude }: SourceOptions,
+  table: string,
+): boolean {
+  const name = ["public", ...table.replaceAll('"', "").split(".")];
+  return matcherOf(tables)(...name) && !matcherOf(exclude)(...name);
+}
+
+function lsnText(lsn: bigint): string {
+  return [lsn >> 32n, lsn & 0xffff_ffffn]
+    .map((half) => half.toString(16).toUpperCase()).join("/");
+}
+
+/** Names one of the `fields` that is set without the flag that it needs. */
+function unmetNeed(
+  options: Readonly<Record<string, unknown>>,
+  fields: object,
+  needed: string,
+): string | undefined {
+  const set = Object.keys(fields).find((name) => options[name]);
+  return set && !options[needed]
+    ? `has "${set}", which needs ${needed}: true`
+    : undefined;
+}

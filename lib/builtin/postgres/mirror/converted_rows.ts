@@ -1,0 +1,144 @@
+/** Lets a table wait at the first value that a type of its owner's choice would change. */
+import type { SourceColumn } from "../../../data/table_change.ts";
+import {
+  type Cells,
+  type Operation,
+  RowReader,
+} from "../../../mirror/changes/rows.ts";
+import type { ChangeCursor } from "../../../mirror/cursor.ts";
+import { mirrorStop } from "../../../mirror/stops.ts";
+import { isNumeric } from "../../../table/data_type.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { type Conversion, conversionOf, needsUnit } from "./conversions.ts";
+import type { Place } from "./place.ts";
+import { isSkipped } from "./skipped_times.ts";
+import { literal, shortName } from "./sql_names.ts";
+import type { TablePair } from "./table_statements.ts";
+import type { PostgresTarget } from "./target.ts";
+import {
+  columnOf,
+  type TargetColumn,
+  type TargetTable,
+} from "./target_table.ts";
+import { usableName } from "./usable_names.ts";
+
+/** `fields` are the columns that a function fills. */
+export function convertingReader(
+  target: PostgresTarget,
+  { table, next, claim }: Place,
+  changes: ChangeCursor,
+  fields: readonly SourceColumn[],
+): Pick<TablePair, "reader" | "conversions"> {
+  const { options } = target, { columns, key } = changes.table;
+  const names = columns.map(([name]) => usableName(name, options));
+  const conversionAt = (n: number, table?: TargetTable, next = table) => {
+    const name = names[n]!, column = next && columnOf(next, name);
+    // The next table has the types that stay, but not their comments.
+    const comment = table && columnOf(table, name)?.comment || null;
+    return column &&
+      conversionOf(
+        columns[n]!,
+        { ...column, comment },
+        key.includes(columns[n]![0]),
+        options.time_zone,
+      );
+  };
+  const refuse: Refuse = (record, n, text) => {
+    const name = names[n]!,
+      [, type] = columns[n]!,
+      column = columnOf(table!, name)!;
+    const wait = changes.moveTo(record).misfit(
+      {
+        column: name,
+        type: column.type,
+        text,
+        wayOut: wayOut(table!.sqlName, column, type, text, conversions[n]!),
+      },
+      target.session.stage.pipelineId,
+    );
+    if (target.stopsAtMisfit) return mirrorStop(wait.message);
+    target.refusals.set(claim!.id, {
+      wait,
+      holds: (_, now) => conversionAt(n, now.table)?.takes(text) === false,
+    });
+    return wait;
+  };
+  const conversions = columns.map((_, n) => conversionAt(n, table, next));
+  const reader = new CheckedReader(changes, fields, conversions, refuse);
+  return { reader, conversions };
+}
+
+/** Makes the error for the value of column `n` in this record. */
+type Refuse = (record: number, n: number, text: string) => Error;
+
+class CheckedReader extends RowReader {
+  readonly #checked: readonly number[];
+
+  constructor(
+    { batch, table }: ChangeCursor,
+    fields: readonly SourceColumn[],
+    readonly conversions: TablePair["conversions"],
+    readonly refuse: Refuse,
+  ) {
+    super(batch, { ...table, columns: [...table.columns, ...fields] });
+    this.#checked = conversions.flatMap((it, n) => it ? n : []);
+  }
+
+  override read(i: number): Operation {
+    const op = super.read(i);
+    if (this.#checked.length === 0 || op === "truncate") return op;
+    // A rounded key would delete another row.
+    if (op === "delete" || this.hasNewKey) {
+      this.#check(i, this.before, this.key);
+    }
+    if (op !== "delete") this.#check(i, this.after, this.#checked);
+    return op;
+  }
+
+  #check(i: number, cells: Cells, columns: readonly number[]): void {
+    for (const n of columns) {
+      const text = this.textAt(cells, n);
+      if (
+        typeof text === "string" && this.conversions[n]?.takes(text) === false
+      ) {
+        throw this.refuse(i, n, text);
+      }
+    }
+  }
+}
+
+/** A copy follows, so the statement need not keep the meaning of the old values. */
+function wayOut(
+  table: string,
+  column: TargetColumn,
+  type: string,
+  text: string,
+  { zone }: Conversion,
+): string {
+  const name = identifier(column.name), run = "run at the target:";
+  if (needsUnit(type, column)) {
+    return `If the source counts microseconds, and not milliseconds or seconds, ${run} ` +
+      `comment on column ${table}.${name} is 'conveyor: microseconds'`;
+  }
+  const { labels, plainType } = column;
+  if (labels.length > 0 && shortName(text) === text) {
+    return `Or ${run} alter type ${plainType} add value ${literal(text)}`;
+  }
+  const isNumber = (sql: string) => isNumeric(typeNamed(sql.replace("[]", "")));
+  const old = isNumber(type) && isNumber(plainType)
+    ? ""
+    : isNumber(type) && plainType === "boolean"
+    ? `${name}::int`
+    : isNumber(type) && plainType === "interval"
+    ? `extract(epoch from ${name})`
+    : `${name}::text::${type}`;
+  // The server would not convert the default of another kind of type.
+  const isKin = !old || typeNamed(type).kind === typeNamed(plainType).kind;
+  const cause = zone && isSkipped(text, zone)
+    ? `The clocks of ${zone} skip that time. `
+    : "";
+  return `${cause}Or ${run} alter table ${table} ${
+    isKin ? "" : `alter ${name} drop default, `
+  }alter ${name} type ${type}${old && ` using ${old}`}`;
+}

@@ -1,0 +1,76 @@
+/** Takes away the foreign keys that would act on a mirror's writes, and keeps their definitions for `cutover`. */
+import type { MirrorSession } from "../../../mirror/session.ts";
+import type { Queries } from "../database.ts";
+import type { Ledger } from "./ledger.ts";
+import { hasTable, sharing } from "./ledger_tables.ts";
+import type { TargetTable } from "./target_table.ts";
+
+/** A row of `conveyor.lifted_keys`. All are in SQL. */
+export interface LiftedKey {
+  readonly table: string;
+  readonly name: string;
+  readonly definition: string;
+}
+
+/** The stored form. Later versions must read it. */
+const tableSql = `
+  create table conveyor.lifted_keys (
+    "table" text, name text, definition text not null, mirror text not null, primary key ("table", name)
+  ); ${sharing("conveyor.lifted_keys")}`;
+
+/** False if the table has triggers or rules of its own, or the user may not alter it. */
+export async function canLift(
+  sql: Queries,
+  { id, isOwned }: TargetTable,
+): Promise<boolean> {
+  const others = await sql.unsafe(`
+    select from pg_trigger where tgrelid = ${id} and tgenabled = 'O' and not tgisinternal
+    union all select from pg_rewrite where ev_class = ${id}`);
+  return isOwned && others.length === 0;
+}
+
+/** Drops the keys from and to the table. */
+export async function liftKeys(
+  ledger: Ledger,
+  { id }: TargetTable,
+  { name, stage: { log } }: MirrorSession,
+): Promise<void> {
+  const statements = await ledger.transact("", (sql) => lift(sql, id, name));
+  for (const statement of statements) {
+    log.info("Took a foreign key away until the switch", { statement });
+  }
+}
+
+async function lift(
+  sql: Queries,
+  id: number,
+  mirror: string,
+): Promise<string[]> {
+  if (!await hasTable(sql, "conveyor.lifted_keys")) {
+    await sql.unsafe(tableSql).simple();
+  }
+  // Each name then has its schema.
+  await sql`set local search_path = ''`;
+  const rows = await sql`
+    insert into conveyor.lifted_keys
+    select conrelid::regclass, quote_ident(conname), pg_get_constraintdef(oid), ${mirror}::text
+    from pg_constraint where contype = 'f' and conparentid = 0 and ${`${id}`}::text::oid in (conrelid, confrelid)
+    on conflict ("table", name) do update set definition = excluded.definition, mirror = excluded.mirror
+    returning format('alter table %s drop constraint %s', "table", name) as text`;
+  for (const { text } of rows) await sql.unsafe(text);
+  return rows.map(({ text }) => text);
+}
+
+/** The keys that are still away. Those of an earlier pipeline count if this one has their table. */
+export async function liftedKeys(
+  sql: Queries,
+  mirror: string,
+): Promise<readonly LiftedKey[]> {
+  if (!await hasTable(sql, "conveyor.lifted_keys")) return [];
+  return await sql<LiftedKey[]>`
+    select "table", name, definition from conveyor.lifted_keys
+    where (mirror = ${mirror} or to_regclass("table") in (
+        select to_regclass(target) from conveyor.mirror_tables where mirror = ${mirror}))
+      and not exists(select from pg_constraint where conrelid = to_regclass("table") and quote_ident(conname) = name)
+    order by 1, 2`;
+}

@@ -1,0 +1,22 @@
+/** The options of the sink that need `mirror`. */
+import { choice, optional } from "../../../connector/option.ts";
+import { fittingFields } from "./fitting.ts";
+
+export const targetFields = {
+  ...fittingFields,
+  on_misfit: optional(
+    choice("continue", "stop"),
+    "With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait.",
+    { unset: "`continue`", since: 4 },
+  ),
+  dropped_rules: optional(
+    choice("drop", "keep"),
+    "With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row.",
+    { unset: "`drop`, in a new mirror", since: 4 },
+  ),
+  foreign_keys: optional(
+    choice("keep", "at_switch"),
+    "With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../cutover.md#from-mysql-and-mariadb).",
+    { unset: "`keep`", since: 5 },
+  ),
+};

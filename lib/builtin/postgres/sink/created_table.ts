@@ -1,0 +1,186 @@
+/** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
+import postgres from "postgres";
+import { quote } from "../../../base/errors.ts";
+import { nameOfType } from "../../../table/postgres_types.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import type { NameRules } from "../../../sql/column_names.ts";
+import type { TableOptions } from "../../../sql/options.ts";
+import { tableMisfit } from "../../../sql/table.ts";
+import {
+  FixedColumn,
+  isStillDue,
+  type TableChange,
+  type TableStore,
+  textType,
+  type Widening,
+} from "../../../sql/table_change.ts";
+import {
+  canWiden,
+  columnType,
+  commentOf,
+  conversionOf,
+  madeComment,
+  printSettings,
+  withinRow,
+} from "./column_types.ts";
+import { isTemporary, type Sql, textParameter, wordsOf } from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import {
+  postgresLockTimeoutMs,
+  postgresNameBytesMax,
+  postgresSetupTimeoutMs,
+} from "../limits.ts";
+import { locate, type Location } from "../replace/catalog.ts";
+import { type PostgresColumn, readCatalog } from "./table.ts";
+
+const reserved = ["", "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"];
+const encoder = new TextEncoder();
+
+const names: NameRules = {
+  isUsable: (name) =>
+    !reserved.includes(name) &&
+    encoder.encode(name).length <= postgresNameBytesMax,
+  fold: (name) => name,
+};
+
+/** Writers take turns, and each reads the table again when it has the lock. */
+const lockSql = [
+  "begin isolation level read committed",
+  // The user's own timeout could end each rewrite of a large table.
+  "set local statement_timeout = 0",
+  `set local lock_timeout = ${postgresLockTimeoutMs}`,
+  `set local idle_in_transaction_session_timeout = ${postgresSetupTimeoutMs}`,
+  "select pg_advisory_xact_lock(hashtext('conveyor create'))",
+];
+
+export function tableStore(
+  sql: Sql,
+  options: SinkOptions,
+): TableStore<PostgresColumn> {
+  return {
+    names,
+    columnType,
+    typeName: nameOfType,
+    read: () => readCatalog(sql, options),
+    change: (change) => makeChange(sql, options, change),
+  };
+}
+
+/** Throws FailedPrecondition if the user could not create the table. */
+export async function requireCreate(
+  sql: Sql,
+  options: SinkOptions,
+): Promise<void> {
+  const [{ schema, hasSchema, mayCreate }] = await locate(sql, [
+    options.table,
+  ]) as [Location];
+  if (mayCreate) return;
+  throw tableMisfit(
+    options,
+    `it does not exist, and the user lacks the CREATE privilege on the ${
+      hasSchema ? "schema" : "database, for the new schema"
+    } ${quote(schema ?? "")}`,
+  );
+}
+
+async function makeChange(
+  client: Sql,
+  options: SinkOptions & TableOptions,
+  wanted: TableChange,
+): Promise<TableChange | undefined> {
+  using sql = await client.reserve();
+  try {
+    const answers = await sql.batch([
+      ...lockSql.map((text) => sql.unsafe(text, [], { simple: false })),
+      sql`select to_json(parts) as parts, (
+          select part from unnest(parts[cardinality(parts) - 1:cardinality(parts) - 1]) as part
+          where to_regnamespace(quote_ident(part)) is null) as "newSchema"
+        from parse_ident(${textParameter(sql, options.table)}) as parts`,
+    ]);
+    const { parts, newSchema } = answers.at(-1)![0]!;
+    const table = parts.map(identifier).join(".");
+    const catalog = await readCatalog(sql, options);
+    if (!isStillDue(wanted, catalog, names)) return void await sql`rollback`;
+    const widened = [];
+    for (const each of wanted.widened) {
+      widened.push(await forStoredValues(sql, table, each));
+    }
+    const newTypes = new Map(
+      widened.map((it) => [it.name, nameOfType(it.type)]),
+    );
+    const stored = catalog?.columns.map(({ name, type }) =>
+      newTypes.get(name) ?? type
+    ) ?? [];
+    const change = withinRow(
+      { ...wanted, widened },
+      stored,
+      options.formerTypes,
+    );
+    // The server ends a long rewrite even if the sink no longer waits.
+    await sql.unsafe([
+      ...newSchema ? [`create schema ${identifier(newSchema)}`] : [],
+      ...statementsOf(table, change),
+      "commit",
+    ].join(";"))
+      .simple();
+    return change;
+  } catch (error) {
+    await sql`rollback`.catch(() => {});
+    const isFixed = wanted.isTyped && wanted.widened.length > 0 &&
+      error instanceof postgres.PostgresError && error.severity !== "FATAL" &&
+      !isTemporary(error);
+    throw isFixed ? new FixedColumn(wordsOf(error)) : error;
+  }
+}
+
+/** Another program may have put texts into a column that has had no value from the sink. */
+async function forStoredValues(
+  sql: Pick<Sql, "unsafe">,
+  table: string,
+  widening: Widening,
+): Promise<Widening> {
+  const { name, from, type } = widening;
+  if (from.type.kind !== "null" || type.kind === "string") return widening;
+  await sql.unsafe(`lock table ${table}`);
+  const found = await sql.unsafe(
+    `select from ${table} where ${identifier(name)} <> '' limit 1`,
+  );
+  return found.length === 0 ? widening : { name, from, type: textType };
+}
+
+function statementsOf(
+  table: string,
+  { key, isTyped, added, widened }: TableChange,
+): readonly string[] {
+  const columns = added.map(({ name, type }) =>
+    `${identifier(name)} ${nameOfType(type)}`
+  );
+  const primary = key?.length ? [`primary key (${key.map(identifier)})`] : [];
+  const changes = [
+    ...columns.map((column) => `add column ${column}`),
+    ...widened.filter(({ from, type }) =>
+      nameOfType(from.type) !== nameOfType(type)
+    ).map((each) =>
+      `alter column ${identifier(each.name)} type ${
+        nameOfType(each.type)
+      } using ${conversionOf(each)}`
+    ),
+  ];
+  const comments = [...added, ...widened].map((column) => {
+    const comment = isTyped
+      ? commentOf(column)
+      : canWiden(column.type) && madeComment;
+    return `comment on column ${table}.${identifier(column.name)} is ${
+      comment ? `'${comment}'` : "null"
+    }`;
+  });
+  return [
+    ...printSettings,
+    ...key
+      ? [`create table ${table} (${[...columns, ...primary]})`]
+      : changes.length > 0
+      ? [`alter table ${table} ${changes}`]
+      : [],
+    ...comments,
+  ];
+}

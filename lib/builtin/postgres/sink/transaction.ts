@@ -1,0 +1,120 @@
+/** The transaction in which a sink writes rows to one table or to several. */
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import type { CommitCall, TablePart } from "../../../sql/shared_connections.ts";
+import { TableChanged } from "../../../sql/table_keeper.ts";
+import { type Sql, textParameter } from "../database.ts";
+import {
+  postgresKeptBytesMax,
+  postgresLockTimeoutMs,
+  postgresSharedIdleMs,
+} from "../limits.ts";
+import type { BatchCopy } from "./copied_rows.ts";
+import { argumentOf, insertOf, type Parameter } from "./inserts.ts";
+import { parametersOf } from "./parameters.ts";
+import { type PostgresColumn, type Table, versionSql } from "./table.ts";
+
+type Query = ReturnType<Sql["unsafe"]>;
+
+interface Part extends TablePart<PostgresColumn> {
+  readonly oneRowEach?: boolean;
+  readonly allRowsAreNew?: boolean;
+}
+
+/** The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection. */
+const openingSql = `
+  select set_config('statement_timeout', $1, true), set_config('lock_timeout', '${postgresLockTimeoutMs}', true),
+    set_config('idle_in_transaction_session_timeout', $2, true),
+    case current_setting('synchronous_commit')
+      when 'off' then set_config('synchronous_commit', 'on', true) end`;
+
+/** The memory for the parameters of each connection, which can serve many tables. */
+const parameterBytes = new WeakMap<Sql, ByteWriter>();
+
+/**
+ * Resolves with the number of inserted rows. COMMIT has its own round trip, also behind a COPY, so a write
+ * that was given up cannot commit beside its retry.
+ * Throws `TableChanged` if the rows were made for another version of a table.
+ */
+export async function commit(
+  client: Sql,
+  parts: readonly Part[],
+  { timeoutMs, checkLease }: CommitCall,
+  copy?: BatchCopy,
+): Promise<number> {
+  // A client that is not reserved could reconnect, and then commit nothing without an error.
+  using sql = await client.reserve();
+  const idleMs = Math.min(
+    timeoutMs,
+    checkLease ? postgresSharedIdleMs : Infinity,
+  );
+  let added: number;
+  try {
+    // After an INSERT the transaction has the table's lock, so no change can follow the version.
+    const opening = sql.batch([
+      sql`begin`,
+      sql.unsafe(
+        openingSql,
+        [timeoutMs, idleMs].map((ms) => textParameter(sql, `${ms}`)),
+      ),
+      ...queriesOf(
+        client,
+        parts,
+        (each, { rows: { table }, allRowsAreNew }) =>
+          insertOf(each, table, allRowsAreNew ? "error" : table.onConflict),
+      ),
+      ...parts.map(({ rows }) => versionOf(sql, rows.table)),
+    ]).then(([, , ...results]) => {
+      for (const [n, [found]] of results.splice(-parts.length).entries()) {
+        const { rows, indexes } = parts[n]!;
+        if (found!.version !== rows.table.version) {
+          throw new TableChanged(indexes[0]);
+        }
+      }
+      return results.reduce((sum, { count }) => sum + count, 0);
+    });
+    const copying = copy?.run(sql, opening);
+    await Promise.allSettled([opening, copying]);
+    added = await opening;
+    await copying;
+    // The rows are locked by now. If the lease ends before the commit, the next owner waits for it.
+    if (checkLease) await checkLease();
+  } catch (error) {
+    // If the connection is closed, the first error has the reason.
+    await sql`rollback`.catch(() => {});
+    throw error;
+  }
+  await sql`commit`;
+  return added;
+}
+
+export function versionOf(
+  sql: Pick<Sql, "unsafe" | "typed">,
+  { name }: Table,
+): Query {
+  return sql.unsafe(`select ${versionSql} as version`, [
+    textParameter(sql, name),
+  ]);
+}
+
+/** The queries must be sent before the next call, which reuses the memory of their parameters. */
+export function queriesOf(
+  sql: Sql,
+  parts: readonly Part[],
+  textOf: (parameters: readonly Parameter[], part: Part) => string,
+): Query[] {
+  const out = parameterBytes.get(sql) ?? new ByteWriter();
+  out.length = 0;
+  const queries = parts.flatMap((part) =>
+    parametersOf(part.rows, part.indexes, out, part.oneRowEach ?? false).map((
+      each,
+    ) =>
+      sql.unsafe(
+        textOf(each, part),
+        each.map((it) => textParameter(sql, argumentOf(it))),
+      )
+    )
+  );
+  if (out.length > postgresKeptBytesMax) parameterBytes.delete(sql);
+  else parameterBytes.set(sql, out);
+  return queries;
+}

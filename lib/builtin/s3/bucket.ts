@@ -1,0 +1,259 @@
+/** Sends signed requests to one bucket, and learns from the answers what its server needs. */
+import { createHash } from "node:crypto";
+import { AwsV4Signer } from "aws4fetch";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import {
+  type Answer,
+  answerError,
+  blamelessCode,
+  refuseWebPage,
+  textOf,
+} from "../../connector/http/http_answer.ts";
+import {
+  HttpClient,
+  type HttpRequest,
+} from "../../connector/http/http_client.ts";
+import { httpErrorCharsMax } from "../../connector/http/limits.ts";
+import type { AwsCredentials } from "../../connector/login/aws_credentials.ts";
+import { escaped } from "../../connector/login/aws_options.ts";
+import { element } from "../../connector/login/aws_xml.ts";
+import { type BucketOptions, bucketUrl } from "./definition.ts";
+import { customerKeyHeaders } from "./encryption.ts";
+
+export interface ListedObject {
+  readonly key: string;
+  readonly etag: string;
+  readonly size: number;
+  readonly modifiedMs: number;
+}
+
+type Query = Readonly<Record<string, string>>;
+
+const aboutOldKeys = new Set([
+  "ExpiredToken",
+  "InvalidAccessKeyId",
+  "InvalidToken",
+  "InvalidTokenId",
+  "TokenRefreshRequired",
+]);
+
+const aboutRegion = new Set([
+  "AuthorizationHeaderMalformed",
+  "IllegalLocationConstraintException",
+]);
+
+/** The server sends other bytes of an object than a request names. */
+export class WrongRange extends ConveyorError {}
+
+export class Bucket implements Disposable {
+  /** False once the server has refused `If-None-Match`, as Backblaze B2 does. */
+  hasConditions = true;
+  readonly #options: BucketOptions;
+  readonly #credentials: AwsCredentials;
+  readonly #client: HttpClient;
+  /** A bucket with Object Lock needs `Content-MD5`. Other buckets are spared its time. */
+  #needsMd5 = false;
+  /** The last object that the server has unpacked for a request without `Accept-Encoding: gzip`. */
+  #packedKey: string | undefined;
+
+  constructor(options: BucketOptions, credentials: AwsCredentials) {
+    this.#options = options;
+    this.#credentials = credentials;
+    this.#client = new HttpClient(options);
+  }
+
+  /** Sends a request about one object. */
+  send(key: string, request: HttpRequest, query: Query = {}): Promise<Answer> {
+    const path = key.split("/").map(escaped).join("/");
+    const own = request.method === "DELETE"
+      ? {}
+      : customerKeyHeaders(this.#options);
+    return this.#send(`/${path}${queryText(query)}`, {
+      ...request,
+      headers: { ...request.headers, ...own },
+    });
+  }
+
+  /** Uploads an object or a part. */
+  async put(
+    key: string,
+    request: HttpRequest & { readonly body: Uint8Array },
+    query: Query = {},
+  ): Promise<Answer> {
+    const hasMd5 = this.#needsMd5;
+    const headers = {
+      ...hasMd5 && md5Header(request.body),
+      ...request.headers,
+    };
+    const put = { ...request, method: "PUT", headers };
+    const answer = await this.send(key, put, query).catch((error) => {
+      // A server that refuses a large body can close the connection before its answer is read.
+      this.#needsMd5 = true;
+      throw error;
+    });
+    if (hasMd5 || !isAboutChecksum(answer)) return answer;
+    this.#needsMd5 = true;
+    return await this.put(key, request, query);
+  }
+
+  /** Reads bytes as they are stored. The range must lie in the object. A success has exactly these bytes. */
+  async range(
+    key: string,
+    byte: number,
+    length: number,
+    request: HttpRequest,
+  ): Promise<Answer> {
+    const range = `bytes=${byte}-${byte + length - 1}`;
+    const isPacked = key === this.#packedKey;
+    const answer = await this.send(key, {
+      ...request,
+      headers: {
+        ...request.headers,
+        range,
+        ...isPacked && { "accept-encoding": "gzip" },
+      },
+      answerBytesMax: Math.max(length + 1, httpErrorCharsMax),
+    });
+    if (!answer.ok || answer.body.length === length) return answer;
+    if (isPacked) {
+      const { code, message } = answerError(
+        answer,
+        Code.FailedPrecondition,
+        `other bytes than the range ${range}`,
+      );
+      throw new WrongRange(code, message);
+    }
+    // Google Cloud Storage unpacks an object with "Content-Encoding: gzip", and then ignores the range.
+    this.#packedKey = key;
+    return await this.range(key, byte, length, request);
+  }
+
+  /** Sends a request about the bucket. */
+  ask(query: Query, request: HttpRequest): Promise<Answer> {
+    return this.#send(queryText(query), request);
+  }
+
+  /** Asks for one key, which shows whether the bucket exists and the credentials are right. */
+  async probe(prefix: string): Promise<Answer> {
+    const query = { "list-type": "2", "max-keys": "1", prefix };
+    return refuseWebPage(await this.ask(query, {}), "endpoint");
+  }
+
+  /** Yields all objects with this prefix, page by page. */
+  async *list(
+    prefix: string,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly ListedObject[]> {
+    const query = { "list-type": "2", "encoding-type": "url", prefix };
+    let token = "";
+    do {
+      const from = token && { "continuation-token": token };
+      const answer = await this.ask({ ...query, ...from }, { signal });
+      const xml = textOf(answer);
+      if (!xml.includes("</ListBucketResult>")) throw s3Error(answer);
+      const isEncoded = element(xml, "EncodingType") === "url";
+      yield xml.split("<Contents>").slice(1).map((entry) => {
+        const key = element(entry, "Key");
+        return {
+          key: isEncoded ? decodeURIComponent(key.replaceAll("+", " ")) : key,
+          etag: element(entry, "ETag"),
+          size: Number(element(entry, "Size")),
+          modifiedMs: Date.parse(element(entry, "LastModified")),
+        };
+      });
+      token = element(xml, "NextContinuationToken");
+      if (token === "" && element(xml, "IsTruncated") === "true") {
+        throw answerError(
+          answer,
+          Code.FailedPrecondition,
+          'a part of the listing, without a token for the rest; use a server that has ListObjectsV2, or a longer "prefix"',
+        );
+      }
+    } while (token !== "");
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  /** The keys of a role can end early, or by another clock. Then the request is repeated with new keys. */
+  async #send(target: string, request: HttpRequest): Promise<Answer> {
+    const answer = await this.#sendOnce(target, request);
+    const hasRole = this.#options.access_key_id === undefined;
+    if (!hasRole || !aboutOldKeys.has(errorName(answer))) return answer;
+    this.#credentials.forget();
+    return await this.#sendOnce(target, request);
+  }
+
+  async #sendOnce(target: string, request: HttpRequest): Promise<Answer> {
+    const options = this.#options;
+    // With this hash the server refuses a body that was damaged on its way.
+    const hash = createHash("sha256").update(request.body ?? "").digest("hex");
+    // Google changes this header before it checks the signature.
+    const { "accept-encoding": coding, ...signed } = request.headers ?? {};
+    const { url, headers } = await new AwsV4Signer({
+      url: bucketUrl(options) + target,
+      method: request.method ?? "GET",
+      headers: { ...signed, "x-amz-content-sha256": hash },
+      service: "s3",
+      region: options.region,
+      ...await this.#credentials.get(),
+    }).sign();
+    if (coding) headers.set("accept-encoding", coding);
+    return this.#client.send(url, {
+      ...request,
+      headers: Object.fromEntries(headers),
+    });
+  }
+}
+
+/** The name that S3 gives the error of a request, such as `NoSuchBucket`. */
+export function errorName(answer: Answer): string {
+  return answer.ok ? "" : element(textOf(answer), "Code");
+}
+
+/** True if the server lacks a request or a header. Google Cloud Storage says so with status 400. */
+export function isNotImplemented(answer: Answer): boolean {
+  return answer.status === 501 || errorName(answer) === "NotImplemented";
+}
+
+/** True if the server misses a checksum, or has found a wrong one. */
+export function isAboutChecksum(answer: Answer): boolean {
+  return answer.status === 400 && /md5|checksum|digest/i.test(textOf(answer));
+}
+
+export function md5Header(body: Uint8Array): Record<string, string> {
+  return { "content-md5": createHash("md5").update(body).digest("base64") };
+}
+
+/** S3 does not read records, so none is ever at fault. The rest of its XML can repeat credentials. */
+export function s3Error(answer: Answer): ConveyorError {
+  const name = errorName(answer), xml = textOf(answer);
+  const error = answerError(
+    answer,
+    answer.status === 409 || name === "RequestTimeout"
+      ? Code.Unavailable
+      : isNotImplemented(answer)
+      ? Code.FailedPrecondition
+      : blamelessCode(answer.status),
+    name ? `${name}: ${element(xml, "Message")}` : xml,
+  );
+  const region = answer.headers.get("x-amz-bucket-region") ??
+    element(xml, "Region");
+  return region && (answer.status === 301 || aboutRegion.has(name))
+    ? new ConveyorError(
+      error.code,
+      `${error.message}; set "region" to ${quote(region)}`,
+    )
+    : error;
+}
+
+function queryText(query: Query): string {
+  return Object.entries(query).map(([name, value], n) =>
+    `${n === 0 ? "?" : "&"}${name}=${escaped(value)}`
+  ).join("");
+}

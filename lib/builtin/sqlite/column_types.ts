@@ -1,0 +1,102 @@
+/**
+ * The columns that `create: true` makes. A comment in the table's SQL marks a column whose type the sink has
+ * chosen. Files store these definitions, so their form never changes.
+ */
+import { type DataType, isFloat, isInteger } from "../../table/data_type.ts";
+import { noteIn, noteOf } from "../../table/usual_type.ts";
+import { identifier } from "../../sql/clauses.ts";
+import type { ChosenType, StoredColumn } from "../../sql/table.ts";
+import { type NewColumn, textType } from "../../sql/table_change.ts";
+
+/** A column without a type has had no value. `INT` is for a key: an `INTEGER` key would make up an id for NULL. */
+const declared: ReadonlyMap<string, DataType> = new Map<string, DataType>([
+  ["", { kind: "null" }],
+  ["TEXT", textType],
+  ["INTEGER", { kind: "long" }],
+  ["INT", { kind: "long" }],
+  ["REAL", { kind: "double" }],
+  ["BOOLEAN", { kind: "boolean" }],
+  ["BLOB", { kind: "bytes", isHex: true }],
+]);
+
+/** Times are text. A type such as DATE would make `day < '2026'` a comparison with a number. */
+export function typeName(type: DataType): string {
+  switch (type.kind) {
+    case "null":
+      return "";
+    case "boolean":
+      return "BOOLEAN";
+    case "bytes":
+      return "BLOB";
+    case "number":
+      return type.isInteger ? "INTEGER" : type.isDouble ? "REAL" : "TEXT";
+    case "decimal":
+      return type.scale > 0 ? "REAL" : "INTEGER";
+    case "bigDecimal":
+      return "REAL";
+    default:
+      return isInteger(type) ? "INTEGER" : isFloat(type) ? "REAL" : "TEXT";
+  }
+}
+
+export function columnType(type: DataType): DataType {
+  return declared.get(typeName(type))!;
+}
+
+/** The name, the mark and the type of a column. A note comes last, where earlier versions pass over it. */
+export function typedDefinition(
+  name: string,
+  chosen: ChosenType,
+  isKey: boolean,
+): string {
+  const { type, spelling } = chosen, note = noteOf(chosen, typeName);
+  const word = isKey && type.kind === "long" ? "INT" : typeName(type);
+  return `${identifier(name)} /* typed by Conveyor${
+    spelling ? `, like ${spelling}` : ""
+  } */${word && ` ${word}`}${note ? ` /* ${note} */` : ""}`;
+}
+
+/** Finds a `typedDefinition` in the SQL of a table. `sqlType` is the type that SQLite reports for the column. */
+export function markedColumn(
+  tableSql: string,
+  name: string,
+  sqlType: string,
+): { readonly chosen: ChosenType; start: number; end: number } | undefined {
+  const type = declared.get(sqlType);
+  const head = `${identifier(name)} /* typed by Conveyor`;
+  const before = [`(${head}`, `, ${head}`].map((each) => tableSql.indexOf(each))
+    .find((at) => at >= 0);
+  if (!type || before === undefined) return undefined;
+  const start = tableSql.indexOf(head, before), from = start + head.length;
+  const [rest, spelling, note] =
+    /^(?:, like ([\w.]+))? \*\/(?: [A-Z]+\b)?(?: \/\* ((?:usually|with types) \w+) \*\/)?/
+      .exec(tableSql.slice(from)) ?? [];
+  if (rest === undefined) return undefined;
+  const chosen = { type, spelling, ...noteIn(note, (it) => declared.get(it)) };
+  return { chosen, start, end: from + rest.length };
+}
+
+/** The SQL of a table, with another type for a marked column. */
+export function redefined(
+  tableSql: string,
+  { name, type }: Pick<StoredColumn, "name" | "type">,
+  chosen: ChosenType,
+  isKey: boolean,
+): string {
+  const { start, end } = markedColumn(tableSql, name, type)!;
+  return tableSql.slice(0, start) + typedDefinition(name, chosen, isKey) +
+    tableSql.slice(end);
+}
+
+/**
+ * For a table that is not typed. A column without a type keeps each value as it is. Only a version gets a
+ * numeric type, because SQLite sorts each text above each number.
+ */
+export function plainDefinition(
+  { name, type: { kind } }: NewColumn,
+  isVersion: boolean,
+): string {
+  return identifier(name) +
+    (kind === "bigDecimal" && isVersion ? " numeric" : "") +
+    (kind === "string" || kind === "json" ? " text" : "");
+}

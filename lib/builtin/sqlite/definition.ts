@@ -1,0 +1,115 @@
+/** Defines `sqlite`. */
+import { dirname, normalize, resolve } from "node:path";
+import { keepTextField, mirrorFields } from "../../mirror/options.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import type { Facts } from "../../connector/facts.ts";
+import { nameOption } from "../../connector/names/name_option.ts";
+import {
+  group,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../connector/option.ts";
+import { queryField } from "../../sql/lookup_options.ts";
+import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
+import {
+  excludeField,
+  queryFacts,
+  queryFields,
+  queryWords,
+  selectConflict,
+} from "../../sql/query/options.ts";
+import {
+  replaceConflict,
+  replaceFacts,
+  replaceField,
+  requireEmptyField,
+} from "../../sql/replace/options.ts";
+import { sqliteBatchBytes, sqliteBatchRecords } from "./limits.ts";
+
+const path = required(
+  text(
+    'must be the path of a file, such as "data/shop.db"',
+    (path) => /[^/]$/.test(path) && !/^(:memory:$|file:)/.test(path),
+  ),
+  "The file of the database.",
+);
+
+const sinkOptions = group({
+  path,
+  table: optional(
+    nameOption(text(), /schema|table/),
+    "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
+    { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
+  ),
+  ...mirrorFields,
+  keep_text: keepTextField("`numeric`, which keep the zeros of `1.50`"),
+  ...rowFields,
+  replace: replaceField,
+  require_empty: requireEmptyField,
+}, (options) => tableConflict(options) ?? replaceConflict(options));
+
+const sourceOptions = group({
+  path,
+  ...queryFields,
+  exclude: excludeField,
+}, selectConflict);
+
+const lookupOptions = group({ path, query: queryField });
+
+export type LookupOptions = ValueOf<typeof lookupOptions>;
+export type SourceOptions = ValueOf<typeof sourceOptions>;
+export type SinkOptions = ValueOf<typeof sinkOptions>;
+
+export const sqliteSource: Spec<SourceOptions> = {
+  options: since(4, sourceOptions),
+  onGap: "continue",
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: (options) => ({ ...fileFacts(options), ...queryFacts(options) }),
+  words: queryWords,
+};
+
+export const sqliteSink: Spec<SinkOptions> = {
+  options: since(3, sinkOptions),
+  load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
+  loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
+  facts: (options) => ({
+    ...tableFacts(
+      options,
+      `the table "${options.table}" of "${normalize(options.path)}"`,
+    ),
+    ...replaceFacts(options, resolve(options.path)),
+    replacesBy: [],
+    hasTransactions: true,
+    ...fileFacts(options),
+    batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
+  }),
+};
+
+export const sqliteLookup: Spec<LookupOptions> = {
+  options: since(3, lookupOptions),
+  load: driverAt(new URL("./lookup.ts", import.meta.url)),
+  facts: fileFacts,
+};
+
+export const sqlite: Connector = {
+  name: "sqlite",
+  summary:
+    "Reads the result of a query from a SQLite file, writes rows, and looks them up.",
+  source: sqliteSource,
+  sink: sqliteSink,
+  lookup: sqliteLookup,
+  peek: { needs: "query" },
+};
+
+/** SQLite keeps its journal beside the file. */
+function fileFacts({ path }: { readonly path: string }): Facts {
+  const folder = dirname(path);
+  return { uses: { paths: [folder, path] }, files: { folder, path } };
+}

@@ -1,0 +1,193 @@
+/** The passes of a query source in SQLite. Each borrows a thread, which is slow to start. */
+import { resolve } from "node:path";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import { viewOf } from "../../../data/byte_writer.ts";
+import type { DataType } from "../../../table/data_type.ts";
+import type { StageContext } from "../../../connector/contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { subquery } from "../../../connector/lookup/lookup_query.ts";
+import type {
+  Described,
+  Dialect,
+  ListedTable,
+  QuerySession,
+  RowWriter,
+} from "../../../sql/query/dialect.ts";
+import type { QueryOptions } from "../../../sql/query/options.ts";
+import { labelOf } from "../database.ts";
+import type { SourceOptions } from "../definition.ts";
+import { ResultThread } from "./result_thread.ts";
+import { tablesSql } from "./tables.ts";
+import { columnOf, literalOf } from "./value_sql.ts";
+
+type Options = SourceOptions & QueryOptions;
+
+export class SqliteDialect implements Dialect {
+  readonly letters = "any";
+  readonly server: string;
+  readonly #options: Options;
+  readonly #stage: StageContext;
+  /** Undefined after `close`. */
+  #idle: ResultThread[] | undefined = [];
+
+  constructor(options: Options, stage: StageContext) {
+    this.server = labelOf(options.path);
+    this.#options = options;
+    this.#stage = stage;
+  }
+
+  open(): QuerySession {
+    const idle = this.#idle?.pop();
+    const thread = idle?.hasEnded === false ? idle : new ResultThread();
+    return new Session(this.#options, this.#stage, thread, async () => {
+      const isFree = !thread.isBusy &&
+        await thread.call("close").then(() => true, () => false);
+      if (isFree && this.#idle) this.#idle.push(thread);
+      else thread.end();
+    });
+  }
+
+  close(): void {
+    for (const thread of this.#idle ?? []) thread.end();
+    this.#idle = undefined;
+  }
+}
+
+class Session implements QuerySession {
+  readonly column = columnOf;
+  readonly literal = literalOf;
+  readonly #options: Options;
+  readonly #dirs: StageContext["dirs"];
+  readonly #from: string;
+  readonly #thread: ResultThread;
+  readonly #release: () => Promise<void>;
+  #closed: Promise<void> | undefined;
+
+  constructor(
+    options: Options,
+    { dirs }: StageContext,
+    thread: ResultThread,
+    release: () => Promise<void>,
+  ) {
+    this.#options = options;
+    this.#dirs = dirs;
+    this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
+    this.#thread = thread;
+    this.#release = release;
+  }
+
+  async tables(): Promise<readonly ListedTable[]> {
+    await this.describe();
+    return JSON.parse(JSON.parse((await this.#own.call("value", tablesSql))!));
+  }
+
+  beginSnapshot(tables: readonly ListedTable[]): Promise<readonly DataType[]> {
+    const froms = tables.map(({ name }) => `from main.${identifier(name)}`);
+    return this.#own.call("copyAll", froms);
+  }
+
+  selectTable(n: number): Promise<unknown> {
+    return this.#own.call("start", n);
+  }
+
+  async describe(): Promise<Described> {
+    const { path, key, cursor } = this.#options;
+    const setup = { path, key, cursor, dirs: this.#dirs, from: this.#from };
+    return {
+      origin: resolve(path),
+      names: await this.#own.call("open", setup),
+    };
+  }
+
+  select(clauses: string): Promise<DataType> {
+    return this.#own.call("select", clauses);
+  }
+
+  async fetch(out: RowWriter): Promise<boolean> {
+    const bytes = await this.#own.call("fetch");
+    const { batch, cursors } = out, view = viewOf(bytes);
+    const parts = [batch.payload, batch.key, cursors];
+    for (let at = 0; at < bytes.length; out.end()) {
+      for (const part of parts) {
+        const end = bytes.indexOf(10, at);
+        part.range(view, at, end);
+        at = end + 1;
+      }
+    }
+    const hasRows = bytes.length > 0;
+    // A collection would come only after many pages.
+    (bytes.buffer as ArrayBuffer).transfer(0);
+    return hasRows;
+  }
+
+  value(expression: string, clauses = ""): Promise<string | undefined> {
+    return this.#own.call(
+      "value",
+      `select ${expression} as v ${this.#from} ${clauses}`,
+    );
+  }
+
+  async hasIndex(order: string): Promise<boolean> {
+    const steps = await this.#own.call(
+      "plan",
+      `select 1 ${this.#from} where ${
+        columnOf(this.#options.cursor!)
+      } >= 0 ${order}`,
+    );
+    return !steps.some((step) => /TEMP B-TREE FOR (ORDER|GROUP) BY/.test(step));
+  }
+
+  /** SQLite sorts all numbers before all texts, so a new number would be below the floor. */
+  async hasTimes(): Promise<boolean | undefined> {
+    const { cursor } = this.#options, column = columnOf(cursor!);
+    const kindOf = (extreme: "min" | "max") => {
+      const value = `${extreme}(${column})`;
+      return this.value(`case
+        when typeof(${value}) in ('integer', 'real') then 'numbers'
+        when typeof(${value}) = 'text' then iif(${value} glob '[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]*', 'times', 'texts')
+        when typeof(${value}) = 'blob' then 'blobs' end`);
+    };
+    const kinds = [await kindOf("min"), await kindOf("max")];
+    const isMixed = kinds[0] === '"numbers"' && kinds[1] !== kinds[0];
+    if (!isMixed && kinds[1] !== '"blobs"') {
+      return kinds[1] === undefined ? undefined : kinds.includes('"times"');
+    }
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `The "cursor" column ${JSON.stringify(cursor)} has ${
+        [...new Set(kinds)].map((kind) => JSON.parse(kind!)).join(" and ")
+      }, but it must have only numbers or only texts. Convert its values in the query`,
+    );
+  }
+
+  /**
+   * Times are compared as texts. The floor has a space, which sorts before the "T" of the same day. It is
+   * also below the latest time in its own zone and in UTC. So the usual forms can be mixed.
+   */
+  timeFloor(
+    ms: number,
+    floor: string | undefined,
+  ): Promise<string | undefined> {
+    const column = columnOf(this.#options.cursor!);
+    const before = (time: string) =>
+      `datetime(${time}, '-${ms / 1_000} seconds')`;
+    const lowest = floor ? literalOf(floor) : "''";
+    return this.value(
+      `nullif(max(${lowest}, min(${column}, ${before(column)}, ${
+        before(`substr(${column}, 1, 19)`)
+      })), ${lowest})`,
+      `where ${column} >= ${lowest} and julianday(${column}) <= julianday('now')
+        order by ${column} desc limit 1`,
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#closed ??= this.#release();
+  }
+
+  /** After `close`, the thread can belong to another session. */
+  get #own(): ResultThread {
+    if (!this.#closed) return this.#thread;
+    throw new ConveyorError(Code.Unavailable, "The read has ended");
+  }
+}

@@ -1,0 +1,98 @@
+/** The SQL that turns SQLite's values into JSON and back, and that finds their types. */
+import { type DataType, unknownType } from "../../../table/data_type.ts";
+import { joined } from "../../../table/widening.ts";
+import { identifier } from "../../../sql/clauses.ts";
+
+/** The name of `realJson` in SQL. SQLite's own text of a real has too few digits, or too many. */
+export const realFunction = "conveyor_real";
+
+/** The name of `exactNumber` in SQL. SQLite can read the text of a real as its neighbour. */
+export const numberFunction = "conveyor_number";
+
+export function realJson(value: number): string {
+  if (Object.is(value, -0)) return "-0";
+  return Number.isFinite(value) ? `${value}` : `"${value}"`;
+}
+
+export function columnOf(name: string): string {
+  return `q.${identifier(name)}`;
+}
+
+export function literalOf(json: string): string {
+  if (!json.startsWith('"')) return `${numberFunction}(${quoted(json)})`;
+  return `(${quoted(json)} ->> '$')`;
+}
+
+/** A blob becomes hex text with `\x`, as in PostgreSQL. */
+export function jsonOf(value: string): string {
+  return `case typeof(${value})
+    when 'real' then ${realFunction}(${value})
+    when 'blob' then '"\\\\x' || lower(hex(${value})) || '"'
+    else json_quote(${value}) end`;
+}
+
+/** SQLite has no class for booleans, so a column that declares them has 1 and 0. */
+function hasBooleans(declared: string): boolean {
+  return /^bool/i.test(declared);
+}
+
+/** Like `jsonOf`, for a column with this declared type. */
+export function cellOf(value: string, declared: string): string {
+  return hasBooleans(declared)
+    ? `case ${value} when 1 then 'true' when 0 then 'false' else ${
+      jsonOf(value)
+    } end`
+    : jsonOf(value);
+}
+
+/** The text of a JSON object with these names and values. */
+export function objectOf(
+  members: readonly (readonly [name: string, json: string])[],
+): string {
+  const parts = members.map(([name, json], n) =>
+    `${quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`)} || ${json}`
+  );
+  return chain([...parts, "'}'"], "||");
+}
+
+/** Joins expressions by an operator. SQLite limits the depth of an expression, so the tree is balanced. */
+export function chain(parts: readonly string[], operator: string): string {
+  if (parts.length === 1) return parts[0]!;
+  const half = parts.length >> 1;
+  const sides = [parts.slice(0, half), parts.slice(half)];
+  return `(${
+    sides.map((side) => chain(side, operator)).join(` ${operator} `)
+  })`;
+}
+
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}
+
+const classes: { readonly [name: string]: DataType } = {
+  integer: { kind: "long" },
+  real: { kind: "double" },
+  text: { kind: "string" },
+  blob: { kind: "bytes", isHex: true },
+};
+
+/** The storage class that a declared type prefers, by SQLite's rules. */
+const affinities: readonly (readonly [RegExp, string])[] = [
+  [/int/i, "integer"],
+  [/char|clob|text/i, "text"],
+  [/blob/i, "blob"],
+  [/real|floa|doub/i, "real"],
+];
+
+/** The type of a column by the storage classes of its values. Without values, the declared type counts. */
+export function typeOf(declared: string, found: readonly string[]): DataType {
+  if (hasBooleans(declared)) return { kind: "boolean" };
+  // SQLite has no class for times. The sinks find their form in the texts, also of an expression.
+  if (/^$|date|time/i.test(declared) && found.includes("text")) {
+    return unknownType;
+  }
+  const types = found.flatMap((name) => classes[name] ?? []);
+  if (types.length > 0) return types.reduce((all, each) => joined(all, each));
+  const name = affinities.find(([form]) => form.test(declared))?.[1];
+  return name ? classes[name]! : unknownType;
+}

@@ -1,0 +1,41 @@
+/** Defines `stdout`. */
+import { formats } from "../../formats/format.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../connector/definition.ts";
+import {
+  columnFacts,
+  columnsConflict,
+  formatChoice,
+  needsJson,
+  writeFields,
+} from "../../connector/files/format_options.ts";
+import { group, optional, type ValueOf } from "../../connector/option.ts";
+
+const options = group({
+  format: optional(formatChoice(...formats), "The format of the lines.", {
+    default: "text",
+  }),
+  ...writeFields,
+}, (options) => columnsConflict(options));
+
+export type StdoutOptions = ValueOf<typeof options>;
+
+export const stdoutSink: Spec<StdoutOptions> = {
+  options,
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  facts: (options) => ({
+    ...columnFacts(options.format, options),
+    needsJson: needsJson(options.format),
+    replacesBy: [],
+  }),
+  oneWorker: true,
+};
+
+export const stdout: Connector = {
+  name: "stdout",
+  summary: "Writes lines to the router's standard output.",
+  sink: stdoutSink,
+};

@@ -1,0 +1,107 @@
+/** The commands for services, routers, backups and tokens. */
+import { roles } from "../../net/access/roles.ts";
+import { type Command, late } from "../command.ts";
+
+export const clusterCommands: readonly Command[] = [
+  {
+    name: "services",
+    help: "list registered services",
+    run: late("./cluster/cluster", "services"),
+  },
+  {
+    name: "nodes",
+    help: "list the routers of the cluster",
+    run: late("./cluster/cluster", "nodes"),
+  },
+  {
+    name: "nodes add",
+    words: ["NODE", "ADDRESS"],
+    help: "add a router as a learner, without a vote",
+    run: late("./cluster/cluster", "addNode"),
+  },
+  {
+    name: "nodes promote",
+    words: ["NODE"],
+    help: "give a learner its vote",
+    run: late("./cluster/cluster", "promoteNode"),
+  },
+  {
+    name: "nodes remove",
+    words: ["NODE"],
+    help: "move a router's dead letters, and remove it for good",
+    flags: [{
+      name: "lose-dead-letters",
+      help: "even if its dead letters cannot move; their loss is a gap",
+    }],
+    run: late("./cluster/cluster", "removeNode"),
+  },
+  {
+    name: "nodes transfer",
+    words: ["[NODE]"],
+    help: "make another router the leader",
+    run: late("./cluster/cluster", "transferLead"),
+  },
+  {
+    name: "recover",
+    help: "after a lost majority, make a cluster from --data-dir",
+    flags: [{ name: "yes", help: "do not ask first" }],
+    needsDeno: true,
+    run: late("./cluster/recover", "recover"),
+  },
+  {
+    name: "backup create",
+    words: ["[ID]"],
+    help: "create a snapshot on the first router",
+    run: late("./cluster/backups", "create"),
+  },
+  {
+    name: "backup list",
+    help: "list the snapshots of the first router",
+    run: late("./cluster/backups", "list"),
+  },
+  {
+    name: "backup download",
+    words: ["ID", "FILE"],
+    help: "write a snapshot to a file",
+    run: late("./cluster/backups", "download"),
+  },
+  {
+    name: "backup delete",
+    words: ["ID"],
+    help: "delete a snapshot",
+    run: late("./cluster/backups", "remove"),
+  },
+  {
+    name: "backup restore",
+    words: ["[ID]"],
+    help: "replace the state of the cluster with a snapshot",
+    flags: [{
+      name: "file",
+      short: "f",
+      value: "FILE",
+      help: 'snapshot file from "backup download"',
+    }, {
+      name: "dry-run",
+      help: "only check whether the snapshot can be restored",
+    }],
+    run: late("./cluster/backups", "restore"),
+  },
+  {
+    name: "token create",
+    words: ["NAME"],
+    help: "print a new token, and add its hash to a tokens file",
+    flags: [{
+      name: "role",
+      value: "ROLE",
+      required: true,
+      choices: roles,
+      help: roles.join(", "),
+    }, {
+      name: "tokens-file",
+      value: "FILE",
+      required: true,
+      help: "the file that routers read; created if it is missing",
+    }],
+    run: late("./cluster/tokens", "create"),
+  },
+];

@@ -1,0 +1,81 @@
+/** The commands for dead letters. */
+import type { Flag } from "../../cli/flags.ts";
+import { type Command, late } from "../command.ts";
+import { fromSource, pipelineFlag, wait } from "./shared_flags.ts";
+
+/** Flags that select dead letters. */
+const letterFlags: readonly Flag[] = [
+  { name: "pipeline", value: "ID", help: "only of this pipeline" },
+  { name: "stage", value: "ID", help: "only of this stage" },
+  { name: "error-code", value: "CODE", help: "only with this error code" },
+  {
+    name: "failed-from",
+    value: "TIME",
+    help: "only failures at or after this time",
+  },
+  {
+    name: "failed-before",
+    value: "TIME",
+    help: "only failures before this time",
+  },
+];
+const scope: Flag = {
+  name: "scope",
+  value: "SCOPE",
+  choices: ["cluster", "named"],
+  help: "cluster (default), or named: only the routers in --router",
+};
+const all: Flag = { name: "all", help: "select all dead letters" };
+
+export const letterCommands: readonly Command[] = [
+  {
+    name: "letters",
+    help: "count dead letters by pipeline, stage and error",
+    flags: [...letterFlags, scope],
+    run: late("./letters/letters", "count"),
+  },
+  {
+    name: "letters list",
+    words: ["[ID…]"],
+    help: "list dead letters, oldest first",
+    flags: [...letterFlags, scope, {
+      name: "limit",
+      value: "N",
+      help: "largest number to list (default: 100)",
+    }],
+    run: late("./letters/letters", "list"),
+  },
+  {
+    name: "letters get",
+    words: ["ID"],
+    help: "print a dead letter and its record",
+    output: "yaml",
+    run: late("./letters/letters", "get"),
+  },
+  {
+    name: "letters replay",
+    words: ["[ID…]"],
+    help: "send dead letters through their pipelines again",
+    flags: [...letterFlags, scope, all, fromSource, {
+      name: "file",
+      short: "f",
+      value: "FILE",
+      help: "with --data-dir: store the pipeline of this file first",
+    }, wait],
+    run: late("./letters/letters", "replay"),
+  },
+  {
+    name: "letters export",
+    words: ["FILE"],
+    help: 'write the dead letters of --data-dir to a file for "once --replay"',
+    flags: [{ ...pipelineFlag, help: "the pipeline, if there are several" }],
+    run: late("./letters/local_commands", "exportLetters"),
+  },
+  {
+    name: "letters discard",
+    words: ["[ID…]"],
+    help: "delete dead letters for good",
+    flags: [...letterFlags, scope, all],
+    run: late("./letters/letters", "discard"),
+  },
+];

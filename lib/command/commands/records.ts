@@ -1,0 +1,164 @@
+/** The commands that move and follow records. */
+import { tailRecordsPerSecond } from "../../records/limits.ts";
+import { type Command, late } from "../command.ts";
+import {
+  addressFlags,
+  fromSource,
+  inputFlags,
+  jsonFlag,
+  partition,
+  pipelineFlag,
+  sourceFlag,
+  wait,
+} from "./shared_flags.ts";
+
+const replay = {
+  name: "replay",
+  value: "FILE",
+  help: "send the refused records of an earlier run, and read no source",
+};
+
+export const recordCommands: readonly Command[] = [
+  {
+    name: "copy",
+    words: ["FROM", "TO"],
+    help: "copy between files, databases, buckets and pipes; needs no router",
+    flags: [
+      ...addressFlags,
+      {
+        name: "tables",
+        value: "A,B",
+        repeated: true,
+        help: "copy these tables, such as 'shop.*'",
+      },
+      {
+        name: "into",
+        value: "NAME",
+        help: "another name for the table, or a schema for --tables",
+      },
+      {
+        name: "key",
+        value: "A,B",
+        help: "the primary key; rows with a known key are updated",
+      },
+      { name: "replace", help: "replace the data of TO" },
+      { name: "append", help: "add to the data of TO" },
+      { name: "flatten", help: "make columns of nested objects" },
+      {
+        name: "write",
+        value: "YAML",
+        repeated: true,
+        help: "any option of the sink",
+      },
+      { name: "print", help: "print the pipeline, and copy nothing" },
+      replay,
+      wait,
+    ],
+    needsDeno: true,
+    run: late("./once/once", "copy"),
+  },
+  {
+    name: "peek",
+    words: ["FILE_OR_URL"],
+    help: "show the first records and the types of a source, or its tables",
+    flags: [
+      { name: "limit", value: "N", help: "records to show (default: 5)" },
+      ...addressFlags,
+      pipelineFlag,
+      sourceFlag,
+    ],
+    needsDeno: true,
+    run: late("./peek/peek", "peek"),
+  },
+  {
+    name: "once",
+    words: ["FILE"],
+    help: "run a pipeline to the end of its input; needs no router",
+    flags: [
+      pipelineFlag,
+      wait,
+      replay,
+      fromSource,
+    ],
+    needsDeno: true,
+    run: late("./once/once", "once"),
+  },
+  {
+    name: "push",
+    words: ["SOURCE"],
+    help: "push each line of standard input or a file as a record",
+    flags: [
+      {
+        name: "file",
+        short: "f",
+        value: "FILE",
+        help: "file with records (default: standard input)",
+      },
+      ...inputFlags,
+      {
+        name: "partition",
+        value: "P",
+        help: "partition of the source (default: 0)",
+      },
+      {
+        name: "fail-on-dead-letters",
+        help: "exit with 1 if a record becomes a dead letter",
+      },
+    ],
+    run: late("./records/push", "push"),
+  },
+  {
+    name: "tail",
+    words: ["STAGE"],
+    help: "print records as they leave STAGE, or PIPELINE/STAGE",
+    flags: [
+      jsonFlag,
+      {
+        name: "sample",
+        value: "N",
+        help:
+          `records a second from each router (default: ${tailRecordsPerSecond})`,
+      },
+      { name: "limit", value: "N", help: "end after N records" },
+    ],
+    run: late("./records/tail", "tail"),
+  },
+  {
+    name: "run",
+    words: ["FILE"],
+    help: "try a pipeline's functions and conditions; opens no connector",
+    flags: [
+      {
+        name: "input",
+        short: "i",
+        value: "FILE",
+        help: "file with records (default: standard input)",
+      },
+      ...inputFlags,
+      pipelineFlag,
+      sourceFlag,
+      jsonFlag,
+    ],
+    needsDeno: true,
+    run: late("./records/run", "run"),
+  },
+  {
+    name: "test",
+    words: ["[PATH…]"],
+    help: "run the cases in *.test.yaml on their pipelines; needs no server",
+    flags: [{
+      name: "case",
+      value: "TEXT",
+      help: "only the cases with this text in their name",
+    }],
+    needsDeno: true,
+    run: late("./cases/suite", "runSuite"),
+  },
+  {
+    name: "trace",
+    words: ["SOURCE", "NUMBER"],
+    help: "show where a record is: at a stage, a dead letter, or settled",
+    flags: [{ ...partition, help: "partition of the record (default: 0)" }],
+    run: late("./records/trace", "trace"),
+  },
+];

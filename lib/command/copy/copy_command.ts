@@ -1,0 +1,86 @@
+/** `copy`: builds a pipeline from two addresses, and prints it or runs it as `once` does. Only Deno can import this file. */
+import { stringify } from "yaml";
+import { messageOf } from "../../base/errors.ts";
+import { configureLog } from "../../base/log.ts";
+import { addressOf } from "../../builtin/addresses.ts";
+import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import { prepareWorkers } from "../../once/prepare_workers.ts";
+import type { Pipeline } from "../../../clients/forms/pipeline.ts";
+import type { Call } from "../command.ts";
+import { load } from "../load.ts";
+import { flagWords } from "../once/next_steps.ts";
+import { loadGiven } from "../../apply/pipeline_file.ts";
+import { copyOf, pipelineOf } from "./copy_pipeline.ts";
+import { withFlagAdvice } from "./flag_advice.ts";
+import { HiddenSecrets } from "./hidden_secrets.ts";
+import { surroundings, withVariables } from "./surroundings.ts";
+
+export async function copyCommand(
+  given: Call,
+  workers: ConnectorWorkers,
+): Promise<void> {
+  const around = surroundings(), secrets = new HiddenSecrets(around.variables);
+  const [from, to] = given.words.map((word) => addressOf(word!, around));
+  const { source, sink, ...rest } = copyOf(from!, to!, given.flags);
+  const copy = {
+    ...rest,
+    source: { ...source, options: secrets.hide(source.options, "FROM") },
+    sink: { ...sink, options: secrets.hide(sink.options, "TO") },
+  };
+  const call = withFlagAdvice(given, { read: source.name, write: sink.name });
+  const { flags, note } = call;
+  // JSON leaves out the options without a value.
+  const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));
+  try {
+    const pipeline = await loadGiven(form);
+    if (flags.isSet("print")) {
+      const notes = secrets.added.keys().map((name) =>
+        `# Set the variable ${name}, which has a secret.\n`
+      );
+      const text = stringify(form, { lineWidth: 0 });
+      return void call.print("stdout", [...notes, text].join(""));
+    }
+    prepareWorkers(workers, pipeline.plan);
+    using _variables = withVariables(secrets);
+    using _log = logAsNotes(note);
+    const { onceCommand } = await load("./once/once_command");
+    await onceCommand(call, pipeline, workers, {
+      needsServers: flags.text("wait") === undefined,
+      replaySteps: (file) => [
+        `To load them, correct their "payload_text" or the flags, and repeat the command with ${
+          flagWords("replay", file).join(" ")
+        }`,
+      ],
+      columns: async (written) => {
+        const look = await load("./copy/target_columns");
+        const timeoutMs = call.session.patient.timeoutMs!;
+        const target = { to: to!, copy, timeoutMs };
+        try {
+          const warning = await look.mergeWarning(target, written);
+          if (warning) note(`Warning: ${warning}`);
+          return await look.targetColumns(target);
+        } catch (error) {
+          note(`The columns are not shown. ${messageOf(error)}`);
+        }
+      },
+    });
+  } catch (error) {
+    call.fail(error);
+  }
+}
+
+/** The end of the run shows the new columns, the refused records, and a failure that lasts. */
+const repeatedLine =
+  /^(Table created|Columns added|Input is unreadable|Record became a dead letter|Stage waiting .*FAILED_PRECONDITION)/;
+
+/** A person reads this log, so its lines need no time. */
+function logAsNotes(note: Call["note"]): Disposable {
+  configureLog({
+    write: (line, level) => {
+      const text = line.replace(/^\S+ \w+ /, "");
+      if (repeatedLine.test(text)) return;
+      note(level === "INFO" ? text : `Warning: ${text}`);
+    },
+  });
+  return { [Symbol.dispose]: () => configureLog() };
+}

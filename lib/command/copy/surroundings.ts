@@ -1,0 +1,56 @@
+/** The files and the variables that the addresses of `copy` and `peek` depend on. Only Deno can import this file. */
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readSync,
+  realpathSync,
+  statSync,
+} from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import type { Surroundings } from "../../connector/address.ts";
+import type { HiddenSecrets } from "./hidden_secrets.ts";
+
+export function surroundings(): Surroundings {
+  return { variables: Deno.env.toObject(), fileAt };
+}
+
+/** Gives this process the new variables, until the result is disposed. */
+export function withVariables({ added }: HiddenSecrets): Disposable {
+  for (const [name, value] of added) Deno.env.set(name, value);
+  return {
+    [Symbol.dispose]: () =>
+      added.keys().forEach((name) => Deno.env.delete(name)),
+  };
+}
+
+/** The connector reports a path that cannot be read. A pipe is not opened, because that would take its bytes. */
+function fileAt(path: string): ReturnType<Surroundings["fileAt"]> {
+  try {
+    const stat = statSync(path, { throwIfNoEntry: false });
+    const kind = stat && (stat.isDirectory() ? "folder" : "file");
+    return {
+      real: realPath(resolve(path)),
+      kind,
+      start: stat?.isFile() ? startOf(path) : "",
+    };
+  } catch {
+    return { real: resolve(path), kind: undefined, start: "" };
+  }
+}
+
+function realPath(path: string): string {
+  return existsSync(path)
+    ? realpathSync(path)
+    : join(realPath(dirname(path)), basename(path));
+}
+
+function startOf(path: string): string {
+  const file = openSync(path, "r"), bytes = new Uint8Array(16);
+  try {
+    readSync(file, bytes, 0, bytes.length, 0);
+    return String.fromCharCode(...bytes);
+  } finally {
+    closeSync(file);
+  }
+}

@@ -1,0 +1,86 @@
+/** Looks at the target after a copy. Only Deno can import this file. */
+import type { Address, CatalogColumn } from "../../connector/address.ts";
+import { matcherOf } from "../../connector/names/table_patterns.ts";
+import { catalogRowsMax } from "../../../clients/limits.ts";
+import { Sample } from "../peek/sample.ts";
+import { type Copy, eachSchema, eachTable } from "./copy_pipeline.ts";
+
+export type TargetColumn = {
+  readonly table?: string;
+  readonly column: string;
+  readonly type: string;
+};
+
+export interface Target {
+  readonly to: Address;
+  readonly copy: Copy;
+  readonly timeoutMs: number;
+}
+
+/** A database has its own names for types. A file gets those of `peek`. */
+export async function targetColumns(target: Target): Promise<TargetColumn[]> {
+  const { to, copy } = target;
+  const { database } = to, { table: parts = [], sink } = copy;
+  if (!database) {
+    if (to.place === "-" || JSON.stringify(sink.options).includes("{{")) {
+      return [];
+    }
+    const { fields } = await read(target, {
+      format: sink.options.format,
+      types: "auto",
+    });
+    return fields.map(({ field, type }) => ({ column: field, type }));
+  }
+  const [name, schema] = parts.toReversed(), isOne = name !== eachTable;
+  const sample = await read(target, {
+    query: database.columnsQuery(isOne ? name : undefined),
+  }, catalogRowsMax);
+  const patterns = (copy.source.options.snapshot ?? []) as string[];
+  const named = patterns.map((each) =>
+    schema === eachSchema ? each : each.replace(/^("[^"]*"|[^".])*\./, "")
+  );
+  const matches = isOne ? () => true : matcherOf(named, "any");
+  return sample.rows<CatalogColumn>()
+    .filter((row) =>
+      (schema ? schema === eachSchema || schema === row.schema : row.visible) &&
+      matches(row.schema, row.table)
+    )
+    .map((row) => ({
+      table: schema ? `${row.schema}.${row.table}` : row.table,
+      column: row.column,
+      type: row.type,
+    }));
+}
+
+/** Fewer rows than were written show a key that is not unique, as that of an order is among its lines. */
+export async function mergeWarning(
+  target: Target,
+  written: number,
+): Promise<string | undefined> {
+  const { to: { database }, copy: { table, sink } } = target;
+  if (!database || !sink.options.key || table!.includes(eachTable)) return;
+  const name = table!.map(database.quoted).join(".");
+  const sample = await read(target, {
+    query:
+      `select count(*) as n from (select 1 from ${name} limit ${written}) t`,
+  });
+  const { n } = sample.rows<{ n: number }>()[0]!;
+  if (n >= written) return;
+  return `Rows of the input have the same key, so ${written} rows became ${n}. If they are different rows, give --key more columns, and use a new table`;
+}
+
+function read(
+  { to, copy: { sink }, timeoutMs }: Target,
+  more: object,
+  recordsMax?: number,
+): Promise<Sample> {
+  const source: Record<string, unknown> = { ...to.source };
+  // The sink has the references to secrets, and the options of `--write`.
+  const shared = to.database ? Object.keys(source) : ["endpoint"];
+  for (const name of [...shared, "tls"]) {
+    source[name] = sink.options[name] ?? source[name];
+  }
+  const options = JSON.stringify({ ...source, ...more });
+  const connector = { name: to.connector, role: "source", options } as const;
+  return Sample.of(connector, timeoutMs, () => {}, recordsMax);
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds the routers that store dead letters: those in `--router`, and through them all other routers of
+ * their cluster.
+ */
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  hasCode,
+} from "../../base/errors.ts";
+import type { DeadLetterClient } from "../../../clients/dead_letter_client.ts";
+import type { Call } from "../command.ts";
+
+/** The dead letters of one router. */
+export interface Holder {
+  readonly letters: DeadLetterClient;
+  /** For the filter of each call. Empty if the client is connected to this router. */
+  readonly at: { readonly nodeId?: bigint };
+}
+
+interface Found extends Holder {
+  /** Words an error of this router. */
+  readonly explain: (message: string) => string;
+}
+
+/** How many routers have done the work. */
+export type Answered = "all" | "some" | "none";
+
+/** Calls `work` for each router. If a router fails, reports it and continues with the next. */
+export async function onEachHolder(
+  call: Call,
+  work: (holder: Holder) => Promise<void>,
+): Promise<Answered> {
+  await using clients = new AsyncDisposableStack();
+  let answered = 0, failed = 0;
+  const fail = (explain: Found["explain"], cause: unknown): void => {
+    const { code, message } = asConveyorError(cause);
+    call.fail(new ConveyorError(code, explain(message), { cause }));
+    failed++;
+  };
+  const all = await findHolders(call, clients, fail);
+  const isNamed = call.flags.text("scope") === "named";
+  const found = all.filter((each) => each !== undefined)
+    .filter(({ at }) => !isNamed || at.nodeId === undefined);
+  for (const holder of found) {
+    await work(holder).then(
+      () => answered++,
+      (error) => fail(holder.explain, error),
+    );
+  }
+  if (!isNamed && found.length < all.length) {
+    call.note(
+      `This shows ${found.length} of the ${all.length} routers of the cluster; name all with --router to see the rest`,
+    );
+  }
+  return answered === 0 ? "none" : failed > 0 ? "some" : "all";
+}
+
+/** A router of an earlier version passes no call on, so the other routers can be undefined. */
+async function findHolders(
+  { session }: Call,
+  clients: AsyncDisposableStack,
+  fail: (explain: Found["explain"], cause: unknown) => void,
+): Promise<readonly (Found | undefined)[]> {
+  /** Both are by cluster and node id. */
+  const named = new Map<string, Found>();
+  const others = new Map<string, Found | undefined>();
+  for (const router of session.routers) {
+    const explain = (message: string) =>
+      session.routers.length > 1 ? `${router}: ${message}` : message;
+    try {
+      const letters = clients.use(await session.letters(router));
+      await using cluster = await session.cluster([router]);
+      const { clusterId, nodeId, nodes } = await cluster.status();
+      const holders = await letters.holders().catch((error) => {
+        if (hasCode(error, Code.Unimplemented)) return undefined;
+        throw error;
+      });
+      named.set(`${clusterId} ${nodeId}`, { letters, at: {}, explain });
+      for (const { nodeId } of holders ?? nodes) {
+        const key = `${clusterId} ${nodeId}`;
+        const { count } = holders?.find((each) => each.nodeId === nodeId) ?? {};
+        const through = holders &&
+          { letters, at: { nodeId }, explain: missing(nodeId, count) };
+        others.set(key, others.get(key) ?? through);
+      }
+    } catch (error) {
+      fail(explain, error);
+    }
+  }
+  return [...new Map([...others, ...named]).values()];
+}
+
+function missing(nodeId: bigint, count: bigint | undefined): Found["explain"] {
+  const known = count === undefined ? "" : ` (${count} at its last report)`;
+  return (message) =>
+    `Cannot reach the dead letters of router ${nodeId}${known}: ${message}`;
+}

@@ -1,0 +1,158 @@
+/** Reads a record of a dead letter with the present options of its source. */
+import { Buffer, isUtf8 } from "node:buffer";
+import { quote } from "../../base/errors.ts";
+import { unreadableType } from "../../base/unreadable_type.ts";
+import { withFolders } from "../../connector/files/folder_columns.ts";
+import { cellMark } from "../../data/cell_marks.ts";
+import { RowTyping } from "../../formats/cells/row_typing.ts";
+import { delimiterOf } from "../../formats/csv_title.ts";
+import {
+  formatOfName,
+  type InputFormat,
+  isTable,
+  type ReadOptions,
+} from "../../formats/format.ts";
+import { keptHeaderCharsMax, lineBytesMax } from "../../formats/limits.ts";
+import { Misfit } from "../../formats/misfit.ts";
+import { type Row, RowList } from "../../formats/row_list.ts";
+import { RowReader } from "../../formats/row_reader.ts";
+import type { PlannedStage } from "../../plan/reading.ts";
+import { type DataType, unknownType } from "../../table/data_type.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+import { isRegularFile } from "../../apply/files.ts";
+import {
+  type SourceReading,
+  sourceReading,
+} from "../records/source_reading.ts";
+
+export class Rereader {
+  readonly #reading: SourceReading | undefined;
+  readonly #typing: RowTyping | undefined;
+  /** The other rows of the file may have decided what `auto` cannot decide by the dead letters. */
+  #doubt: string | undefined;
+
+  constructor({ config: { connector }, options }: PlannedStage) {
+    this.#reading = connector && sourceReading(connector);
+    const { types } = options as Pick<ReadOptions, "types"> ?? {};
+    this.#typing = types && new RowTyping(types, (readings) => {
+      for (const [name, { doubt }] of readings) {
+        this.#doubt ??= doubt &&
+          `needs a rule in "types" for ${quote(name)}, because ${doubt.cause}`;
+      }
+    });
+  }
+
+  get type(): DataType {
+    return this.#typing?.typeOver() ?? unknownType;
+  }
+
+  sample(record: Record): void {
+    if (!this.#typing) return;
+    const row = this.#parsed(record);
+    this.#typing.header(record.metadata.header ?? "");
+    if (row.recordType !== unreadableType) this.#typing.look(row);
+  }
+
+  /** The result is an unreadable record if the line or one of its cells is still wrong. */
+  read(given: Record): Record {
+    const record = this.#parsed(given);
+    if (!this.#typing || record.recordType === unreadableType) return record;
+    try {
+      const typed = this.#typing.typed(record);
+      if (this.#doubt && record.cells) throw new Misfit(this.#doubt);
+      return { ...record, cells: undefined, ...typed };
+    } catch (error) {
+      if (!(error instanceof Misfit)) throw error;
+      return unreadable(record, error.message);
+    }
+  }
+
+  #parsed(record: Record): Record {
+    const reading = this.#reading, { payload, recordType } = record;
+    const { error = "", header: kept, folders, ...metadata } = record.metadata;
+    // A longer line was cut.
+    const isLine = /\bline \d/.test(error) && payload.length < lineBytesMax;
+    if (!reading || recordType !== unreadableType || !isLine) return record;
+    const header = kept ?? headerOf(metadata.file ?? "", error);
+    const row = rowOf(
+      payload,
+      header,
+      metadata.member ?? metadata.file ?? "",
+      reading,
+    );
+    if (typeof row === "string") return unreadable(record, row);
+    return {
+      ...record,
+      payload: folders ? withFolders(row.payload, folders) : row.payload,
+      cells: row.cells ?? record.cells ?? (header && cellMark([])),
+      metadata,
+      recordType: reading.recordType,
+    };
+  }
+}
+
+/** An earlier release kept no header. The file has it, if its first line still has the names of the error. */
+function headerOf(file: string, error: string): string | undefined {
+  const [, names] = /in the header "(.+)"; if that/.exec(error) ?? [];
+  if (names === undefined || !isRegularFile(file)) return undefined;
+  const start = new Uint8Array(keptHeaderCharsMax);
+  using opened = Deno.openSync(file);
+  opened.readSync(start);
+  const [line = ""] = new TextDecoder().decode(start).split(/[\r\n]/, 1);
+  const found = line.replaceAll(delimiterOf(line), ",").replaceAll('"', "");
+  const isSame = names.endsWith("…")
+    ? found.startsWith(names.slice(0, -1))
+    : found === names;
+  return isSame ? line : undefined;
+}
+
+function unreadable(record: Record, fault: string): Record {
+  const { file, line = "1" } = record.metadata;
+  const input = file === undefined ? "the input" : JSON.stringify(file);
+  const error = `Cannot read ${input}: line ${line} ${fault}`;
+  const metadata = { ...record.metadata, error };
+  return { ...record, recordType: unreadableType, metadata };
+}
+
+/** Returns the row or a fault. A JSON object can take the place of a row of any table. */
+function rowOf(
+  bytes: Uint8Array,
+  header: string | undefined,
+  file: string,
+  { format: set, options }: SourceReading,
+): Row | string {
+  // A person has seen and corrected a line as UTF-8.
+  const line = isUtf8(bytes) || options.encoding === undefined
+    ? Buffer.from(bytes)
+    : Buffer.from(new TextDecoder(options.encoding).decode(bytes));
+  const format = set ?? formatOf(file, header);
+  if (!isTable(format)) return onlyRow(line, format, options);
+  if (/^\s*\{\s*"/.test(line.toString())) return onlyRow(line, "json", options);
+  if (options.columns) return onlyRow(line, format, options);
+  if (header === undefined) {
+    return 'lacks its header: write the row as a JSON object, such as {"id":"7"}';
+  }
+  const table = Buffer.concat([Buffer.from(`${header}\n`), line]);
+  return onlyRow(table, format, options);
+}
+
+/** A file with a header is a table, whatever its name says. */
+function formatOf(file: string, header: string | undefined): InputFormat {
+  const named = formatOfName(file);
+  if (header === undefined || named === "csv") return named;
+  return header.includes("\t") ? "tsv" : "csv";
+}
+
+function onlyRow(
+  bytes: Uint8Array,
+  format: InputFormat,
+  ofFile: ReadOptions,
+): Row | string {
+  const rows = new RowList();
+  const ofLine = { encoding: undefined, records_at: undefined, skip_lines: 0 };
+  const reader = new RowReader(format, { ...ofFile, ...ofLine }, rows);
+  for (const _ of reader.whole(bytes)) if (rows.isFull) break;
+  const [first, ...others] = rows.take();
+  if (first?.fault) return first.fault.replace(/^.*?line \d+ /, "");
+  return first && others.length === 0 ? first : "must be one whole row";
+}

@@ -1,0 +1,40 @@
+/** The start of `once` and `copy`. Their Workers load their modules on other cores while this thread loads the router. */
+import { notAccepted } from "../../base/errors.ts";
+import { localWorkers } from "../../once/local_workers.ts";
+import type { Call } from "../command.ts";
+import { load } from "../load.ts";
+
+/** One for a source, and one for a sink. */
+const usualWorkers = 2;
+
+export async function once(call: Call): Promise<void> {
+  const { flags } = call;
+  if (flags.isSet("from-source") && flags.text("replay") === undefined) {
+    throw notAccepted("--from-source", "it needs --replay");
+  }
+  const workers = localWorkers();
+  try {
+    workers.startSpares(usualWorkers);
+    const { chosenPipeline } = await load("./pipeline_file/chosen_pipeline");
+    const { prepareWorkers } = await load(
+      "../once/prepare_workers",
+    );
+    const pipeline = await chosenPipeline(call);
+    prepareWorkers(workers, pipeline.plan);
+    const { onceCommand } = await load("./once/once_command");
+    await onceCommand(call, pipeline, workers);
+  } finally {
+    workers.close();
+  }
+}
+
+export async function copy(call: Call): Promise<void> {
+  const workers = localWorkers();
+  try {
+    if (!call.flags.isSet("print")) workers.startSpares(usualWorkers);
+    const { copyCommand } = await load("./copy/copy_command");
+    await copyCommand(call, workers);
+  } finally {
+    workers.close();
+  }
+}

@@ -1,0 +1,49 @@
+/** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
+import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import type { Call } from "../command.ts";
+import type { FilePipeline } from "../../apply/pipeline_file.ts";
+import { endSignal, waitOf } from "./local_job.ts";
+import { type Job, runJob } from "./once_job.ts";
+import { type Extras, ProgressLine, reportRun } from "./once_report.ts";
+
+/** What `copy` does differently. */
+export interface Manner
+  extends Pick<Job, "needsServers">, Pick<Extras, "replaySteps"> {
+  /** Reads the columns of the target, after a run that has written it. */
+  readonly columns?: (written: number) => Promise<Extras["columns"]>;
+}
+
+export async function onceCommand(
+  call: Call,
+  pipeline: FilePipeline,
+  workers: ConnectorWorkers,
+  manner: Manner = {},
+): Promise<void> {
+  const { flags, note, session } = call;
+  const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
+  const waitMs = waitOf(flags);
+  await using stack = new AsyncDisposableStack();
+  const line = stack.use(new ProgressLine()), borrowed: string[] = [];
+  const outcome = await runJob(pipeline, {
+    dataDir: flags.text("data-dir"),
+    replay,
+    fromSource,
+    waitMs,
+    workers,
+    borrowed,
+    needsServers: manner.needsServers,
+    storing: session.patient,
+    signal: endSignal(call, stack, borrowed),
+    progress: (...now) => line.show(...now),
+    onWarning: (warning) => {
+      line.clear();
+      note(`Warning: ${warning}`);
+    },
+  }, stack);
+  line.clear();
+  const { finished, written, replace = [] } = outcome.result;
+  const isWritten = finished && written + replace.length > 0 &&
+    replace.every((each) => each.outcome === "replaced");
+  const columns = isWritten ? await manner.columns?.(written) : undefined;
+  reportRun(call, outcome, { ...manner, columns });
+}

@@ -1,0 +1,173 @@
+/** The steps of `once` and `runOnce`. Only Deno can import this file. */
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { CallOptions } from "../../net/transport.ts";
+import { removalFaults } from "../../plan/once_checks.ts";
+import { cursorFaults, replayFaults } from "../../plan/replace_checks.ts";
+import { creatingSinks } from "../../plan/snapshot_checks.ts";
+import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import { BorrowedPlaces } from "../../once/borrowed_places.ts";
+import { checkEarlierData } from "../../once/earlier_data.ts";
+import { LocalRouter } from "../../once/local_router.ts";
+import { type OnceOptions, OnceRun } from "../../once/once_run.ts";
+import { ReplacedTables } from "../../once/replaced_tables.ts";
+import { uncheckedReason } from "../../hosting/placement/stage_checks.ts";
+import { StageType } from "../../../proto/messages/router.ts";
+import { AdminClient } from "../../apply/admin_client.ts";
+import type { RunOnceOptions } from "./run_once.ts";
+import { LocalLetters } from "../letters/local_letters.ts";
+import type { FilePipeline } from "../../apply/pipeline_file.ts";
+import { requireEnd, store } from "./local_job.ts";
+import { onDirectory } from "./next_steps.ts";
+import { type Outcome, outcomeOf } from "./outcome.ts";
+import type { OwnStages } from "./own_stages.ts";
+import { RunWarnings } from "./run_warnings.ts";
+
+/** It brings all services of a router, which a plain run does not load. */
+const replayModule = new URL("./once_replay.ts", import.meta.url);
+type Replay = typeof import("./once_replay.ts");
+
+export interface Job
+  extends
+    OnceOptions,
+    Pick<RunOnceOptions, "dataDir" | "replay" | "fromSource"> {
+  readonly workers: ConnectorWorkers;
+  readonly own?: OwnStages;
+  /** For the call that stores the pipeline. */
+  readonly storing: CallOptions;
+  readonly onWarning: (warning: string) => void;
+  /** Gets the names of all that a killed process would leave behind. */
+  readonly borrowed?: string[];
+}
+
+/** `stack` cleans up, so that the caller can report first. */
+export async function runJob(
+  pipeline: FilePipeline,
+  options: Job,
+  stack: AsyncDisposableStack,
+): Promise<Outcome> {
+  const startMs = systemClock.monotonicMs();
+  const { dataDir: givenDir, replay: replayed, borrowed = [] } = options;
+  const { waitMs, workers, storing, fromSource = false } = options;
+  const { plan: written, refusal } = pipeline;
+  const { sources = [], instances } = options.own ?? {};
+  requireEnd(pipeline, [
+    ...sources.map(({ sourceId }) => sourceId),
+    ...instances?.keys() ?? [],
+  ]);
+  const tables = new ReplacedTables(written);
+  const partial = replayed !== undefined
+    ? replayFaults(written)
+    : givenDir !== undefined
+    ? cursorFaults(written)
+    : [];
+  if (partial.length > 0) throw refusal(partial);
+  // With stored cursors, a run would replace a table by a part of its input.
+  const dataDir = tables.results.length > 0 ? undefined : givenDir;
+  const isBorrowing = dataDir === undefined && replayed === undefined;
+  const removals = isBorrowing ? removalFaults(written) : [];
+  if (removals.length > 0) throw refusal(removals);
+  // A replay reads no buffer, so only a data directory keeps it.
+  const buffer = isBorrowing || dataDir ? written.config.buffer : undefined;
+  const config = { ...written.config, buffer };
+
+  const warnings = stack.use(new RunWarnings(options.onWarning));
+  if (dataDir !== givenDir) {
+    warnings.add(
+      'Ignoring --data-dir: a run with "replace" reads all its input, and keeps no state',
+    );
+  }
+  const router = stack.use(
+    await LocalRouter.start({
+      dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
+      creates: true,
+      isTemporary: dataDir === undefined,
+      reads: replayed === undefined ? config.id : undefined,
+      // Another sink would silently lack the rest.
+      endsWithOutput: !options.own && config.stages
+            .filter(({ stageType }) => stageType === StageType.Sink).length ===
+          1,
+      workers,
+      instances,
+    }),
+  );
+  if (isBorrowing) {
+    const places = new BorrowedPlaces(written, router.records.host);
+    await places.requireFree(options);
+    borrowed.push(...places.names);
+    stack.defer(async () => (await places.remove()).forEach(warnings.add));
+  }
+  const advise = (text: string) => warnings.add(onDirectory(dataDir, text));
+  const plan = await store(router, { config, refusal }, storing, (text) => {
+    const reason = options.needsServers && uncheckedReason(text);
+    if (reason) throw new ConveyorError(Code.Unavailable, reason);
+    advise(text);
+  });
+  if (replayed === undefined) {
+    stack.defer(
+      await checkEarlierData(plan, router.records, !isBorrowing, advise),
+    );
+  }
+  const run = new OnceRun(router, plan.running.pipeline!, options);
+  const letters = new LocalLetters(router.records, plan);
+  const sinceMs = systemClock.nowMs();
+  const file = replayed === undefined
+    ? undefined
+    : await letters.load(replayed, dataDir !== undefined);
+  if (file) router.records.menders.set(config.id, file.mend);
+  if (file?.skipped) {
+    warnings.add(
+      `Lines skipped, because their dead letters were replayed or discarded before: ${file.skipped}`,
+    );
+  }
+  const working = file
+    ? run.watch(
+      (import(replayModule.href) as Promise<Replay>).then(({ replay }) =>
+        replay(fromSource, router, config.id, sinceMs, warnings)
+      ),
+    )
+    : run.read(sources, tables.results.length > 0)
+      .then(() => run.createTargets(creatingSinks(plan, run.counts.read)));
+  const admin = new AdminClient(router.transport);
+  const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
+  const failure = await working
+    .then(() => run.watch(router.records.finishSinks(waitMs)))
+    .then(async () => {
+      if (tables.results.length === 0 || run.counts.refused > 0) return;
+      for await (const _ of letters.list()) return;
+      if (Object.keys(await gaps()).length > 0) return;
+      await tables.replace(router.records, options);
+    })
+    .then(() => undefined, (error) => error);
+  router.failed.throwIfAborted();
+  return await outcomeOf({
+    plan,
+    dataDir,
+    readsAll: isBorrowing,
+    counts: { ...run.counts, ...file && { read: file.loaded } },
+    stages: run.reports,
+    elapsedMs: systemClock.monotonicMs() - startMs,
+    gaps: await gaps(),
+    tables: tables.results,
+    letters,
+    warnings,
+    failure,
+  });
+}
+
+async function temporaryFolder(
+  stack: AsyncDisposableStack,
+  borrowed: string[],
+): Promise<string> {
+  const folder = await Deno.makeTempDir({ prefix: "conveyor-once-" }).catch(
+    (cause) => {
+      const message = `Cannot make a temporary folder: ${
+        messageOf(cause)
+      }. Set TMPDIR, or add --data-dir FOLDER`;
+      throw new ConveyorError(Code.FailedPrecondition, message, { cause });
+    },
+  );
+  borrowed.push(`the folder "${folder}"`);
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  return folder;
+}

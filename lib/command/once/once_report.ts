@@ -1,0 +1,117 @@
+/** What `once` prints: its progress, its counts, its warnings, and what to do about dead letters and gaps. */
+import process from "node:process";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { print } from "../../base/platform.ts";
+import type { OnceCounts } from "../../once/once_run.ts";
+import type { Trouble } from "../../once/stall.ts";
+import type { Call } from "../command.ts";
+import type { TargetColumn } from "../copy/target_columns.ts";
+import { letterFileName } from "../letters/letter_file.ts";
+import { lettersText } from "../letters/letter_reasons.ts";
+import { rowsOf, tableOf } from "../output.ts";
+import { gapSteps, letterSteps, surroundings } from "./next_steps.ts";
+import { type Outcome, tableText } from "./outcome.ts";
+
+const rerunNote =
+  "The run has stopped early. A new run reads all its input again, with these records, and then they need no replay";
+const unreadableNote =
+  "A replay does not read the input file again. If you correct that file, run the pipeline again, which can repeat its other rows";
+
+export interface Extras {
+  /** Replaces the advice for dead letters, which needs the file of a pipeline. */
+  readonly replaySteps?: (file: string) => readonly string[];
+  readonly columns?: readonly TargetColumn[] | undefined;
+}
+
+/**
+ * Dead letters and gaps of earlier runs fail this run too. A killed run has no exit code, so otherwise
+ * nobody would learn of them.
+ */
+export function reportRun(
+  call: Call,
+  outcome: Outcome,
+  { replaySteps, columns }: Extras,
+): void {
+  const { flags, words: [path], note, show, fail } = call;
+  const { plan, result, reasons, mayStartLate, readsAll, failure } = outcome;
+  const { gaps, refused, refused_file: file, replace: tables = [] } = result;
+  const replaces = tables.length > 0;
+  const hasDirectory = outcome.dataDir !== undefined;
+  for (const each of tables) {
+    if (each.outcome === "replaced") note(tableText(each));
+  }
+  const run = { plan, path: path!, flags };
+  if ((flags.text("output") ?? "table") === "table") {
+    // Standard output belongs to a `stdout` sink.
+    note(`${countsText(result)} in ${result.seconds.toFixed(1)} s`);
+    if (columns?.length) note(columnsText(columns));
+  } else {show({
+      forms: { ...result, ...columns && { columns } },
+      table: () => [],
+    });}
+  const earlier = hasDirectory ? reasons.count - refused : 0;
+  const lines = reasons.count === 0 ? [] : [
+    lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
+    (earlier > 0 ? `, ${earlier} of earlier runs:` : ":"),
+    ...reasons.lines,
+    ...replaces
+      ? ["Correct the input or the pipeline, and run it again"]
+      : replaySteps?.(file!) ??
+        letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
+    ...reasons.hasUnreadableFile && !replaces ? [unreadableNote] : [],
+    ...readsAll && failure && !replaces ? [rerunNote] : [],
+  ];
+  const { connector } = plan.config.deadLetter ?? {};
+  if (connector && refused > reasons.count) {
+    const sent = lettersText(refused - reasons.count);
+    lines.push(`${sent}, written to "${connector.name}" of "dead_letter"`);
+  }
+  for (const { stage, what, way_out } of gaps) {
+    lines.push(
+      [`Gap at "${stage}": ${what}`, way_out].filter(Boolean).join(". "),
+    );
+  }
+  if (gaps.length > 0 && hasDirectory) lines.push(...gapSteps(run));
+  if (
+    reasons.count > 0 && !replaces && !replaySteps ||
+    gaps.length > 0 && hasDirectory
+  ) {
+    lines.push(surroundings(plan, process.cwd()));
+  }
+  if (lines.length > 0) fail(new ConveyorError(Code.Aborted, lines.join("\n")));
+  if (failure !== undefined) fail(failure);
+}
+
+function columnsText(columns: readonly TargetColumn[]): string {
+  const heads = Object.keys(columns[0]!).map((name) =>
+    [name.toUpperCase(), name] as const
+  );
+  return tableOf(rowsOf(heads, columns)).trimEnd();
+}
+
+function countsText({ read, written, filtered, refused }: OnceCounts): string {
+  return `${read} read, ${written} written, ${filtered} filtered, ${refused} refused`;
+}
+
+/** One line on a terminal. The cursor stays at its start, so that a line of the log replaces it. */
+export class ProgressLine implements Disposable {
+  readonly #isOn = Deno.stderr.isTerminal();
+
+  show(counts: OnceCounts, trouble?: Trouble): void {
+    const waits = trouble ? `; "${trouble.stageId}" waits` : "";
+    this.#write(countsText(counts) + waits);
+  }
+
+  clear(): void {
+    this.#write("");
+  }
+
+  [Symbol.dispose](): void {
+    this.clear();
+  }
+
+  /** Wrapping is off meanwhile, because a carriage return goes back only one row. */
+  #write(text: string): void {
+    if (this.#isOn) print("stderr", `\x1b[K\x1b[?7l${text}\x1b[?7h\r`);
+  }
+}

@@ -1,0 +1,105 @@
+/** Sums up a run, and saves the dead letters that no data directory keeps. */
+import { messageOf, quote } from "../../base/errors.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { hasOneWay } from "../../plan/replay_start.ts";
+import type { StageReport } from "../../records/flow/front/flow_report.ts";
+import type { OnceCounts } from "../../once/once_run.ts";
+import type { ReplacedTable } from "../../once/replaced_tables.ts";
+import type { StageGaps } from "../../../proto/messages/router.ts";
+import { recordCodec } from "../../../proto/shared_codecs.ts";
+import type { OnceResult } from "./run_once.ts";
+import { LetterReasons } from "../letters/letter_reasons.ts";
+import type { LocalLetters } from "../letters/local_letters.ts";
+import { onDirectory } from "./next_steps.ts";
+import { findingsOf } from "./run_findings.ts";
+import type { RunWarnings } from "./run_warnings.ts";
+
+interface EndedRun {
+  readonly plan: Plan;
+  /** Set if the run keeps its state. */
+  readonly dataDir: string | undefined;
+  /** True if no earlier run can have read the input. */
+  readonly readsAll: boolean;
+  readonly counts: OnceCounts;
+  /** By stage id. */
+  readonly stages: ReadonlyMap<string, StageReport>;
+  readonly elapsedMs: number;
+  /** By stage id. */
+  readonly gaps: Readonly<Record<string, StageGaps>>;
+  readonly tables: readonly ReplacedTable[];
+  readonly letters: LocalLetters;
+  readonly warnings: RunWarnings;
+  /** Why the run stopped before the end. */
+  readonly failure: unknown;
+}
+
+/** The result, and the facts for the advice of the command. */
+export interface Outcome
+  extends Pick<EndedRun, "plan" | "dataDir" | "readsAll" | "failure"> {
+  readonly result: OnceResult;
+  readonly reasons: LetterReasons;
+  /** True if a replay would keep the output of a stage that was corrected. */
+  readonly mayStartLate: boolean;
+}
+
+export async function outcomeOf(run: EndedRun): Promise<Outcome> {
+  const { plan, counts, dataDir, readsAll, tables, warnings, failure } = run;
+  const found = findingsOf(plan, run.stages, counts, readsAll && !failure);
+  found.warnings.forEach(warnings.add);
+  for (const each of tables) {
+    if (each.outcome !== "replaced") warnings.add(tableText(each));
+  }
+  const { reasons, mayStartLate } = await surveyOf(run);
+  const isSaved = reasons.count > 0 && dataDir === undefined;
+  const result: OnceResult = {
+    pipeline_id: plan.config.id,
+    finished: failure === undefined,
+    ...counts,
+    seconds: Math.round(run.elapsedMs) / 1000,
+    dead_letters: reasons.count,
+    reasons: reasons.first,
+    filters: found.filters,
+    condition_failures: found.conditions,
+    warnings: warnings.list,
+    gaps: Object.entries(run.gaps).flatMap(([stage, { latest }]) =>
+      latest.map(({ what, wayOut }) => ({
+        stage,
+        what,
+        way_out: onDirectory(dataDir, wayOut),
+      }))
+    ),
+    ...tables.length > 0 && { replace: tables },
+    ...isSaved && { refused_file: await run.letters.save() },
+    ...failure !== undefined && { error: messageOf(failure) },
+  };
+  return { plan, dataDir, readsAll, failure, result, reasons, mayStartLate };
+}
+
+async function surveyOf({ plan, letters }: EndedRun) {
+  const reasons = new LetterReasons();
+  let mayStartLate = false;
+  for await (const letter of letters.list()) {
+    reasons.add({ ...letter, record: recordCodec.decode(letter.record) });
+    mayStartLate ||= !!letter.sourceRecord && !hasOneWay(plan, letter);
+  }
+  return { reasons, mayStartLate };
+}
+
+export function tableText(
+  { stage, table, kind, is_new, outcome, rows, source }: ReplacedTable,
+): string {
+  const stays = is_new ? "was not written" : "keeps its old rows";
+  const name = kind ? table : table.replace(/["`]/g, "");
+  return `Stage ${quote(stage)}: ${kind ?? "table"} ${quote(name)} ${
+    {
+      "replaced": `was ${is_new ? "written" : "replaced"}. Rows: ${rows}`,
+      "no input": `${stays}, because no record ${
+        source ? `of the source ${quote(source)} ` : ""
+      }has reached it`,
+      "failed": `${stays}, because the run has failed`,
+      "unknown": `${
+        kind ? "can have old and" : "has either all old or all"
+      } new rows. Run the pipeline again`,
+    }[outcome]
+  }`;
+}

@@ -1,0 +1,107 @@
+/** Finds the connector for the argument of `peek`: an address as for `copy`, or the file of a pipeline. */
+import { Code, ConveyorError, notAccepted } from "../../base/errors.ts";
+import type { Flags } from "../../cli/flags.ts";
+import type { Address, Surroundings } from "../../connector/address.ts";
+import { addressOf } from "../../builtin/addresses.ts";
+import { connectorNamed, connectors } from "../../builtin/connectors.ts";
+import { readOptions } from "../../builtin/connector_options.ts";
+import type { NamedConnector } from "../../connector/defined_options.ts";
+import { peekRecordsMax } from "../../connector/limits.ts";
+import { Faults } from "../../records/pipeline/faults.ts";
+import { StageType } from "../../../proto/messages/router.ts";
+import type { Call } from "../command.ts";
+import { readingOptions } from "../copy/given_options.ts";
+import type { HiddenSecrets } from "../copy/hidden_secrets.ts";
+import { partsOf } from "../copy/table_names.ts";
+
+interface Source {
+  readonly name: string;
+  readonly options: object;
+}
+
+/** `lists` is true if the records are the tables of a database. */
+export async function peekedSource(
+  call: Call,
+  around: Surroundings,
+  secrets: HiddenSecrets,
+): Promise<{ connector: NamedConnector; lists: boolean }> {
+  const { flags } = call, place = call.words[0]!;
+  const isPipeline = /\.ya?ml$/.test(place) && !place.includes("://");
+  for (const flag of isPipeline ? ["table", "query"] : ["pipeline", "source"]) {
+    if (flags.text(flag) === undefined) continue;
+    throw notAccepted(
+      `--${flag}`,
+      `it is ${isPipeline ? "not" : "only"} for the file of a pipeline`,
+    );
+  }
+  const address = isPipeline ? undefined : addressOf(place, around);
+  const source = address ? sourceAt(address, flags) : await stageIn(call);
+  const options = JSON.stringify(secrets.hide({
+    ...source.options,
+    ...readingOptions(flags, address),
+  }, "FROM"));
+  const lists = !!address?.database && !["table", "query"].some(flags.text);
+  const connector = { name: source.name, role: "source", options } as const;
+  const faults = new Faults();
+  readOptions(connector, "", faults);
+  if (faults.none) return { connector, lists };
+  const reasons = faults.list().map(({ field, description }) =>
+    `${field.slice(1)} ${description}`
+  );
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot peek: ${reasons.join("; ")}`,
+  );
+}
+
+/** A table is read by a query, which needs only the right `SELECT`. */
+function sourceAt(
+  { connector: name, source, database }: Address,
+  flags: Flags,
+): Source {
+  const table = flags.text("table"), given = flags.text("query");
+  if (!database) {
+    if (!table && !given) return { name, options: source };
+    throw notAccepted(
+      table ? "--table" : "--query",
+      "it is only for a database",
+    );
+  }
+  const from = table && partsOf(table, database).map(database.quoted).join(".");
+  const query = given ??
+    (from
+      ? `select * from ${from} limit ${peekRecordsMax}`
+      : database.tablesQuery);
+  return { name, options: { ...source, query } };
+}
+
+async function stageIn(call: Call): Promise<Source> {
+  const { chosen, chosenPipeline } = await import(
+    "../pipeline_file/chosen_pipeline.ts"
+  );
+  const { stages } = (await chosenPipeline(call)).config;
+  const { id, connector } = chosen(
+    call.flags,
+    "source",
+    stages.filter(({ stageType }) => stageType === StageType.Source),
+  );
+  const peek = connector && connectorNamed(connector.name)?.peek;
+  if (!connector || !peek) {
+    const names = connectors.filter(({ peek }) => peek).map(({ name }) => name);
+    throw notAccepted(
+      id,
+      `peek reads only ${
+        names.join(", ")
+      }; "conveyor tail" shows the records of a running stage`,
+    );
+  }
+  const options = JSON.parse(connector.options);
+  if (peek.needs && !options[peek.needs]) {
+    throw notAccepted(
+      id,
+      `the stage has no "${peek.needs}"; use "conveyor peek URL --table NAME"`,
+    );
+  }
+  for (const name of peek.without ?? []) delete options[name];
+  return { name: connector.name, options };
+}

@@ -1,0 +1,160 @@
+/** Reads the first records of a source with its driver. No cursor is stored, so the server forgets nothing. */
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import { inTime } from "../../base/pause.ts";
+import { secretHider } from "../../base/secret_hider.ts";
+import { unreadableType } from "../../base/unreadable_type.ts";
+import { specOf } from "../../builtin/connectors.ts";
+import { resolvedOptions } from "../../builtin/connector_options.ts";
+import type { PipelineTypes, Reader } from "../../connector/contract.ts";
+import type { NamedConnector } from "../../connector/defined_options.ts";
+import { loadDriver } from "../../hosting/worker/load_driver.ts";
+import { peekBytesMax, peekRecordsMax } from "../../connector/limits.ts";
+import { fieldTypes } from "../../sql/field_types.ts";
+import { BatchBuilder } from "../../data/batch_builder.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import { Grants } from "../../hosting/stages/grants.ts";
+import { resolveConnector } from "../../hosting/stages/secrets.ts";
+import { type DataType, unknownType } from "../../table/data_type.ts";
+import { joined } from "../../table/widening.ts";
+import type { Record } from "../../../proto/messages/common.ts";
+
+const stageName = { pipelineId: "peek", stageId: "peek" };
+
+export class Sample implements PipelineTypes {
+  readonly records: Record[] = [];
+  /** What the source has announced. */
+  type: DataType = unknownType;
+  readonly #recordsMax: number;
+  #bytes = 0;
+
+  private constructor(recordsMax: number) {
+    this.#recordsMax = recordsMax;
+  }
+
+  /** Messages have no secrets. */
+  static async of(
+    source: NamedConnector,
+    timeoutMs: number,
+    note: (text: string) => void,
+    recordsMax: number = peekRecordsMax,
+  ): Promise<Sample> {
+    const { stage, secrets } = await resolveConnector(source, new Grants(true));
+    const options = resolvedOptions(stage, secrets),
+      hide = secretHider(secrets);
+    const sample = new Sample(recordsMax), ending = new AbortController();
+    const log = logTo((text) => note(hide(text)));
+    const read = async (): Promise<Sample> => {
+      const driver = await loadDriver(specOf(stage)!, {
+        ...stage,
+        ...stageName,
+      }, options);
+      const context = {
+        ...stageName,
+        nodeId: 1,
+        log,
+        countValues: () => {},
+        run: { id: "peek", outputClosed: () => Promise.resolve() },
+        types: sample,
+      };
+      const reader = await driver.open(options, context) as Reader;
+      try {
+        await sample.#fill(reader, ending, log);
+        return sample;
+      } finally {
+        ending.abort();
+        await reader.close?.();
+      }
+    };
+    try {
+      if (await inTime(timeoutMs, read())) return sample;
+      throw new ConveyorError(
+        Code.Unavailable,
+        `the source took longer than ${timeoutMs} ms (--timeout-ms)`,
+      );
+    } catch (error) {
+      ending.abort();
+      const { code, message } = asConveyorError(error);
+      throw new ConveyorError(code, `Cannot peek: ${hide(message)}`);
+    }
+  }
+
+  /** True if the source may have more records. */
+  get isFull(): boolean {
+    return this.records.length >= this.#recordsMax ||
+      this.#bytes >= peekBytesMax;
+  }
+
+  /** The types that a load would give the fields of the readable records. */
+  get fields(): { field: string; type: string }[] {
+    const batch = new BatchBuilder();
+    for (const record of this.records) {
+      if (record.recordType !== unreadableType) batch.add(record);
+    }
+    return fieldTypes(viewOf(batch), this.type);
+  }
+
+  /** The rows of a query on a catalog. */
+  rows<Row>(): Row[] {
+    const decoder = new TextDecoder();
+    return this.records.map(({ payload }) =>
+      JSON.parse(decoder.decode(payload))
+    );
+  }
+
+  announce(type: DataType): Promise<void> {
+    this.type = joined(this.type, type);
+    return Promise.resolve();
+  }
+
+  load(): ReturnType<PipelineTypes["load"]> {
+    return Promise.resolve({ atSource: this.type, earlier: unknownType });
+  }
+
+  async #fill(
+    reader: Reader,
+    ending: AbortController,
+    log: Log,
+  ): Promise<void> {
+    const partitions = await reader.partitions?.() ?? 1, { signal } = ending;
+    for (let partition = 0; partition < partitions; partition++) {
+      for await (
+        const event of reader.read({
+          partition,
+          cursor: undefined,
+          until: "now",
+          signal,
+        })
+      ) {
+        if (event.kind === "end") break;
+        if (event.kind === "gap") log.warn(event.what);
+        if (event.kind !== "records") continue;
+        if (event.type) await this.announce(event.type);
+        const view = viewOf(event.batch);
+        for (let i = 0; i < view.count; i++) {
+          this.records.push(view.record(i));
+          this.#bytes += view.payload(i).length;
+          if (this.isFull) return ending.abort();
+        }
+      }
+    }
+  }
+}
+
+function viewOf(batch: BatchBuilder): BatchView {
+  return new BatchView(
+    batch.serialize({ sourceId: "peek", partition: 0, sequenceNumber: 1n }),
+  );
+}
+
+function logTo(write: (text: string) => void): Log {
+  const as = (kind: string): Log["warn"] => (message, fields = {}) =>
+    write(
+      [kind, message, ...Object.entries(fields).map((each) => each.join("="))]
+        .join(
+          " ",
+        ),
+    );
+  const warn = as("Warning:");
+  return { debug: () => {}, info: as("Note:"), warn, error: warn };
+}

@@ -1,0 +1,94 @@
+/** `apply`: creates or updates the pipelines in files and folders. */
+import process from "node:process";
+import { asConveyorError, Code, notAccepted } from "../../base/errors.ts";
+import { denoVersion } from "../../base/platform.ts";
+import { hasDeno, runInDeno } from "../../cli/deno_launcher.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type { AdminClient } from "../../apply/admin_client.ts";
+import type { Call } from "../command.ts";
+import type { FilePipeline } from "../../apply/pipeline_file.ts";
+import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import { applied, plansOnce } from "../../apply/applied.ts";
+import { dryRun } from "./dry_run.ts";
+import { noteMissingServices } from "./missing_services.ts";
+import { pipelineDiff } from "./pipeline_diff.ts";
+import { changeOptions } from "./pipelines.ts";
+import { confirmPrune, listPruned, prune } from "./prune.ts";
+
+/** If any pipeline of any file is invalid, none is applied. */
+export async function apply(call: Call): Promise<void> {
+  const { flags, words } = call;
+  const [isDry, isDiff, isPrune] = ["dry-run", "diff", "prune"].map(
+    flags.isSet,
+  );
+  if (flags.isSet("yes") && !isPrune) {
+    throw notAccepted("--yes", "it needs --prune");
+  }
+  // Only Deno can load a function. Standard input can be read once, so the files are not read here.
+  if (isDry && denoVersion === undefined && hasDeno()) {
+    process.exit(await runInDeno());
+  }
+  const paths = [...flags.texts("file"), ...words as readonly string[]];
+  const pipelines = await pipelinesIn(paths, call.read);
+  if (isDry) await dryRun(call, pipelines);
+  if (isDry && !isDiff && !isPrune) return;
+
+  await using admin = await call.session.admin();
+  const configs = pipelines.map(({ config }) => config);
+  if (isDiff) await showDiff(call, admin, configs);
+  const pruned = isPrune ? await listPruned(call, admin, configs) : [];
+  if (isDry || isDiff) return;
+  if (pruned.length > 0) await confirmPrune(call);
+  const accepted = await applyAll(call, admin, pipelines);
+  if (accepted.length === pipelines.length) await prune(call, admin, pruned);
+  else if (pruned.length > 0) {
+    call.note("Nothing was removed, because a pipeline was refused");
+  }
+  await noteMissingServices(call, accepted);
+}
+
+async function showDiff(
+  { say }: Call,
+  admin: AdminClient,
+  configs: readonly PipelineConfig[],
+): Promise<void> {
+  for (const config of configs) {
+    const stored = (await admin.getPipeline(config.id))?.config;
+    const lines = pipelineDiff(stored, config);
+    const outcome = lines.length === 0
+      ? "unchanged"
+      : `would be ${stored ? "updated" : "created"}`;
+    say([`pipeline "${config.id}" ${outcome}`, ...lines].join("\n"));
+  }
+}
+
+/** Returns the pipelines that the router has accepted. */
+async function applyAll(
+  call: Call,
+  admin: AdminClient,
+  pipelines: readonly FilePipeline[],
+): Promise<readonly PipelineConfig[]> {
+  const accepted: PipelineConfig[] = [];
+  const plans = plansOnce(admin);
+  for (const pipeline of pipelines) {
+    const { config } = pipeline, { id, enabled } = config;
+    try {
+      const outcome = await applied(
+        admin,
+        pipeline,
+        changeOptions(call),
+        plans,
+      );
+      call.say(
+        `pipeline "${id}" ${outcome}${enabled ? "" : ", and is disabled"}`,
+      );
+      accepted.push(config);
+    } catch (thrown) {
+      const error = asConveyorError(thrown);
+      // Without a router, the other pipelines would fail in the same way.
+      if (error.code === Code.Unavailable) throw error;
+      call.fail(error);
+    }
+  }
+  return accepted;
+}

@@ -1,0 +1,122 @@
+/**
+ * Warns if a pipeline selects a service that is not registered. Most often its name is mistyped.
+ */
+import { asConveyorError, quote } from "../../base/errors.ts";
+import { ServiceType } from "../../../proto/messages/common.ts";
+import {
+  type PipelineConfig,
+  StageType,
+} from "../../../proto/messages/router.ts";
+import type { Call } from "../command.ts";
+
+/** A selected service: the place of its selector, its name and its type. */
+interface Selected {
+  readonly pipelineId: string;
+  /** Empty: the built-in store of dead letters. */
+  readonly stageId: string;
+  readonly place: string;
+  readonly name: string;
+  readonly type: ServiceType;
+}
+
+/** Largest number of places that a warning lists. */
+const placesNamedMax = 3;
+
+const typeOf: Readonly<Partial<Record<StageType, ServiceType>>> = {
+  [StageType.Transform]: ServiceType.Transform,
+  [StageType.Sink]: ServiceType.Sink,
+  [StageType.Lookup]: ServiceType.Lookup,
+};
+
+/**
+ * Warns of each missing service of the pipelines. They are applied anyway, as services may start
+ * later.
+ */
+export async function noteMissingServices(
+  { session, note }: Pick<Call, "session" | "note">,
+  configs: readonly PipelineConfig[],
+): Promise<void> {
+  const selected = configs.flatMap(selectedBy);
+  if (selected.length === 0) return;
+  let unregistered: readonly Selected[];
+  try {
+    await using registry = await session.registry();
+    const services = await registry.listServices({ includeUnhealthy: true });
+    const registered = new Set(
+      services.map(({ identity }) =>
+        `${identity?.serviceType} ${identity?.name}`
+      ),
+    );
+    unregistered = await outsideOfPods(
+      session,
+      selected.filter(({ name, type }) => !registered.has(`${type} ${name}`)),
+    );
+  } catch (error) {
+    const { message } = asConveyorError(error);
+    return note(`Cannot check whether all services are registered: ${message}`);
+  }
+  const missing = Map.groupBy(
+    unregistered,
+    ({ name, type }) => `${ServiceType[type]!.toLowerCase()} ${quote(name)}`,
+  );
+  for (const [service, selections] of missing) {
+    const { name } = selections[0]!;
+    const asAddress = /^https?:\/\//.test(name)
+      ? `. To call that address, write { url: ${quote(name)} }`
+      : "";
+    note(
+      `Warning: no ${service} is registered. Records wait at ${
+        listed(selections.map(({ place }) => place))
+      } until one is, or a sidecar has it${asAddress}`,
+    );
+  }
+}
+
+/** Lists the first places, and the number of others. */
+function listed(places: readonly string[]): string {
+  const named = places.slice(0, placesNamedMax).join(", ");
+  const more = places.length - placesNamedMax;
+  return more > 0 ? `${named} and ${more} more` : named;
+}
+
+/** The selections whose service is in no pod of a sidecar. */
+async function outsideOfPods(
+  session: Call["session"],
+  selected: readonly Selected[],
+): Promise<readonly Selected[]> {
+  if (selected.length === 0) return selected;
+  await using admin = await session.admin();
+  const inPods = new Set<string>();
+  for (const id of new Set(selected.map(({ pipelineId }) => pipelineId))) {
+    const found = await admin.getPipeline(id, { includeSidecars: true });
+    const stages = Object.entries(found?.status.sidecarStatuses ?? {});
+    for (const [stageId, { trouble }] of stages) {
+      if (trouble === "") inPods.add(JSON.stringify([id, stageId]));
+    }
+  }
+  return selected.filter(({ pipelineId, stageId }) =>
+    !inPods.has(JSON.stringify([pipelineId, stageId]))
+  );
+}
+
+/**
+ * Sources may push without being registered. A sink stage whose records are pulled needs no
+ * service.
+ */
+function selectedBy({ id, stages, deadLetter }: PipelineConfig): Selected[] {
+  const selected = stages.flatMap(
+    ({ id: stageId, stageType, serviceSelector }): Selected[] => {
+      const type = typeOf[stageType];
+      const { serviceName = "", labels = {} } = serviceSelector ?? {};
+      const isPulled = labels["conveyor/delivery"] === "pull";
+      if (type === undefined || serviceName === "" || isPulled) return [];
+      const place = `stage ${quote(stageId)} of pipeline ${quote(id)}`;
+      return [{ pipelineId: id, stageId, place, name: serviceName, type }];
+    },
+  );
+  const name = deadLetter?.sinkService ?? "";
+  if (name === "") return selected;
+  const place = `the dead letters of pipeline ${quote(id)}`;
+  const type = ServiceType.Sink;
+  return [...selected, { pipelineId: id, stageId: "", place, name, type }];
+}

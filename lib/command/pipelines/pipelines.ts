@@ -1,0 +1,140 @@
+/** The commands for existing pipelines. */
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type {
+  AdminClient,
+  GetPipelineOptions,
+  PipelineDescription,
+} from "../../apply/admin_client.ts";
+import { writeForm } from "../../../clients/forms/write_form.ts";
+import type { ChangePipelineOptions } from "../../../clients/pipeline_init.ts";
+import type { Call } from "../command.ts";
+import { pipelineType, saysAll } from "../../apply/pipeline_file.ts";
+
+export async function list(call: Call): Promise<void> {
+  await using admin = await call.session.admin();
+  showPipelines(call, await admin.listPipelines(true), true);
+}
+
+export async function get(call: Call): Promise<void> {
+  await using admin = await call.session.admin();
+  const { config } = await existing(admin, call.words[0]!);
+  showPipelines(call, [config], false);
+}
+
+export async function remove(call: Call): Promise<void> {
+  const id = call.words[0]!;
+  await using admin = await call.session.admin();
+  await found(
+    id,
+    admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
+  ).catch((error) => {
+    const { code, message } = asConveyorError(error);
+    if (!message.includes("must name a disabled pipeline")) throw error;
+    throw new ConveyorError(
+      code,
+      `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${id} --drain", or add --force`,
+    );
+  });
+  call.say(`pipeline "${id}" deleted`);
+}
+
+/** Connectors ask their servers during a change, which takes time and can give warnings. */
+export function changeOptions({ session, note }: Call): ChangePipelineOptions {
+  return {
+    ...session.patient,
+    onWarning: (warning) => note(`Warning: ${warning}`),
+  };
+}
+
+export async function enable(call: Call): Promise<void> {
+  const id = call.words[0]!;
+  await using admin = await call.session.admin();
+  await found(id, admin.enablePipeline(id, changeOptions(call)));
+  call.say(`pipeline "${id}" enabled`);
+}
+
+export async function disable(call: Call): Promise<void> {
+  const id = call.words[0]!;
+  await using admin = await call.session.admin();
+  const pending = call.flags.isSet("drain")
+    ? await drain(call, admin, id).then(() => 0n)
+    : await found(id, admin.disablePipeline(id));
+  const rest = pending === 0n
+    ? ""
+    : `: ${pending} records still in flight; --drain waits for them`;
+  call.say(`pipeline "${id}" disabled${rest}`);
+}
+
+/** Disables the pipeline. If records are still in flight when the time is up, the error lists them. */
+export async function drain(
+  { session }: Call,
+  admin: AdminClient,
+  id: string,
+): Promise<void> {
+  const pending = await found(id, admin.drainPipeline(id, session.patient));
+  if (pending.length === 0) return;
+  const lines = pending.map(({ place, records, error }) =>
+    `  ${place}: ${error || `${records} records in flight`}`
+  );
+  throw new ConveyorError(
+    Code.Unavailable,
+    [
+      `Pipeline "${id}" is disabled, but its sinks may still get records:`,
+      ...lines,
+      "Run the command again to continue waiting; --timeout-ms sets how long",
+    ].join("\n"),
+  );
+}
+
+function showPipelines(
+  { show, note }: Call,
+  pipelines: readonly PipelineConfig[],
+  several: boolean,
+): void {
+  for (const { id } of pipelines.filter((config) => !saysAll(config))) {
+    note(
+      `The output for pipeline "${id}" lacks fields that this version does not know: ` +
+        "do not apply it",
+    );
+  }
+  const forms = pipelines.map((config) => writeForm(pipelineType, config));
+  show({
+    forms: several ? forms : forms[0]!,
+    table: () => [
+      ["ID", "ENABLED", "STAGES", "EDGES", "NAME"],
+      ...pipelines.map(({ id, enabled, stages, edges, name }) => [
+        id,
+        enabled ? "yes" : "no",
+        `${stages.length}`,
+        `${edges.length}`,
+        name,
+      ]),
+    ],
+  });
+}
+
+/** Loads a pipeline. NotFound if there is none with that id. */
+export async function existing(
+  admin: AdminClient,
+  id: string,
+  options?: GetPipelineOptions,
+): Promise<PipelineDescription> {
+  const pipeline = await admin.getPipeline(id, options);
+  if (pipeline !== undefined) return pipeline;
+  throw noPipeline(id);
+}
+
+/** Awaits a change of a pipeline. If there is no such pipeline, the error says so. */
+export async function found<T>(id: string, change: Promise<T>): Promise<T> {
+  try {
+    return await change;
+  } catch (error) {
+    const { code } = asConveyorError(error);
+    throw code === Code.NotFound ? noPipeline(id) : error;
+  }
+}
+
+function noPipeline(id: string): ConveyorError {
+  return new ConveyorError(Code.NotFound, `There is no pipeline "${id}"`);
+}

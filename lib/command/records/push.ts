@@ -1,0 +1,153 @@
+/** `push`: sends the lines of a file as records of a source, and waits until they are settled. */
+import process from "node:process";
+import { abortable } from "../../base/abortable.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+} from "../../base/errors.ts";
+import { runInDeno } from "../../cli/deno_launcher.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { sourceIdLabel } from "../../metadata/state/pull_shares.ts";
+import type { Stage } from "../../../proto/messages/router.ts";
+import { AckStatus } from "../../../proto/messages/source.ts";
+import { pushChunksInFlightMax } from "../../../clients/limits.ts";
+import type { Call } from "../command.ts";
+import { LetterReasons, lettersText } from "../letters/letter_reasons.ts";
+import type { Session } from "../session.ts";
+import { partitionOf } from "../sources/offsets.ts";
+import { PushedLetters } from "./pushed_letters.ts";
+import { type InputRecord, needsDeno, readRecords } from "./record_input.ts";
+import { sourceReading } from "./source_reading.ts";
+
+/** Stops reading at the first line that is rejected, or that `readRecords` refuses. */
+export async function push(call: Call): Promise<void> {
+  const { words, flags, session, say, fail } = call;
+  const id = { partition: partitionOf(flags) };
+  const path = flags.text("file") ?? "-";
+  if (await needsDeno(path, flags)) process.exit(await runInDeno());
+  const { connector, address } = await stageOf(session, words[0]!) ?? {};
+  const input = readRecords(
+    path,
+    flags,
+    connector && sourceReading(connector),
+    call.note,
+  );
+  if (
+    id.partition === undefined &&
+    (connector || address || await hasService(session, words[0]!))
+  ) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `Cannot push to ${
+        quote(words[0])
+      }: the source numbers its own records, and its next ` +
+        "ones would count as duplicates; add a source stage, or name an unused --partition",
+    );
+  }
+  await using source = await session.source(words[0]!);
+  const letters = await PushedLetters.start(session);
+  if (flags.isSet("fail-on-dead-letters")) letters.requireRight();
+  const failed = new AbortController();
+  const stop = (error: unknown): void => failed.abort(asConveyorError(error));
+  let settled = 0;
+  let rejected = 0;
+  let unreadable: string | undefined;
+  const send = async (chunk: readonly InputRecord[]): Promise<void> => {
+    const outcomes = await source.push(
+      chunk.map(({ record }) => ({ ...record, id })),
+    );
+    letters.add(outcomes);
+    for (const [at, { status, error }] of outcomes.entries()) {
+      if (status !== AckStatus.Rejected) settled++;
+      else if (rejected++ === 0) {
+        stop(
+          new ConveyorError(
+            Code.FailedPrecondition,
+            `Cannot push line ${chunk[at]!.line}: ${error}`,
+          ),
+        );
+      }
+    }
+  };
+  const inFlight: Promise<void>[] = [];
+  try {
+    for (;;) {
+      const { done, value } = await abortable(input.next(), failed.signal);
+      if (done) break;
+      unreadable ??= value.find(({ error }) => error)?.error;
+      inFlight.push(send(value).catch(stop));
+      if (inFlight.length >= pushChunksInFlightMax) await inFlight.shift();
+    }
+  } catch (error) {
+    if (error !== failed.signal.reason) fail(error);
+  }
+  await Promise.all(inFlight);
+  await reportLetters(call, letters);
+  if (failed.signal.aborted) fail(failed.signal.reason);
+  else if (unreadable) {
+    const message = `${unreadable}. "letters list" shows all such lines`;
+    fail(new ConveyorError(Code.InvalidArgument, message));
+  }
+  say(
+    `${settled} ${settled === 1 ? "record" : "records"} settled${
+      rejected > 0 ? `, ${rejected} rejected` : ""
+    }`,
+  );
+}
+
+/** Without the flag, a push does not depend on the right to read dead letters, or on all routers. */
+async function reportLetters(
+  { flags, note, fail }: Call,
+  pushed: PushedLetters,
+): Promise<void> {
+  const mustFail = flags.isSet("fail-on-dead-letters");
+  const reasons = new LetterReasons();
+  try {
+    for await (const letter of pushed.list()) reasons.add(letter);
+  } catch (error) {
+    const { code, message } = asConveyorError(error);
+    const text = `Cannot tell whether the push made dead letters: ${message}`;
+    if (mustFail) fail(new ConveyorError(code, text));
+  }
+  if (reasons.count === 0) return;
+  const text = [
+    `The push made ${lettersText(reasons.count)}; "letters list" shows all:`,
+    ...reasons.lines,
+  ].join("\n");
+  if (mustFail) fail(new ConveyorError(Code.Aborted, text));
+  else note(text);
+}
+
+/** True if a registered service has this source id, as far as the caller may know. */
+async function hasService(
+  session: Session,
+  sourceId: string,
+): Promise<boolean> {
+  await using registry = await session.registry();
+  const services = await registry.listServices({ includeUnhealthy: true })
+    .catch(noneIfDenied);
+  const ids = services.map(({ identity, metadata }) =>
+    metadata?.labels[sourceIdLabel] ?? identity?.serviceId
+  );
+  return ids.includes(sourceId);
+}
+
+/** The stage that has this source id, as far as the caller may know. */
+async function stageOf(
+  session: Session,
+  sourceId: string,
+): Promise<Stage | undefined> {
+  if (!sourceId.includes("/")) return undefined;
+  await using admin = await session.admin();
+  const pipelines = await admin.listPipelines(true).catch(noneIfDenied);
+  return pipelines.flatMap(({ id, stages }) =>
+    stages.filter((stage) => hostedName(id, stage.id) === sourceId)
+  )[0];
+}
+
+function noneIfDenied(error: unknown): readonly never[] {
+  if (asConveyorError(error).code === Code.PermissionDenied) return [];
+  throw error;
+}

@@ -1,0 +1,91 @@
+/** Runs one command of `ctl`: reads the command line, and prints results and errors. */
+import manifest from "../../deno.json" with { type: "json" };
+import { ConveyorError, messageOf } from "../base/errors.ts";
+import { exitCodeFor, OutputClosed } from "../base/exit_codes.ts";
+import { denoVersion, type StandardStream } from "../base/platform.ts";
+import { subcommandHelp } from "../cli/help_text.ts";
+import { readCommandLine } from "../cli/subcommands.ts";
+import type { Call, Command } from "./command.ts";
+import { globalFlags, serviceFlags } from "./global_flags.ts";
+import { load } from "./load.ts";
+import {
+  type Findings,
+  type Output,
+  printable,
+  renderTable,
+} from "./output.ts";
+import { Session } from "./session.ts";
+import { processTerminal, type Terminal } from "./terminal.ts";
+
+/** Resolves with the exit code of the process. `program` is its name in the help. */
+export async function runCtl(
+  program: string,
+  commands: readonly Command[],
+  args: readonly string[],
+  { print, variable }: Terminal = processTerminal,
+): Promise<number> {
+  // A router may have sent control characters.
+  const tell = (to: StandardStream, text: string): void =>
+    void print(to, `${printable(text)}\n`);
+  let code = 0;
+  const fail = (error: unknown): void => {
+    if (!(error instanceof OutputClosed)) tell("stderr", sentenceOf(error));
+    code = error instanceof ConveyorError ? exitCodeFor(error) : 1;
+  };
+  try {
+    const line = readCommandLine(commands, globalFlags, args);
+    switch (line.kind) {
+      case "help": {
+        const isService = line.about.every((it) => it.name === "check-service");
+        const flags = isService ? serviceFlags : globalFlags;
+        print("stdout", subcommandHelp(program, commands, flags, line.about));
+        break;
+      }
+      case "version":
+        print("stdout", `${manifest.name} ${manifest.version}\n`);
+        break;
+      case "run": {
+        const { command, words, flags } = line;
+        // Only Deno can open a data directory.
+        const needsDeno = command.needsDeno || flags.text("data-dir");
+        if (needsDeno && denoVersion === undefined) {
+          return await (await load("../cli/deno_launcher")).runInDeno();
+        }
+        const output = flags.text("output") ?? command.output ?? "table";
+        const render = await rendererOf(output as Output);
+        await using session = new Session(flags, variable);
+        const call: Call = {
+          words,
+          flags,
+          session,
+          read: async (path) =>
+            await (await load("../apply/files")).readText(path),
+          print,
+          say: (text) => tell("stdout", text),
+          note: (text) => tell("stderr", text),
+          show: (found) => print("stdout", render(found)),
+          fail,
+        };
+        await command.run(call);
+        break;
+      }
+      default:
+        line satisfies never;
+    }
+  } catch (error) {
+    fail(error);
+  }
+  return code;
+}
+
+async function rendererOf(
+  output: Output,
+): Promise<(found: Findings) => string> {
+  if (output === "table") return renderTable;
+  return (await load("./render")).render.bind(null, output);
+}
+
+/** The message of an error. The name of the call is left out if the router sent a full sentence. */
+function sentenceOf(error: unknown): string {
+  return messageOf(error).replace(/^Cannot call "\/[^"]+": (?=Cannot )/, "");
+}

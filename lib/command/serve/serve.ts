@@ -1,0 +1,64 @@
+/** The router as a command. With a file or a folder, it applies its pipelines at the start, on SIGHUP, and after a change. */
+import { statSync } from "node:fs";
+import { invalidArgument, notAccepted } from "../../base/errors.ts";
+import { joinNeeds } from "../../base/permissions.ts";
+import type { Command } from "../../cli/command.ts";
+import {
+  routerNeeds,
+  serverSettings,
+  toRouterOptions,
+} from "../../cli/server_settings.ts";
+import type { RouterServerOptions } from "../../router/router_options.ts";
+
+interface ServeOptions {
+  readonly router: RouterServerOptions;
+  readonly path: string | undefined;
+  readonly watches: boolean;
+}
+
+const pathKey = "pipelines.path", watchKey = "pipelines.watch";
+
+export const routerCommand: Command<ServeOptions> = {
+  name: "router",
+  usage: "server.ts [FILE_OR_FOLDER] [flags]",
+  settings: serverSettings,
+  optionsOf: async (config, read) => {
+    const path = config.text(pathKey);
+    if (path !== undefined && !statSync(path, { throwIfNoEntry: false })) {
+      const rule = "must name a file or a folder that exists";
+      throw invalidArgument(config.placeOf(pathKey), rule, path);
+    }
+    const watches = config.isOn(watchKey);
+    if (watches && path === undefined) {
+      const rule = "it needs a file or a folder of pipelines to watch";
+      throw notAccepted(config.placeOf(watchKey), rule);
+    }
+    return { router: await toRouterOptions(config, read), path, watches };
+  },
+  needsOf: (config) => {
+    const path = config.text(pathKey);
+    return joinNeeds(routerNeeds(config), { read: path ? [path] : [] });
+  },
+  make: async ({ router: options, path, watches }) => {
+    const { RouterServer } = await import(
+      "../../router/router_server.ts"
+    );
+    const router = new RouterServer(options);
+    const files = path === undefined
+      ? undefined
+      : new (await import("./served_files.ts")).ServedFiles(path, router);
+    return {
+      start: async () => {
+        const { grpc, raft, http } = await router.start();
+        await files?.start(watches);
+        return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
+      },
+      run: () => router.run(),
+      renew: (renewal) => router.renew(renewal),
+      close: async () => {
+        files?.close();
+        await router.close();
+      },
+    };
+  },
+};

@@ -1,0 +1,193 @@
+/**
+ * Applies the files of `serve` to its router. A wrong file changes nothing, and does not stop a router
+ * that has pipelines: after a crash they must run again, whatever the folder has by then.
+ *
+ * A watch follows the files, and never the stored pipelines. So routers that see a change at different times
+ * each write once at most, and agree when their files do.
+ */
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
+import { waitsForMember } from "../../metadata/consensus/command_level.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
+import type { Plan } from "../../plan/plan.ts";
+import {
+  type FilesState,
+  filesStates,
+  routerParts,
+} from "../../router/router_parts.ts";
+import type { RouterServer } from "../../router/router_server.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import {
+  serveStartTries,
+  watchLookMs,
+  watchRetryLooks,
+} from "../../../clients/limits.ts";
+import { readText } from "../../apply/files.ts";
+import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import { isUnchanged } from "../../apply/unchanged.ts";
+import { applyInside } from "../../router/apply_inside.ts";
+import { filesStamp } from "./files_stamp.ts";
+import { grantAdvice } from "./grant_advice.ts";
+
+const hasHangup = Deno.build.os !== "windows";
+
+export class ServedFiles implements FilesState {
+  isApplied = false;
+  refused: readonly Plan[] = [];
+  readonly #path: string;
+  readonly #router: RouterServer;
+  readonly #closed = new AbortController();
+  readonly #context: CallContext;
+  readonly #started = Promise.withResolvers<void>();
+  /** Resolves when the latest pass has ended. */
+  #last: Promise<void> = this.#started.promise;
+  #isQueued = false;
+  /** By id, what this router has last applied of its files. */
+  #applied: ReadonlyMap<string, PipelineConfig> = new Map();
+  /** The errors of the latest pass. */
+  #reported = "";
+
+  /** From now on, no SIGHUP is missed. */
+  constructor(path: string, router: RouterServer) {
+    this.#path = path;
+    this.#router = router;
+    filesStates.set(router, this);
+    const { signal } = this.#closed;
+    this.#context = { signal, metadata: {}, peer: "", caller: `serve ${path}` };
+    if (hasHangup) Deno.addSignalListener("SIGHUP", this.#onHangup);
+  }
+
+  /** Applies the files to the started router. Rejects if that fails and leaves it without a pipeline. */
+  async start(watches: boolean): Promise<void> {
+    const stamp = watches ? await filesStamp(this.#path) : undefined;
+    const errors = await this.#firstPass();
+    const { replicated, settled } = routerParts.get(this.#router)!;
+    if (errors.length > 0 && replicated.state.pipelines.size === 0) {
+      throw new ConveyorError(errors[0]!.code, textOf(errors));
+    }
+    this.#report(errors);
+    this.#started.resolve();
+    this.isApplied = true;
+    if (stamp !== undefined) void this.#watch(stamp);
+    await settled();
+  }
+
+  /** Idempotent. */
+  close(): void {
+    if (this.#closed.signal.aborted) return;
+    this.#closed.abort();
+    if (hasHangup) Deno.removeSignalListener("SIGHUP", this.#onHangup);
+  }
+
+  readonly #onHangup = (): void => {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    this.#last = this.#last.then(async () => {
+      this.#isQueued = false;
+      this.#report((await this.#pass())!);
+    });
+  };
+
+  /** The routers of a new cluster start at different times, which is no fault of a file. */
+  async #firstPass(): Promise<readonly ConveyorError[]> {
+    const { signal } = this.#closed;
+    for (let tries = 1;; tries++) {
+      const errors = (await this.#pass())!;
+      const reason = errors.find((error) =>
+        error.code === Code.Unavailable || waitsForMember(error)
+      )?.message;
+      if (!reason || tries === serveStartTries || signal.aborted) return errors;
+      if (tries === 1) {
+        log.warn("Pipeline files wait for the cluster", { reason });
+      }
+      await pause(watchLookMs, signal);
+    }
+  }
+
+  /** A change must stay for two looks, so that a file is not read while it is written. */
+  async #watch(tried: string): Promise<void> {
+    const { signal } = this.#closed;
+    let seen = tried, looks = 0;
+    while (await pause(watchLookMs, signal, onBeat()), !signal.aborted) {
+      const before = seen, stamp = seen = await filesStamp(this.#path);
+      // The cause of a refusal can pass: a cluster without a leader, or a missing table.
+      const retries = this.#reported !== "" && ++looks >= watchRetryLooks;
+      if (stamp !== before || stamp === tried && !retries) continue;
+      await (this.#last = this.#last.then(async () => {
+        const errors = await this.#pass(stamp);
+        if (errors === undefined) return;
+        if (stamp !== tried || textOf(errors) !== this.#reported) {
+          this.#report(errors);
+        }
+        [tried, looks] = [stamp, 0];
+      }));
+    }
+  }
+
+  #report(errors: readonly ConveyorError[]): void {
+    if (this.#closed.signal.aborted) return;
+    const path = this.#path;
+    this.#reported = textOf(errors);
+    if (errors.length === 0) log.info("Pipeline files applied", { path });
+    for (const { message } of errors) {
+      log.error("Pipeline file not applied: the stored version stays", {
+        path,
+        reason: message.replace(/\n\s*/g, " "),
+      });
+    }
+  }
+
+  /**
+   * Never rejects. With the `stamp` of a watch, it applies only pipelines that have changed in the files, so an
+   * edit undoes no `disable` of another pipeline. It resolves with undefined if the files change meanwhile.
+   */
+  async #pass(stamp?: string): Promise<readonly ConveyorError[] | undefined> {
+    const errors: ConveyorError[] = [];
+    try {
+      const parts = routerParts.get(this.#router)!;
+      const pipelines = await pipelinesIn(
+        [this.#path],
+        readText,
+        (each) => parts.grants.requireReference(each),
+      );
+      if (stamp && stamp !== await filesStamp(this.#path)) return undefined;
+      const applied = new Map<string, PipelineConfig>(), refused: Plan[] = [];
+      for (const pipeline of pipelines) {
+        const { config, plan } = pipeline, last = this.#applied.get(config.id);
+        try {
+          if (!stamp || !last || !isUnchanged(last, config)) {
+            await applyInside(parts, pipeline, this.#context);
+          }
+          applied.set(config.id, config);
+        } catch (error) {
+          errors.push(asConveyorError(error));
+          refused.push(plan);
+        }
+      }
+      [this.#applied, this.refused] = [applied, refused];
+      const advice = errors.length > 0 &&
+        grantAdvice(pipelines.map(({ plan }) => plan), parts.grants);
+      if (advice) errors.push(new ConveyorError(Code.PermissionDenied, advice));
+      const ids = new Set(pipelines.map(({ config }) => config.id));
+      const others = parts.replicated.state.pipelines.list()
+        .map(({ pipelineId }) => pipelineId).filter((id) => !ids.has(id));
+      if (others.length > 0 && !(stamp && errors.length > 0)) {
+        log.warn(
+          'Pipelines without a file stay: "apply --prune" removes them',
+          {
+            pipelines: others.join(),
+          },
+        );
+      }
+    } catch (error) {
+      errors.push(asConveyorError(error));
+    }
+    return errors;
+  }
+}
+
+function textOf(errors: readonly ConveyorError[]): string {
+  return errors.map(({ message }) => message).join("\n");
+}

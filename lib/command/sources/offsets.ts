@@ -1,0 +1,125 @@
+/** The commands for offsets: show, reset, and skip refused records. */
+import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import type { Flags } from "../../cli/flags.ts";
+import { writeTimestamp } from "../../../proto/time_text.ts";
+import type { RefusedRange } from "../../../clients/checkpoint_client.ts";
+import type { Call } from "../command.ts";
+import { type Column, rowsOf } from "../output.ts";
+
+const columns: readonly Column[] = [
+  ["PARTITION", "partition"],
+  ["NEXT", "next"],
+  ["HELD BACK BY", "held_back_by"],
+  ["WATERMARK", "watermark"],
+];
+/** The words come last, so scripts that count columns keep working. */
+const cursorColumns: readonly Column[] = [...columns, ["RESUMES", "cursor"]];
+
+/**
+ * Shows for each partition where the source resumes, what holds the offset back, and the event time
+ * reached.
+ */
+export async function offsets({ session, show, words }: Call): Promise<void> {
+  const sourceId = words[0]!;
+  await using checkpoints = await session.checkpoints();
+  const positions = await checkpoints.committedPositions(sourceId);
+  const { watermarks } = await checkpoints.watermarks(sourceId);
+  const cursors = await checkpoints.cursorsInWords(sourceId);
+  const times = new Map(
+    watermarks.map(({ partition, timestamp }) => [partition, timestamp]),
+  );
+  const partitions = [
+    ...new Set([...positions.keys(), ...times.keys(), ...cursors.keys()]),
+  ];
+  const forms = partitions.sort((a, b) => a - b).map((partition) => {
+    const watermark = times.get(partition);
+    const { offset, hold } = positions.get(partition) ?? {};
+    return {
+      partition,
+      next: offset === undefined ? 0n : offset + 1n,
+      ...cursors.has(partition) && { cursor: cursors.get(partition)! },
+      ...hold && { held_back_by: textOf(hold) },
+      ...watermark && { watermark: writeTimestamp(watermark) },
+    };
+  });
+  show({
+    forms,
+    table: () => rowsOf(cursors.size > 0 ? cursorColumns : columns, forms),
+  });
+}
+
+/** Resets a source, so that its records are processed again. */
+export async function reset(
+  { session, say, words, flags }: Call,
+): Promise<void> {
+  const sourceId = words[0]!;
+  const to = flags.text("to")!;
+  const next = to === "earliest" ? 0n : sequenceOf(to);
+  const partition = partitionOf(flags);
+  if (!flags.isSet("yes")) {
+    const description =
+      `delivered records of "${sourceId}" will be delivered again; confirm with --yes`;
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `Cannot reset offsets: ${description}`,
+      { details: [{ field: "--yes", description }] },
+    );
+  }
+  await using checkpoints = await session.checkpoints();
+  const partitions = await checkpoints.resetOffset(sourceId, next, {
+    ...partition !== undefined && { partition },
+  });
+  const place = next === 0n ? "its beginning" : `record ${next}`;
+  for (const each of partitions) {
+    say(`partition ${each} of ${sourceId} resumes at ${place}`);
+  }
+}
+
+/** Lets offsets pass refused records that nobody sends again. */
+export async function skip(
+  { session, say, words, flags }: Call,
+): Promise<void> {
+  const sourceId = words[0]!;
+  const partition = partitionOf(flags);
+  await using checkpoints = await session.checkpoints();
+  const skipped = await checkpoints.skipRefused(sourceId, {
+    ...partition !== undefined && { partition },
+  });
+  for (const [each, hold] of skipped) {
+    say(
+      `partition ${each} of ${sourceId} is no longer held back by ${
+        textOf(hold)
+      }`,
+    );
+  }
+  if (skipped.size === 0) say(`no refused record holds ${sourceId} back`);
+}
+
+function textOf({ first, last }: RefusedRange): string {
+  return first === last
+    ? `refused record ${first}`
+    : `refused records in ${first}-${last}`;
+}
+
+function sequenceOf(text: string): bigint {
+  const number = /^\d{1,20}$/.test(text) ? BigInt(text) : -1n;
+  if (number >= 0n && number < 2n ** 64n) return number;
+  throw invalidArgument(
+    "--to",
+    'must be "earliest" or the sequence number of the next record, from 0 to 2^64 - 1',
+    text,
+  );
+}
+
+/** The value of `--partition`, if it is set. */
+export function partitionOf(flags: Flags): number | undefined {
+  const text = flags.text("partition");
+  if (text === undefined) return undefined;
+  const number = /^\d{1,10}$/.test(text) ? Number(text) : -1;
+  if (number >= 0 && number < 2 ** 32) return number;
+  throw invalidArgument(
+    "--partition",
+    "must be a partition number, from 0 to 4294967295",
+    text,
+  );
+}

@@ -1,0 +1,247 @@
+/** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
+import { isLeftOut, leaveOutFlags } from "../leave_out.ts";
+import { changedNames } from "../names.ts";
+import { listed } from "../../mirror/name_list.ts";
+import type { TableName } from "../../connector/contract.ts";
+import type {
+  Activity,
+  Comparison,
+  Freezing,
+  MirroredTable,
+  Move,
+  MoveEnd,
+  MoveSettings,
+  Obstacle,
+  OpenMove,
+  Seal,
+  Snapshot,
+} from "../move.ts";
+import type { Step } from "../postgres/schema/types.ts";
+import { differenceOf, removal } from "../postgres/steps.ts";
+import { TargetMove } from "../postgres/target_move.ts";
+import { sealedSuffix } from "../postgres/target_side.ts";
+import { disconnect } from "../../builtin/postgres/database.ts";
+import type { SinkOptions } from "../../builtin/postgres/definition.ts";
+import { liftedKeys } from "../../builtin/postgres/mirror/lifted_keys.ts";
+import {
+  sqlNameOf,
+  targetOf,
+} from "../../builtin/postgres/mirror/sql_names.ts";
+import { usableName } from "../../builtin/postgres/mirror/usable_names.ts";
+import { numberColumn } from "../../builtin/mysql/backfill/keyless.ts";
+import { misfit } from "../../builtin/mysql/faults.ts";
+import type { SourceOptions } from "../../builtin/mysql/source_definition.ts";
+import { type Sequence, sequencesOf } from "./counters.ts";
+import { coverageOf } from "./coverage.ts";
+import { freezingOf, setFrozen } from "./freeze.ts";
+import { SchemaComparer } from "./schema/compare.ts";
+import { grantOf, SourceSide } from "./source_side.ts";
+
+export const openMove: OpenMove<SourceOptions, SinkOptions> = (...parts) =>
+  new MySqlMove(...parts);
+
+class MySqlMove extends TargetMove implements Move {
+  readonly #settings: MoveSettings;
+  readonly #source: SourceSide;
+  readonly #schema: SchemaComparer;
+  /** Those of the last comparison. */
+  #steps: readonly Step[] = [];
+
+  constructor(
+    source: MoveEnd<SourceOptions>,
+    target: MoveEnd<SinkOptions>,
+    settings: MoveSettings,
+  ) {
+    super(target);
+    this.#settings = settings;
+    this.#source = new SourceSide(source);
+    this.#schema = new SchemaComparer(this.#source, this.target, settings);
+  }
+
+  async sealed(): Promise<Seal | undefined> {
+    const seal = await this.target.answer(this.target.sealed());
+    if (seal) this.#source.written.countAs(seal.snapshot);
+    return seal;
+  }
+
+  survey(): Promise<void> {
+    return this.#schema.survey();
+  }
+
+  async compare(
+    tables: readonly MirroredTable[],
+  ): Promise<Comparison | undefined> {
+    if (tables.length === 0) {
+      throw misfit("Cannot cut over: the mirror has no table");
+    }
+    const found = await this.#source.tables();
+    const coverage = coverageOf(found, tables, this.#settings.hasFunctions);
+    const plan = await this.#schema.plan(tables);
+    if (!plan) return undefined;
+    this.#steps = plan.steps;
+    return {
+      differences: this.#steps.map(differenceOf),
+      obstacles: coverage.obstacles,
+      lateObstacles: plan.lateObstacles,
+      omissions: coverage.omissions
+        .filter(({ object }) => !isLeftOut(this.#settings.leaveOut, object)),
+      copies: [],
+      views: [],
+      warnings: [...plan.warnings, ...await this.#warnings(tables)],
+    };
+  }
+
+  mend(index: number): Promise<readonly string[]> {
+    return this.switch.mend(this.#steps[index]!);
+  }
+
+  async rehearse(): Promise<readonly Obstacle[]> {
+    const steps = [...this.#steps, ...await this.#unnumbering()];
+    const sequences = await this.#sequences();
+    const failed = await this.switch.rehearse({ steps, sequences });
+    // A migration can have renamed what a lifted key names.
+    return failed.map((it) => {
+      const step = this.#steps.find(({ key }) => key === it.object);
+      if (!step) return it;
+      const reason = `${it.reason}\n${differenceOf(step).statement}\n` +
+        `Make it at the target under its name, or go on without it: ${
+          leaveOutFlags([it.object])
+        }`;
+      return { ...it, reason };
+    });
+  }
+
+  async activity(): Promise<Activity> {
+    // A transaction that ends between the two looks is in the counts.
+    const sessions = await this.#source.sessions();
+    const counts = await this.#source.writes();
+    return { writers: [], users: [], ...sessions, counts };
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    const { sum } = await this.#schema.read();
+    return { ...await this.#source.writes(), "the schema": sum };
+  }
+
+  async mark(): Promise<string> {
+    return JSON.stringify(await this.#source.writes());
+  }
+
+  async writtenSince(mark: string): Promise<readonly string[]> {
+    const before: Snapshot = JSON.parse(mark);
+    this.#source.written.countAs(before);
+    return changedNames(before, await this.#source.writes());
+  }
+
+  freezing(): Promise<Freezing> {
+    const source = this.#source;
+    return source.ask((db) => freezingOf(db, [...source.schemas]));
+  }
+
+  /** The usual connection can be busy. */
+  async setFrozen(isFrozen: boolean): Promise<void> {
+    using source = new SourceSide(this.#source.end);
+    await source.ask((db) => setFrozen(db, [...source.schemas], isFrozen));
+  }
+
+  /** No comparison has copies or views. */
+  sizes(): Promise<readonly number[]> {
+    return Promise.resolve([]);
+  }
+
+  copy(name: string): Promise<never> {
+    return Promise.reject(misfit(`Cannot fill ${name} from MySQL`));
+  }
+
+  refresh(name: string): Promise<never> {
+    return this.copy(name);
+  }
+
+  async seal(snapshot: Snapshot): Promise<number> {
+    const target = this.target, values = await this.#sequences();
+    // A mirror that has started again can have lifted a key since the comparison.
+    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
+    const more = this.#schema.returnOf(lifted).back
+      .filter(({ key }) => !this.#steps.some((it) => it.key === key));
+    await this.switch.seal([...this.#steps, ...more], values, snapshot);
+    return values.length;
+  }
+
+  /** No mirror can go on without the numbers of rows, so they stay until the seal is final. */
+  override async finish(): Promise<void> {
+    await super.finish();
+    for (const step of await this.#unnumbering()) await this.switch.mend(step);
+  }
+
+  async shortfalls(): Promise<readonly string[]> {
+    const target = this.target, claims = await target.claims();
+    if (!claims.some(({ mirror }) => mirror === target.mirror)) {
+      return await this.switch.shortfalls();
+    }
+    const keys = await liftedKeys(target.sql, target.mirror);
+    const behind = (await this.#sequences()).filter((it) => it.isBehind);
+    const advice = {
+      "add the foreign keys in conveyor.lifted_keys": keys,
+      "set these sequences to the source's counters": behind,
+    };
+    return Object.entries(advice).filter(([, [first]]) => first).map((
+      [text, all],
+    ) =>
+      `If an application is to move to the target, ${text}: ${
+        listed(all.map(({ name }) => name))
+      }`
+    );
+  }
+
+  async close(): Promise<void> {
+    this.#source[Symbol.dispose]();
+    await disconnect(this.target.sql);
+  }
+
+  async #warnings(tables: readonly MirroredTable[]): Promise<string[]> {
+    const source = this.#source, { target } = this;
+    const path = await target.answer(
+      target.sql`select unnest(current_schemas(false))::text as name`,
+    );
+    const isFound = tables.some((it) =>
+      path.some(({ name }) => name === targetOf(target.options, it).schema)
+    );
+    return [
+      ...isFound ? [] : [
+        'No table is in the search path of the target. Unless the application names their schema, give the mirror table: "public.{{table}}"',
+      ],
+      ...await source.sessions() ? [] : [
+        "The switch cannot see a transaction that is still open. Run at the source: " +
+        await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
+      ],
+    ];
+  }
+
+  async #sequences(): Promise<readonly Sequence[]> {
+    const target = this.target, found = await this.#source.tables();
+    const nameOf = (it: TableName) => sqlNameOf(targetOf(target.options, it));
+    const tables = found.filter((it) => it.isSelected).map((it) => ({
+      target: nameOf(it),
+      column: it.counter && usableName(it.counter[0], target.options),
+      next: it.counter?.[1],
+    }));
+    const own = (await this.#source.sequences())
+      .map((it) => ({ target: nameOf(it), next: it.next }));
+    return await target.answer(sequencesOf(target.sql, [...tables, ...own]));
+  }
+
+  /** The application does not know the column that numbers the rows of a table without a key. */
+  async #unnumbering(): Promise<Step[]> {
+    const target = this.target, { name } = numberColumn;
+    const rows = await target.answer(target.sql`
+      select target from conveyor.mirror_tables join pg_attribute on attrelid = to_regclass(target)
+      where attname = ${name} and mirror in (${target.mirror}, ${
+      target.mirror + sealedSuffix
+    })`);
+    return rows.map(({ target }) =>
+      removal(`column ${target}.${name}`, [
+        `ALTER TABLE ${target} DROP ${name}`,
+      ])
+    );
+  }
+}

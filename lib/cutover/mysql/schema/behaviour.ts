@@ -1,0 +1,74 @@
+/** Warns of what will behave in another way at the target, once for each kind. */
+import { listed } from "../../../mirror/name_list.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
+import { hasZeroDefault } from "./defaults.ts";
+import type { Index } from "./definition.ts";
+import { isCut } from "./key_parts.ts";
+import type { ColumnPair, TablePair } from "./types.ts";
+
+export function behaviourWarnings(tables: readonly TablePair[]): string[] {
+  const made = tables.filter(({ target }) => !target.isAdopted);
+  const columns = (test: (column: ColumnPair) => boolean) =>
+    made.flatMap((table) =>
+      [...table.columns.values()].filter(test).map(({ source }) =>
+        `${table.label}.${source.name}`
+      )
+    );
+  const indexes = (
+    among: readonly TablePair[],
+    test: (index: Index, table: TablePair) => boolean,
+  ) =>
+    among.flatMap((table) =>
+      table.source.indexes.filter((it) => test(it, table)).map(({ name }) =>
+        `${table.label}.${name}`
+      )
+    );
+  const losesCase = (column: ColumnPair | undefined) =>
+    column !== undefined && column.source.ignoresCase &&
+    typeNamed(column.target.type).kind === "string";
+  const lists = {
+    "These unique keys ignored letter case, and will take both 'a' and 'A'":
+      indexes(
+        tables,
+        ({ isUnique, parts }, { columns }) =>
+          isUnique &&
+          parts.some((it) => losesCase(columns.get(it.column.toLowerCase()))),
+      ),
+    "These enums and sets are texts now, which take any value and sort by their letters":
+      columns(({ source }) => /^(enum|set)$/.test(source.type)),
+    "The default of these columns was a zero date, so they take NULL in its place":
+      columns(({ source }) => hasZeroDefault(source)),
+    "These indexes have only the start of a value, so they serve only queries with substr()":
+      indexes(
+        made,
+        (index, table) =>
+          index.isPlain && !index.isUnique &&
+          index.parts.some((it) => isCut(table, index, it)),
+      ),
+  };
+  const notes = [
+    tables.some((it) => it.columns.values().some(losesCase)) &&
+    "=, LIKE and ORDER BY tell letter case and accents apart",
+    made.length > 0 &&
+    "the tables that the mirror has made check no length, no UNSIGNED, and no JSON of MariaDB",
+    columns(({ source }) => source.isCounter).length > 0 &&
+    "an id of NULL or 0 draws no number",
+    columns(({ source }) => source.hasUpdateTime).length > 0 &&
+    "ON UPDATE also moves a time that a statement sets to its old value",
+    columns(({ source }) =>
+        source.type === "datetime" && source.default === "now"
+      ).length > 0 &&
+    "the current time is that of the session's time zone there",
+  ].filter(Boolean);
+  return [
+    ...listings(lists),
+    ...notes.length > 0 ? [`At the target, ${notes.join("; ")}`] : [],
+  ];
+}
+
+/** One warning for each list that has names. */
+export function listings(lists: Record<string, readonly string[]>): string[] {
+  return Object.entries(lists).flatMap(([words, names]) =>
+    names.length > 0 ? `${words}: ${listed(names)}` : []
+  );
+}

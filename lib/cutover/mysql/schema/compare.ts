@@ -1,0 +1,138 @@
+/** Compares the schema of MySQL or MariaDB with that of the target. */
+import type { MirroredTable, MoveSettings, Obstacle } from "../../move.ts";
+import { nameKey } from "../../../connector/names/table_patterns.ts";
+import { lateKey } from "../../postgres/late_objects.ts";
+import type { Step } from "../../postgres/schema/types.ts";
+import type { TargetSide } from "../../postgres/target_side.ts";
+import {
+  type LiftedKey,
+  liftedKeys,
+} from "../../../builtin/postgres/mirror/lifted_keys.ts";
+import { targetOf } from "../../../builtin/postgres/mirror/sql_names.ts";
+import { usableName } from "../../../builtin/postgres/mirror/usable_names.ts";
+import { numberColumn } from "../../../builtin/mysql/backfill/keyless.ts";
+import type { SourceSide } from "../source_side.ts";
+import { behaviourWarnings, listings } from "./behaviour.ts";
+import { brokenRows } from "./broken_rows.ts";
+import type { Definition } from "./definition.ts";
+import { planSchema, type SchemaPlan } from "./plan.ts";
+import { readSchema, type SourceSchema } from "./source_schema.ts";
+import { readTargetSchema, type TargetTable } from "./target_schema.ts";
+import type { TablePair } from "./types.ts";
+
+export class SchemaComparer {
+  /** The sum of the source's schema at the last survey. */
+  #surveyed = "";
+  /** One look at the rows is enough for a run. */
+  #broken: readonly Obstacle[] | undefined;
+  /** Those of the last plan. */
+  #pairs: readonly TablePair[] = [];
+
+  constructor(
+    readonly source: SourceSide,
+    readonly target: TargetSide,
+    readonly settings: MoveSettings,
+  ) {}
+
+  async read(): Promise<SourceSchema> {
+    const tables = (await this.source.tables()).filter((it) => it.isSelected);
+    return await this.source.ask((db) => readSchema(db, tables));
+  }
+
+  async survey(): Promise<void> {
+    this.#surveyed = (await this.read()).sum;
+  }
+
+  /** Undefined if a migration has come since `survey`. The lifted keys count as present, and come back at the switch. */
+  async plan(
+    mirrored: readonly MirroredTable[],
+  ): Promise<SchemaPlan | undefined> {
+    const schema = await this.read();
+    if (schema.sum !== this.#surveyed) return undefined;
+    const { source, target, settings: { leaveOut, skipsRows } } = this,
+      { options } = target;
+    const names = mirrored.map((it) => targetOf(options, it));
+    const found = await target.answer(readTargetSchema(target.sql, names));
+    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
+    const definitions = new Map(schema.tables.map((it) => [nameKey(it), it]));
+    const targets = new Map(
+      found.tables.map((
+        it,
+      ) => [nameKey(it), {
+        ...it,
+        keys: [
+          ...it.keys,
+          ...lifted.filter(({ table }) => table === it.sql),
+        ],
+      }]),
+    );
+    const tables = new Map(mirrored.flatMap((table, n) => {
+      const from = definitions.get(nameKey(table)),
+        to = targets.get(nameKey(names[n]!));
+      return from && to
+        ? [[nameKey(table), this.#pair(table, from, to)] as const]
+        : [];
+    }));
+    this.#broken ??= skipsRows
+      ? []
+      : await source.ask((db) => brokenRows(db, tables, leaveOut));
+    const created = await target.answer(target.created());
+    const plan = planSchema({
+      ...schema,
+      ...{ tables, names: found.names, broken: this.#broken, leaveOut },
+      created: new Set(created.map(({ key }) => key)),
+      zone: options.time_zone ?? "UTC",
+      spell: (name) => usableName(name, options),
+    });
+    this.#pairs = [...tables.values()];
+    const { back, left } = this.returnOf(lifted);
+    return {
+      ...plan,
+      steps: [...plan.steps, ...back],
+      warnings: [
+        ...plan.warnings,
+        ...listings({ "These do not come back": left.map(({ key }) => key) }),
+        ...behaviourWarnings(this.#pairs),
+      ],
+    };
+  }
+
+  /** Each step gives a lifted key back. `left` has the steps for keys that the user leaves out. */
+  returnOf(lifted: readonly LiftedKey[]): Record<"back" | "left", Step[]> {
+    const steps = lifted.map((key) => {
+      const pair = this.#pairs.find((it) => it.target.sql === key.table);
+      return lateKey(
+        `foreign key ${pair?.label ?? key.table}.${key.name}`,
+        key,
+      );
+    });
+    const left = steps.filter(({ key }) =>
+      this.settings.leaveOut.includes(key)
+    );
+    return { back: steps.filter((it) => !left.includes(it)), left };
+  }
+
+  #pair(
+    { columns, key }: MirroredTable,
+    source: Definition,
+    target: TargetTable,
+  ): TablePair {
+    const pairs = source.columns.flatMap((column) => {
+      const name = usableName(column.name, this.target.options);
+      const found = target.columns.find((it) => it.name === name);
+      return found && columns.some(([it]) => it === column.name)
+        ? [
+          [column.name.toLowerCase(), {
+            source: column,
+            target: found,
+          }] as const,
+        ]
+        : [];
+    });
+    return {
+      ...{ source, target, columns: new Map(pairs) },
+      label: `${source.schema}.${source.name}`,
+      key: key.filter((it) => it !== numberColumn.name),
+    };
+  }
+}

@@ -1,0 +1,149 @@
+/** Finds the indexes, foreign keys and checks of a table. The target's count under any name. */
+import { isInteger } from "../../../table/data_type.ts";
+import {
+  familyOf,
+  typeNamed,
+  withoutSize,
+} from "../../../table/postgres_types.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import { lateKey } from "../../postgres/late_objects.ts";
+import { ruleId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
+import { mysqlWholeIndexCharsMax } from "../../../builtin/mysql/limits.ts";
+import type { Check, ForeignKey, Index, IndexPart } from "./definition.ts";
+import type { TargetColumn } from "./target_schema.ts";
+import type { ColumnPair, Part, TablePair } from "./types.ts";
+
+/** Undefined if the mirror lacks one of the columns. */
+export function columnsOf(
+  table: TablePair,
+  names: readonly string[],
+): ColumnPair[] | undefined {
+  const columns = names.flatMap((it) =>
+    table.columns.get(it.toLowerCase()) ?? []
+  );
+  return columns.length === names.length ? columns : undefined;
+}
+
+function hasName(objects: readonly { name: string }[], name: string): boolean {
+  return objects.some((it) => it.name.toLowerCase() === name.toLowerCase());
+}
+
+/** A query uses an index of `substr` only if it calls that function, so a short text is indexed whole. */
+export function isCut(
+  table: TablePair,
+  { isUnique }: Index,
+  { column, prefix }: IndexPart,
+): boolean {
+  const size = columnsOf(table, [column])?.[0]?.source.size;
+  return prefix > 0 && (isUnique || !size || size > mysqlWholeIndexCharsMax);
+}
+
+/** `freeName` takes a name in the target's schema. */
+export function indexPart(
+  table: TablePair,
+  index: Index,
+  freeName: () => string,
+): Part {
+  const { name, isUnique, isPlain } = index, { target } = table;
+  const object = `${isUnique ? "unique key" : "index"} ${table.label}.${name}`;
+  if (!isPlain) {
+    const reason = "It is a full-text, spatial or functional index";
+    return hasName(target.indexes, name) ? { object } : { object, reason };
+  }
+  const columns = columnsOf(table, index.parts.map((it) => it.column));
+  if (!columns) return { object };
+  const parts = index.parts.map((part, n) => {
+    const { sql } = columns[n]!.target;
+    return (isCut(table, index, part)
+      ? `substr(${sql}, 1, ${part.prefix})`
+      : sql) +
+      (part.isDescending ? " DESC" : "");
+  });
+  const found = target.indexes.find((it) =>
+    it.isUnique === isUnique &&
+    `${it.parts}`.replaceAll("::text, 1, ", ", 1, ") === `${parts}`
+  );
+  if (found) return { object, id: ruleId("index", target.id, found.name) };
+  const own = freeName(), sql = identifier(own), list = parts.join(", ");
+  const isWhole = parts.every((it, n) => it === columns[n]!.target.sql);
+  // The later migrations of Django drop a unique key as a constraint.
+  const statement = isUnique && isWhole
+    ? `ALTER TABLE ${target.sql} ADD CONSTRAINT ${sql} UNIQUE (${list})`
+    : `CREATE ${
+      isUnique ? "UNIQUE " : ""
+    }INDEX ${sql} ON ${target.sql} (${list})`;
+  return {
+    object,
+    id: ruleId("index", target.id, own),
+    statements: [statement],
+  };
+}
+
+/** `name` is the key's name at the target. */
+export function keyPart(
+  table: TablePair,
+  key: ForeignKey,
+  parent: TablePair | undefined,
+  name: string,
+): Part {
+  const object = `foreign key ${table.label}.${key.name}`;
+  const own = columnsOf(table, key.columns),
+    referenced = parent && columnsOf(parent, key.referenced);
+  if (!own || !referenced) {
+    return {
+      object,
+      reason: "The mirror lacks its parent or one of its columns",
+    };
+  }
+  const [from, to] = [own, referenced].map((list) =>
+    list.map((it) => it.target.sql).join(", ")
+  );
+  const head = `FOREIGN KEY (${from}) REFERENCES ${parent.target.sql}(${to})`;
+  if (table.target.keys.some((it) => it.definition.startsWith(head))) {
+    return { object };
+  }
+  const isUnique = parent.source.indexes.some(({ isUnique, parts }) =>
+    isUnique && parts.length === own.length &&
+    parts.every((part) =>
+      !part.prefix && referenced.some((it) => it.source.name === part.column)
+    )
+  );
+  const reason = isUnique
+    ? own.map((it, n) =>
+      typeFault(table, it.target, referenced[n]!.target.type)
+    ).find(Boolean)
+    : "PostgreSQL needs a unique key on the columns that it refers to";
+  const parts = {
+    table: table.target.sql,
+    name: identifier(name),
+    definition: `${head} ${key.actions}`.trim(),
+  };
+  return reason ? { object, reason } : { object, late: lateKey(object, parts) };
+}
+
+/** PostgreSQL casts an integer to the parent's decimal, but not the other way round. */
+function typeFault(
+  { target }: TablePair,
+  own: TargetColumn,
+  type: string,
+): string | undefined {
+  const [from, to] = [own.type, type].map((it) => familyOf(withoutSize(it)));
+  if (
+    from === to &&
+    (isInteger(typeNamed(own.type)) || !isInteger(typeNamed(type)))
+  ) return undefined;
+  const value = own.type === "boolean" ? `${own.sql}::int` : `${own.sql}::text`;
+  return `The target cannot compare ${own.type} with the parent's ${type}. ` +
+    `Run there: ALTER TABLE ${target.sql} ALTER ${own.sql} TYPE ${type} USING ${value}::${type};`;
+}
+
+export function checkPart(
+  table: TablePair,
+  { name, columns, isJson }: Check,
+): Part {
+  const object = `check ${table.label}.${name}`, { checks } = table.target;
+  const own = columnsOf(table, columns)?.map((it) => it.target.name).sort();
+  const isThere = isJson || hasName(checks, name) ||
+    checks.some((it) => `${it.columns.toSorted()}` === `${own}`);
+  return isThere ? { object } : { object, reason: "It is an expression" };
+}

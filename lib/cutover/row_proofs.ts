@@ -1,0 +1,129 @@
+/** Verifies the rows for `cutover`: all at the switch, or before it, with a proof that the target stores. */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { CutoverWork } from "../../proto/messages/router.ts";
+import { systemClock } from "../base/clock.ts";
+import type { ConveyorError } from "../base/errors.ts";
+import type { Move } from "./move.ts";
+import { rowNumberName } from "../data/table_change.ts";
+import {
+  checkRows,
+  type MirrorParts,
+  nameOf,
+} from "../mirror/verify/mirror_check.ts";
+import { listed } from "../mirror/name_list.ts";
+import { type Basis, type Proof, voidingOf } from "./proof.ts";
+import type { News, Refusal } from "./schema_rounds.ts";
+
+export interface ProofSides {
+  readonly move: Pick<Move, "note" | "keepNote" | "ledger">;
+  readonly mirror: MirrorParts;
+  /** Changes with each version of the pipeline. */
+  readonly pipeline: string;
+  /** Describes a gap at which the pipeline waits. */
+  readonly gap?: string | undefined;
+}
+
+export interface Verified {
+  readonly tables: number;
+  readonly rows: bigint;
+  /** The tables that have a wrong or a busy row. */
+  readonly wrong: readonly string[];
+}
+
+const name = "proof";
+
+export class RowProofs {
+  readonly #sides: ProofSides;
+  readonly #pipelineId: string;
+  readonly #refusal: Refusal;
+
+  constructor(sides: ProofSides, pipelineId: string, refusal: Refusal) {
+    this.#sides = sides;
+    this.#pipelineId = pipelineId;
+    this.#refusal = refusal;
+  }
+
+  /** Verifies all rows while they are written. The mirror must have caught up. */
+  async *prove(): News<Proof> {
+    const { move, mirror } = this.#sides;
+    // The basis leaves out later tables. It also leaves out keyless tables, because each change copies them again.
+    const names = new Set(
+      (await mirror.tables()).filter(({ key }) => key[0] !== rowNumberName).map(
+        nameOf,
+      ),
+    );
+    const basis = await this.#basis(), atMs = systemClock.nowMs();
+    yield { activity: "verifying the rows" };
+    const found = [...yield* checkRows(mirror)];
+    const wrong = found.filter(([, { wrong }]) => wrong > 0);
+    if (wrong.length > 0) {
+      await move.keepNote({ name, text: "" });
+      throw this.wrongRows(wrong.map(([table]) => nameOf(table)));
+    }
+    const tables = found.flatMap(([table, { counts, busy }]) =>
+      busy && names.has(nameOf(table))
+        ? { name: nameOf(table), rows: counts.rows - counts.busy, busy }
+        : []
+    );
+    const text = JSON.stringify({ ...basis, atMs, tables } satisfies Proof);
+    await move.keepNote({ name, text });
+    return await this.required();
+  }
+
+  /** The stored proof. Throws if there is none, or if it is void. */
+  async required(): Promise<Proof> {
+    const { move, gap } = this.#sides, text = await move.note(name);
+    const wayOut =
+      `While the application runs, run: conveyor cutover ${this.#pipelineId} --prepare --verify before`;
+    if (!text) throw this.#refusal(`its rows have no proof. ${wayOut}`);
+    const proof: Proof = JSON.parse(text);
+    const reason = gap
+      ? `the mirror waits. ${gap}`
+      : voidingOf(proof, await this.#basis());
+    if (!reason) return proof;
+    const at = new Date(proof.atMs).toISOString();
+    throw this.#refusal(
+      `the proof of ${at} is void, because ${reason}. ${wayOut}`,
+    );
+  }
+
+  /** Verifies the rows that the proof lacks. Without a proof, these are all. */
+  async *verify(proof: Proof | undefined): News<Verified> {
+    yield { activity: "verifying the rows" };
+    const busy = new Map(proof?.tables.map(({ name, busy }) => [name, busy]));
+    const found = [...yield* checkRows(this.#sides.mirror, busy)];
+    const rows = found.map(([table, { counts }]) =>
+      busy.get(nameOf(table))?.length ?? counts.rows
+    );
+    return {
+      tables: found.filter(([it]) => busy.get(nameOf(it))?.length !== 0).length,
+      rows: BigInt(rows.reduce((sum, count) => sum + count, 0)),
+      wrong: found.filter(([, { wrong, counts }]) => wrong + counts.busy > 0)
+        .map(([table]) => nameOf(table)),
+    };
+  }
+
+  /** The tables that the switch must verify whole. */
+  async unproven({ tables }: Proof): Promise<MessageInit<CutoverWork>[]> {
+    const proven = new Set(tables.map(({ name }) => name));
+    return (await this.#sides.mirror.tables())
+      .filter((table) => !proven.has(nameOf(table)))
+      .map((table) => ({
+        action: "verify",
+        name: nameOf(table),
+        rows: BigInt(Math.round(table.rowsEstimated)),
+      }));
+  }
+
+  wrongRows(tables: readonly string[]): ConveyorError {
+    return this.#refusal(
+      `the target has wrong rows in ${listed(tables)}. ` +
+        `To mend them, run: conveyor verify ${this.#pipelineId} --repair`,
+    );
+  }
+
+  async #basis(): Promise<Basis> {
+    const { copies, shapes } = await this.#sides.move.ledger();
+    return { pipeline: this.#sides.pipeline, copies, shapes };
+  }
+}

@@ -1,0 +1,54 @@
+/** Runs a step of an operator's command on a router that can run the stage, and if possible on this one. */
+import { placementService } from "../../../proto/services.ts";
+import { Code, hasCode } from "../../base/errors.ts";
+import type { DriverCalls } from "../worker/worker_calls.ts";
+import { isNamedFor, placingOf } from "../../plan/placement.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { runStep } from "../stages/hosted_connector.ts";
+import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
+import { connectorStepMs } from "../limits.ts";
+import { askMs } from "./limits.ts";
+import { lackOf } from "./stage_needs.ts";
+
+/** Their arguments and results are JSON. */
+export const placedSteps = [
+  "update",
+  "kept",
+  "holds",
+  "remove",
+  "recopy",
+] as const;
+
+export async function placedStep<Name extends typeof placedSteps[number]>(
+  host: ConnectorHost,
+  plan: Plan,
+  stage: ConnectorStage,
+  step: Name,
+  argument?: Parameters<DriverCalls[Name]>[0],
+  timeoutMs = connectorStepMs,
+): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
+  const placing = placingOf(plan, stage.stageId, host.peers?.history);
+  const others = host.peers?.live.filter((id) => isNamedFor(placing, id)) ?? [];
+  const isUnable = others.length > 0 &&
+    (!isNamedFor(placing, host.nodeId) || await lackOf(stage, host));
+  for (const nodeId of isUnable ? others : []) {
+    try {
+      const { result } = await host.peers!.call(
+        nodeId,
+        placementService.methods.runStep,
+        {
+          connector: stage,
+          step,
+          argument: JSON.stringify(argument),
+          timeoutMs,
+        },
+        { timeoutMs: timeoutMs + askMs },
+      );
+      return result === "" ? undefined! : JSON.parse(result);
+    } catch (error) {
+      // That router lacks something too, or has an earlier version.
+      if (!hasCode(error, Code.Unimplemented)) throw error;
+    }
+  }
+  return await runStep(host, stage, step, argument, timeoutMs);
+}

@@ -1,0 +1,88 @@
+/** Puts together the parts that let a router share stages and dedupe keys with the other routers. */
+import { pause } from "../../base/pause.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import type { DedupeFiles } from "../stages/dedupe_files.ts";
+import type { HostedStages } from "../stages/hosted_stages.ts";
+import { KeyExchange } from "./key_exchange.ts";
+import { registeredLookMs } from "./limits.ts";
+import {
+  type PlacementHandlers,
+  placementHandlers,
+} from "./placement_handler.ts";
+import { StagePlaces, type StagePlacesParts } from "./stage_places.ts";
+import { StageRelay } from "./stage_relay.ts";
+import type { WrittenFiles } from "./written_files.ts";
+
+export interface RouterPlacementParts
+  extends Pick<StagePlacesParts, "host" | "pullsChanged"> {
+  readonly replicated: ReplicatedState;
+  readonly files: DedupeFiles;
+  /** Absent if no router is removed without an operator. */
+  readonly written: WrittenFiles | undefined;
+  /** The hosted stages are made later, because they need the relay. */
+  readonly hosted: () => HostedStages;
+}
+
+export class RouterPlacement {
+  readonly places: StagePlaces;
+  readonly relay: StageRelay;
+  readonly keys: KeyExchange;
+  readonly #parts: RouterPlacementParts;
+  readonly #closing = new AbortController();
+  #offering: Promise<void> | undefined;
+
+  constructor(parts: RouterPlacementParts) {
+    const { replicated: { state }, host: { peers, nodeId }, files } = parts;
+    this.#parts = parts;
+    this.places = new StagePlaces({
+      ...parts,
+      stagesChanged: (pipeline) => parts.hosted().set(pipeline),
+    });
+    this.relay = new StageRelay(this.places, peers, state, parts.written);
+    this.keys = new KeyExchange({ nodeId, state, peers, files });
+  }
+
+  get handlers(): PlacementHandlers {
+    const { relay, keys } = this;
+    return placementHandlers({
+      ...this.#parts,
+      hosted: this.#parts.hosted(),
+      relay,
+      keys,
+    });
+  }
+
+  /** Call it before the router takes pushed records. It fetches keys now, and offers its own when it is live. */
+  async start(): Promise<void> {
+    await this.keys.fetchFrom(this.#parts.host.peers.live);
+    this.#offering = this.#offerWhenLive();
+  }
+
+  /** Idempotent. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#parts.host.peers.close();
+    const { places, relay, keys } = this;
+    await Promise.all([
+      places.close(),
+      relay.close(),
+      keys.close(),
+      this.#offering,
+    ]);
+  }
+
+  /** After a crash, or after an earlier version, only this router has its latest keys. */
+  async #offerWhenLive(): Promise<void> {
+    const { replicated: { state }, host, files } = this.#parts;
+    const { signal } = this.#closing;
+    while (!files.isEmpty && !signal.aborted) {
+      await pause(registeredLookMs, signal);
+      const own = state.nodes.list().find(({ nodeId }) =>
+        nodeId === host.nodeId
+      );
+      if (own?.expired === false && !signal.aborted) {
+        return await this.keys.offer();
+      }
+    }
+  }
+}

@@ -1,0 +1,63 @@
+// Pure
+/**
+ * The gaps of one partition. Only its reader writes the list, and an operator's acceptance is a count
+ * that is stored apart from it. So neither can overwrite the other.
+ */
+import type { OnGap } from "../../connector/contract.ts";
+import { gapIdsMax, gapTextCharsMax, gapTextsMax } from "../limits.ts";
+
+export interface StoredGap {
+  readonly what: string;
+  readonly wayOut: string;
+  /** Applies if the stage has no `on_gap`. */
+  readonly onGap: OnGap;
+  readonly foundAtMs: number;
+}
+
+export interface GapList {
+  /** All gaps so far, accepted or not. */
+  readonly count: number;
+  /** The count after the latest gap with `onGap: "stop"`. */
+  readonly lastStop: number;
+  /** Both have only the latest gaps, oldest first. */
+  readonly ids: readonly string[];
+  readonly latest: readonly StoredGap[];
+}
+
+export const noGaps: GapList = { count: 0, lastStop: 0, ids: [], latest: [] };
+
+/** Returns undefined if the list has this gap already. */
+export function withGap(
+  { count, lastStop, ids, latest }: GapList,
+  id: string,
+  gap: StoredGap,
+): GapList | undefined {
+  if (ids.includes(id)) return undefined;
+  const kept = { ...gap, what: cut(gap.what), wayOut: cut(gap.wayOut) };
+  return {
+    count: count + 1,
+    lastStop: gap.onGap === "stop" ? count + 1 : lastStop,
+    ids: [...ids, id].slice(-gapIdsMax),
+    latest: [...latest, kept].slice(-gapTextsMax),
+  };
+}
+
+/** The gaps after the first `accepted`. `chosen` is the `on_gap` of the stage. */
+export function openPart(
+  { count, lastStop, latest }: GapList,
+  accepted: number,
+  chosen: OnGap | undefined,
+): { count: number; waits: boolean; latest: readonly StoredGap[] } {
+  const open = Math.max(0, count - accepted);
+  return {
+    count: open,
+    waits: open > 0 && (chosen ? chosen === "stop" : lastStop > accepted),
+    latest: open > 0 ? latest.slice(-open) : [],
+  };
+}
+
+function cut(text: string): string {
+  return text.length <= gapTextCharsMax
+    ? text
+    : `${text.slice(0, gapTextCharsMax - 1).toWellFormed()}…`;
+}

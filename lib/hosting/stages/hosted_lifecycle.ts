@@ -1,0 +1,283 @@
+/**
+ * The steps of connectors and functions when an operator applies, disables or deletes their
+ * pipeline. They run on the router that got the command, if that router can run the stage.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  CutoverRequest,
+  CutoverResponse,
+  VerifyRequest,
+  VerifyResponse,
+} from "../../../proto/messages/router.ts";
+import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import type { Recopy } from "../../connector/contract.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { recopyWayOut } from "../../mirror/options.ts";
+import { movedSourceWarnings } from "../../plan/address_checks.ts";
+import {
+  bufferUpdateFaults,
+  needsEmptyBuffer,
+} from "../../plan/buffer_checks.ts";
+import { editWarnings } from "../../plan/cursor_checks.ts";
+import {
+  awaitedSources,
+  creatorsOf,
+  hostedStages,
+  mirrorFeeds,
+  unusedWarnings,
+} from "../../plan/hosted_stages.ts";
+import { keyWarnings } from "../../plan/key_collisions.ts";
+import { mirrorSource } from "../../plan/mirror_paths.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
+import { applyStepMs, keptWaitMs, verifyRunsMax } from "../limits.ts";
+import {
+  checkOnAllRouters,
+  type Findings,
+  type Replaced,
+} from "../placement/cluster_check.ts";
+import { placedStep } from "../placement/placed_step.ts";
+import { tablesFor } from "../placement/stage_checks.ts";
+import { defaultBounds, type HostedBounds } from "./hosted_bounds.ts";
+import { acceptGaps, recopy } from "./mirror_copies.ts";
+import type { PipelineControl } from "./cutover_pipeline.ts";
+import type { OpenGaps } from "./open_gaps.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
+import { resumedSources } from "./replicated_cursors.ts";
+
+export class HostedLifecycle {
+  readonly gaps: ConnectorHost["gaps"];
+  readonly bounds: HostedBounds;
+  readonly #host: ConnectorHost;
+  #verifyRuns = 0;
+
+  constructor(host: ConnectorHost, bounds: HostedBounds = defaultBounds) {
+    this.bounds = bounds;
+    this.gaps = host.gaps;
+    this.#host = host;
+  }
+
+  /** Checks a valid pipeline against its servers, on every router. */
+  async check(plan: Plan, replaced?: Replaced): Promise<Findings> {
+    const found = await checkOnAllRouters(plan, replaced, this.#host);
+    const before = replaced?.plan;
+    const [held] = before && needsEmptyBuffer(before, plan)
+      ? await this.holds(before)
+      : [];
+    const stranding = before ? bufferUpdateFaults(before, plan, held) : [];
+    return {
+      homes: found.homes,
+      faults: [...found.faults, ...stranding],
+      warnings: [
+        ...plan.warnings,
+        ...found.warnings,
+        ...before ? unusedWarnings(before, plan) : [],
+        ...before ? movedSourceWarnings(before, plan) : [],
+        ...before
+          ? editWarnings(
+            before,
+            plan,
+            await resumedSources(before, this.#host.cursors),
+          )
+          : [],
+      ],
+    };
+  }
+
+  /** Lets each source whose options change prepare its server. A failure is left to the running source. */
+  async update(plan: Plan, before: Plan): Promise<void> {
+    await this.#reportAdded(plan, before);
+    const earlier = sourcesThatCreate(before);
+    await Promise.all(
+      sourcesThatCreate(plan).map(async (stage) => {
+        const { options = stage.options } = earlier.find(({ stageId, name }) =>
+          stageId === stage.stageId && name === stage.name
+        ) ?? {};
+        if (options === stage.options) {
+          return;
+        }
+        await placedStep(
+          this.#host,
+          plan,
+          stage,
+          "update",
+          options,
+          applyStepMs,
+        )
+          .catch(() => {});
+      }),
+    );
+  }
+
+  /** Waits until the servers keep new data for the sources of a stored pipeline, or warns. */
+  async kept(plan: Plan): Promise<readonly string[]> {
+    if (this.#host.local) return [];
+    const waitMs = plan.config.enabled ? keptWaitMs : 0;
+    const found = await Promise.all(
+      awaitedSources(plan).map(async (stage) => {
+        const kept = placedStep(
+          this.#host,
+          plan,
+          stage,
+          "kept",
+          waitMs,
+          applyStepMs,
+        );
+        const warning = await kept
+          .catch((error) => `Changes may not be kept yet. ${messageOf(error)}`);
+        return warning ? [`Stage ${quote(stage.stageId)}: ${warning}`] : [];
+      }),
+    );
+    return found.flat();
+  }
+
+  recopy(
+    plan: Plan,
+    wanted: Recopy,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    return recopy(this.#host, plan, wanted, signal);
+  }
+
+  acceptGaps(
+    plan: Plan,
+    stageId: string,
+    signal: AbortSignal,
+  ): Promise<readonly OpenGaps[]> {
+    return acceptGaps(this.#host, plan, stageId, signal);
+  }
+
+  /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */
+  async *verify(
+    plan: Plan,
+    request: VerifyRequest,
+    signal: AbortSignal,
+  ): AsyncGenerator<MessageInit<VerifyResponse>> {
+    using _run = this.#comparison("verify");
+    const { verifyPipeline } = await import("./verify_pipeline.ts");
+    yield* verifyPipeline(plan, request, this.#host, signal);
+  }
+
+  /** Makes the target of a mirror the application's database, unless `signal` aborts. */
+  async *cutover(
+    plan: Plan,
+    request: CutoverRequest,
+    known: Omit<PipelineControl, "release">,
+    signal: AbortSignal,
+  ): AsyncGenerator<MessageInit<CutoverResponse>> {
+    using _run = this.#comparison("cut over");
+    const { cutoverPipeline } = await import("./cutover_pipeline.ts");
+    const release = () =>
+      this.#eachCreator(
+        plan,
+        (stage) => placedStep(this.#host, plan, stage, "remove"),
+      );
+    const control = { ...known, release };
+    yield* cutoverPipeline(plan, request, this.#host, control, signal);
+  }
+
+  /** What an application would miss at the targets of the pipeline's mirrors. */
+  async shortfalls(plan: Plan): Promise<readonly string[]> {
+    if (mirrorFeeds(plan).length === 0 || this.#host.local) return [];
+    const { shortfallsOf } = await import("./cutover_pipeline.ts");
+    return await shortfallsOf(plan, this.#host);
+  }
+
+  /** Describes the records that a deletion would destroy. */
+  holds(plan: Plan): Promise<readonly string[]> {
+    return this.#eachCreator(
+      plan,
+      (stage, created) =>
+        placedStep(this.#host, plan, stage, "holds").catch((error) =>
+          `${created} may hold records (${messageOf(error)})`
+        ),
+    );
+  }
+
+  /** Removes what the connectors created. Returns a warning for each thing that stays. */
+  remove(plan: Plan): Promise<readonly string[]> {
+    return this.#eachCreator(
+      plan,
+      (stage, created) =>
+        placedStep(this.#host, plan, stage, "remove").catch((error) => {
+          const reason = messageOf(error);
+          log.warn("Cannot remove what a deleted pipeline created", {
+            pipeline: plan.config.id,
+            created,
+            reason,
+          });
+          return `Cannot remove ${created}, so remove it by hand: ${reason}`;
+        }),
+    );
+  }
+
+  #comparison(action: string): Disposable {
+    if (this.#verifyRuns >= verifyRunsMax) {
+      throw new ConveyorError(
+        Code.ResourceExhausted,
+        `Cannot ${action} now: the router runs ${verifyRunsMax} comparisons already`,
+      );
+    }
+    this.#verifyRuns++;
+    return { [Symbol.dispose]: () => void this.#verifyRuns-- };
+  }
+
+  /** A mirror that comes back has its old tables, so nothing else shows what it has missed. */
+  async #reportAdded(plan: Plan, before: Plan): Promise<void> {
+    const feeding = mirrorFeeds(before).map(({ stageId }) => stageId);
+    for (const stage of feeding.length > 0 ? hostedStages(plan) : []) {
+      if (
+        stage.kind !== "connector" || mirrorSource(before, stage.stageId) ||
+        !feeding.includes(mirrorSource(plan, stage.stageId)!) ||
+        !(await tablesFor(plan, stage, this.#host))?.hasRun
+      ) continue;
+      await this.gaps.keep(stage, 0, {
+        id: crypto.randomUUID(),
+        what:
+          "The mirror was added to a running source, and lacks its earlier changes",
+        wayOut: recopyWayOut(plan.config.id),
+        onGap: "continue",
+      });
+    }
+  }
+
+  async #eachCreator(
+    plan: Plan,
+    step: (
+      stage: ConnectorStage,
+      created: string,
+    ) => Promise<string | undefined>,
+  ): Promise<readonly string[]> {
+    const found = await Promise.all(
+      creatorsOf(plan).map(({ stage, created }) => step(stage, created)),
+    );
+    return [...new Set(found.filter((each) => each !== undefined))];
+  }
+}
+
+/** A replication slot that nobody reads fills the disk of its server. */
+export function warnOfDisabled(plan: Plan): void {
+  for (const created of plan.created) {
+    log.warn("Disabled pipeline takes room on a server: enable or delete it", {
+      pipeline: plan.config.id,
+      created,
+    });
+  }
+}
+
+/** A pipeline of an earlier release is not applied again, so its warnings go into the log. */
+export function warnOfCollisions(plan: Plan, pipelines: PipelinesView): void {
+  for (const reason of keyWarnings(plan, hostedPlans(pipelines.list()))) {
+    log.warn("Idempotency keys can collide", {
+      pipeline: plan.config.id,
+      reason,
+    });
+  }
+}
+
+function sourcesThatCreate(plan: Plan): readonly ConnectorStage[] {
+  return creatorsOf(plan).map(({ stage }) => stage).filter(({ role }) =>
+    role === "source"
+  );
+}

@@ -1,0 +1,124 @@
+/** A hosted connector as a source that the router pulls from. It follows the number of partitions. */
+import { systemClock } from "../../base/clock.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import { onBeat } from "../../base/scheduler.ts";
+import type { StageName } from "../../connector/contract.ts";
+import type { Lag } from "../../connector/lag.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { callTimeoutMs } from "../../net/limits.ts";
+import type { LocalSource } from "../../records/pull/local_source.ts";
+import {
+  failedPullLogMs,
+  hostedPartitionsMax,
+  lagTimeoutMs,
+  listenerLookMs,
+  partitionsLookMs,
+} from "../limits.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
+import { HostedConnector } from "./hosted_connector.ts";
+
+export interface SourceHost extends ConnectorHost {
+  readonly messageBytesMax: number;
+  /** The partitions of a source have changed. */
+  readonly pullsChanged: () => void;
+}
+
+export class HostedSource implements LocalSource {
+  readonly stage: StageName;
+  readonly sourceId: string;
+  readonly url: string;
+  readonly messageBytesMax: number;
+  readonly read: LocalSource["read"];
+  readonly key: string = crypto.randomUUID();
+  partitions: LocalSource["partitions"] = 0;
+  usefulBytes: number = Infinity;
+  usefulRecords = 0;
+  trouble: ConveyorError | undefined;
+  readonly #connector: HostedConnector;
+  readonly #closing = new AbortController();
+  readonly #pulls: Set<Promise<void>> = new Set();
+  #loggedMs = -Infinity;
+
+  constructor(stage: ConnectorStage, host: SourceHost) {
+    const connector = this.#connector = new HostedConnector(stage, host);
+    this.stage = stage;
+    this.sourceId = hostedName(stage.pipelineId, stage.stageId);
+    this.url = `connector:${stage.name}`;
+    this.messageBytesMax = host.messageBytesMax;
+    this.read = connector.read;
+    void this.#followPartitions(host);
+  }
+
+  mayLog(): boolean {
+    const nowMs = systemClock.monotonicMs();
+    if (this.#pulls.size > 1 && nowMs - this.#loggedMs < failedPullLogMs) {
+      return false;
+    }
+    this.#loggedMs = nowMs;
+    return true;
+  }
+
+  keepUntil(ended: Promise<void>): void {
+    this.#pulls.add(ended);
+    void ended.then(() => this.#pulls.delete(ended));
+  }
+
+  /** Undefined if the connector has no lag. */
+  measureLag(partitions: readonly number[]): Promise<Lag | undefined> {
+    const call = { signal: this.#closing.signal, timeoutMs: lagTimeoutMs };
+    const { sourceId } = this;
+    return this.#connector.call("lag", { sourceId, partitions }, call);
+  }
+
+  /** Asks the senders to a port to connect again. A driver that fails has no senders. */
+  dismissSenders(): void {
+    if (this.partitions !== "local") return;
+    const call = { signal: this.#closing.signal, timeoutMs: undefined };
+    this.#connector.call("dismissSenders", undefined, call).catch(() => {});
+  }
+
+  /** Waits for the last acks of the pulls, then stops the connector. Idempotent. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all(this.#pulls);
+    await this.#connector.close();
+  }
+
+  async #followPartitions({ pullsChanged }: SourceHost): Promise<void> {
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      try {
+        const call = { signal, timeoutMs: callTimeoutMs };
+        const found = await this.#connector.call("sharing", undefined, call);
+        if (found !== "local" && found > hostedPartitionsMax) {
+          throw new ConveyorError(
+            Code.FailedPrecondition,
+            `A source can have ${hostedPartitionsMax} partitions, found ${found}`,
+          );
+        }
+        const isChanged = found !== this.partitions;
+        this.partitions = found;
+        if (isChanged) pullsChanged();
+        const skipped = await this.#connector.call("skipped", undefined, call);
+        this.trouble = skipped
+          ? new ConveyorError(Code.FailedPrecondition, skipped)
+          : undefined;
+      } catch (error) {
+        if (!signal.aborted) this.#failed(asConveyorError(error));
+      }
+      const isListening = this.partitions === "local" && !this.trouble;
+      const pauseMs = isListening ? listenerLookMs : partitionsLookMs;
+      await pause(pauseMs, signal, onBeat());
+    }
+  }
+
+  #failed(error: ConveyorError): void {
+    // Each reason is logged once, because a server can be down for days.
+    if (error.message !== this.trouble?.message) {
+      log.warn("Source waits", { stage: this.sourceId, reason: error.message });
+    }
+    this.trouble = error;
+  }
+}

@@ -1,0 +1,346 @@
+/** The driver of one stage in a Worker, from its start to its end. No secret leaves it in a log line or an error. */
+import { abortable } from "../../base/abortable.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import { inTime } from "../../base/pause.ts";
+import { PassingMap } from "../../base/passing_map.ts";
+import { onBeat } from "../../base/scheduler.ts";
+import { secretHider } from "../../base/secret_hider.ts";
+import type { Backlog } from "../../connector/backlog.ts";
+import {
+  connectorNamed,
+  definitionOf,
+  specOf,
+} from "../../builtin/connectors.ts";
+import { resolvedOptions } from "../../builtin/connector_options.ts";
+import type {
+  MirrorFeed,
+  StageMemory,
+  StageName,
+  StageRun,
+} from "../../connector/contract.ts";
+import {
+  advanceCursor,
+  type CursorStore,
+} from "../../connector/cursor/cursor_store.ts";
+import type { Facts, SinksBehind } from "../../connector/facts.ts";
+import { Link } from "../worker/link.ts";
+import type {
+  DriverCalls,
+  OfRead,
+  RouterCalls,
+} from "../worker/worker_calls.ts";
+import { cursorTimeoutMs } from "../../connector/limits.ts";
+import type { Secrets } from "../../connector/references/secret_references.ts";
+import type { CheckedFunctions } from "../../function/checked_functions.ts";
+import type { FunctionHost } from "../../function/hosted_function.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { reportName, waitsName } from "../../mirror/copy_report.ts";
+import type { ConnectorSettings } from "../../records/pipeline/types.ts";
+import type {
+  LocalRead,
+  ReadRequest,
+  SentBatch,
+} from "../../records/pull/local_source.ts";
+import { connectorCloseMs } from "../limits.ts";
+import type { Peers } from "../placement/peers.ts";
+import {
+  type ConnectorWorker,
+  type ConnectorWorkers,
+  type Crash,
+  groupOf,
+  type Tenant,
+} from "./connector_workers.ts";
+import type { Grants } from "./grants.ts";
+import { explained } from "./plain_errors.ts";
+import type { ReplicatedGaps } from "./replicated_gaps.ts";
+import { SourceAcks } from "./source_acks.ts";
+import type { ValueCounts } from "./value_counts.ts";
+
+/** Begins the reason of a connector whose import has failed. */
+export const loadFailure = "cannot load it";
+
+/** The router, as far as its connectors need it. */
+export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
+  readonly nodeId: number;
+  readonly grants: Grants;
+  readonly cursors: CursorStore;
+  readonly gaps: ReplicatedGaps;
+  readonly memoryOf: (stage: StageName) => StageMemory;
+  readonly feedOf?: (stage: StageName) => MirrorFeed;
+  readonly sinksBehind?: (stage: StageName) => SinksBehind;
+  readonly workers: ConnectorWorkers;
+  readonly values: ValueCounts;
+  /** The time that is left of a lease of this router. */
+  readonly leaseLeftMs?: (id: string) => number;
+  /** The other routers. Absent for a router without ports. */
+  readonly peers?: Peers | undefined;
+  /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
+  readonly local?:
+    | { readonly reads: string | undefined; readonly run: StageRun }
+    | undefined;
+  /** Set for a run, which calls its functions right after their check. */
+  readonly checked?: CheckedFunctions | undefined;
+}
+
+export type ConnectorStage = StageName & ConnectorSettings;
+
+export interface OpenWrite {
+  lostAnswer(): void;
+  progressed(): void;
+}
+
+export class RemoteDriver implements Tenant {
+  readonly secrets: Secrets;
+  /** By the id of the request. */
+  readonly openWrites: PassingMap<number, OpenWrite> = new PassingMap();
+  readonly pool: string | undefined;
+  readonly #worker: ConnectorWorker;
+  readonly #backlog: Backlog;
+  readonly #link: Link<RouterCalls, DriverCalls>;
+  readonly #explain: (message: string) => string;
+  readonly #loaded: Promise<void>;
+  #isLoaded = false;
+  readonly crashed: (crash: Crash) => void;
+  /** The receivers of the open reads, by their numbers. */
+  readonly #reads: Map<number, (batch: SentBatch) => Promise<void>> = new Map();
+  #lastRead = 0;
+  /** Resolves when the offered batches are in the flow. */
+  #offered: Promise<void> | undefined;
+  readonly #acks: SourceAcks = new SourceAcks(
+    (acks) => this.#link.notify("settled", acks),
+    onBeat(),
+  );
+  #closed: Promise<void> | undefined;
+  #endedBy: ConveyorError | undefined;
+
+  /** Throws if the options are invalid, or need something that is not granted. */
+  constructor(
+    stage: ConnectorStage & { readonly startsProcesses?: true },
+    secrets: Secrets,
+    host: ConnectorHost,
+    group: string,
+    onCrash: (error: ConveyorError, crash: Crash) => void,
+  ) {
+    const { nodeId, grants, cursors, gaps, memoryOf, workers, values } = host;
+    const name = hostedName(stage.pipelineId, stage.stageId);
+    const hide = secretHider(secrets);
+    const { explanations } = connectorNamed(stage.name) ?? {};
+    this.#explain = (message) => explained(hide(message), explanations);
+    this.secrets = secrets;
+    try {
+      this.pool = requireAllowed(stage, secrets, host).pool;
+    } catch (error) {
+      throw this.#hidden(error);
+    }
+    this.crashed = (crash) => {
+      if (this.#endedBy) return;
+      for (const write of this.openWrites.values()) write.lostAnswer();
+      const who = crash.isShared
+        ? `A thread that several ${stage.name} stages share`
+        : `Connector ${stage.name}`;
+      onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
+    };
+    // After a crash `group` splits the stages, which these must not be.
+    const { startsProcesses } = stage;
+    const spec = {
+      ...specOf(stage)!,
+      ...startsProcesses && { startsProcesses },
+    };
+    this.#worker = workers.choose(
+      spec.oneWorker ? groupOf(stage) : group,
+      spec,
+      this.pool,
+    );
+    const memory = memoryOf(stage);
+    this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
+      log: (lines) =>
+        lines.forEach(({ level, message, fields }) =>
+          log[level](hide(message), {
+            stage: name,
+            ...Object.fromEntries(
+              fields.map(([key, text]) => [key, hide(text)]),
+            ),
+          })
+        ),
+      countValues: ({ kind, count }) => values.add(stage, kind, count),
+      leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
+      lostAnswer: (id) => this.openWrites.get(id)?.lostAnswer(),
+      progressed: () => {
+        for (const write of this.openWrites.values()) write.progressed();
+      },
+      outputClosed: () => host.local!.run.outputClosed(),
+      loadCursor: (partition) => cursors.load(name, partition),
+      epoch: (partition) => cursors.epoch(name, partition),
+      saveCursor: (saved) => cursors.save(name, saved.partition, saved),
+      advanceCursors: (all) => {
+        this.#acks.cursorSaved();
+        return Promise.all(
+          all.map((saved) =>
+            advanceCursor(cursors, name, saved.partition, saved).catch(
+              (error) => {
+                const { code, message } = asConveyorError(error);
+                return { code, message };
+              },
+            )
+          ),
+        );
+      },
+      keepGap: (
+        { partition, id, what, wayOut = "", onGap, isLikeRemoval = false },
+      ) =>
+        gaps.keep(stage, partition, {
+          id,
+          isLikeRemoval,
+          what: hide(what),
+          wayOut: hide(wayOut),
+          onGap: onGap ?? specOf(stage)!.onGap ?? "continue",
+        }),
+      loadText: (name) => memory.load(name),
+      saveText: ({ name, text }) =>
+        memory.save(
+          name,
+          name === reportName || name === waitsName
+            ? hiddenReport(text, hide)
+            : text,
+        ),
+      passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
+      recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
+      isFeedDirect: () => host.feedOf!(stage).isDirect(),
+      typeRules: () => host.feedOf!(stage).typeRules(),
+      sinksBehind: () => host.sinksBehind!(stage),
+      admit: (batches) => {
+        this.#acks.release();
+        return this.#admit(batches);
+      },
+      offer: (batches) => {
+        this.#acks.offered();
+        this.#offered = this.#admit(batches).catch(() => {});
+      },
+    });
+    const { dirs } = grants, folder = definitionOf(stage.name)!.name;
+    const runId = host.local?.run.id;
+    const { counts: backlog } = this.#backlog = workers.openBacklog();
+    const setup = { ...stage, folder, nodeId, secrets, dirs, runId, backlog };
+    this.#loaded = this.#link.call("load", setup)
+      .then(() => {
+        this.#isLoaded = this.#worker.hasLoaded = true;
+      })
+      .catch((error) => {
+        // A Worker remembers a failed import, so only a new one can try again.
+        this.#worker.retire();
+        const reason = `${loadFailure}: ${hide(error.message)}`;
+        this.crashed({ reason, group, isShared: false });
+      });
+  }
+
+  readonly call: Link<RouterCalls, DriverCalls>["call"] = async (
+    name,
+    request,
+    signal,
+  ): Promise<never> => {
+    try {
+      if (!this.#isLoaded || signal?.aborted) {
+        await (signal ? abortable(this.#loaded, signal) : this.#loaded);
+      }
+      // The lag and the last cursor depend on all acks so far.
+      this.#acks.release();
+      return await this.#link.call(name, request, signal) as never;
+    } catch (error) {
+      throw this.#hidden(error);
+    }
+  };
+
+  read(
+    request: ReadRequest,
+    admit: (batch: SentBatch) => Promise<void>,
+    signal: AbortSignal,
+  ): LocalRead {
+    const read = ++this.#lastRead;
+    this.#reads.set(read, admit);
+    return {
+      ended: this.call("read", { ...request, read }, signal),
+      settle: (ranges) => this.#acks.add({ ...ranges, read }),
+      close: async (closing) => {
+        this.#reads.delete(read);
+        const stored = abortable(this.call("endRead", read), closing);
+        await inTime(2 * cursorTimeoutMs, stored.catch(() => {}));
+      },
+    };
+  }
+
+  endIfBlocked(): Promise<void> {
+    return this.#worker.endIfBlocked(() => this.#link.call("ping", undefined));
+  }
+
+  /** Gives the driver a moment to close its connections, then leaves the Worker. Idempotent. */
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
+  }
+
+  async #admit(batches: readonly OfRead<SentBatch>[]): Promise<void> {
+    await this.#offered;
+    await Promise.all(
+      batches.map((batch, at, { length }) =>
+        this.#reads.get(batch.read)?.({ ...batch, hasNext: at + 1 < length })
+      ),
+    );
+  }
+
+  async #close(): Promise<void> {
+    const closed = this.call("close", undefined).then(() => true, () => false);
+    if (!await inTime(connectorCloseMs, closed)) {
+      // The driver can still hold something, which only the end of its Worker frees.
+      this.#worker.retire();
+      void this.endIfBlocked();
+    }
+    this.#end("The connector was stopped");
+  }
+
+  #end(reason: string): ConveyorError {
+    this.#endedBy ??= new ConveyorError(Code.Unavailable, reason);
+    this.#link.close(this.#endedBy);
+    this.#backlog.close();
+    this.#acks.release();
+    this.#worker.remove(this);
+    return this.#endedBy;
+  }
+
+  #hidden(thrown: unknown): ConveyorError {
+    const { code, message, retryDelayMs } = asConveyorError(thrown);
+    return new ConveyorError(code, this.#explain(message), {
+      retryDelayMs,
+    });
+  }
+}
+
+/** The status shows a report, which can quote the error of a server. */
+function hiddenReport(text: string, hide: (text: string) => string): string {
+  return JSON.stringify(
+    JSON.parse(text, (key, value) => key === "waitsFor" ? hide(value) : value),
+  );
+}
+
+/** Returns the facts of the stage. Throws if its options are invalid, or need something that is not granted. */
+export function requireAllowed(
+  stage: ConnectorStage,
+  secrets: Secrets,
+  { grants, local }: ConnectorHost,
+): Facts {
+  const options = resolvedOptions(stage, secrets);
+  const facts = specOf(stage)!.facts(options, stage), { uses, table } = facts;
+  if (table?.isReplaced && local?.reads !== stage.pipelineId) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `"${
+        table.isNew ? "require_empty" : "replace"
+      }" needs the end of the input, which only "conveyor once" has. Run the pipeline with that command, or ${
+        table.kind ? "remove the option" : "use on_conflict: update"
+      }`,
+    );
+  }
+  const { hosts = [], paths = [] } = uses ?? {};
+  for (const host of hosts) grants.requireHost(host);
+  for (const path of paths) grants.requirePath(path);
+  return facts;
+}

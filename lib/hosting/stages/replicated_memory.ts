@@ -1,0 +1,105 @@
+/**
+ * The memory of a hosted stage, in the replicated state. Each text is a checkpoint beside the stage's gaps,
+ * and ends with its pipeline. Three names have stored forms of their own, which earlier routers read.
+ */
+import type { StageMemory, StageName } from "../../connector/contract.ts";
+import { firstNumber } from "../../connector/cursor/cursor_store.ts";
+import { digest } from "../../connector/digest.ts";
+import { typesName } from "../worker/stage_types.ts";
+import { levelName, openLevelName } from "../../connector/sink/router_level.ts";
+import { cursorTimeoutMs } from "../../connector/limits.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { reportName } from "../../mirror/copy_report.ts";
+import { historyName } from "../../mirror/history.ts";
+import {
+  descriptionsDigestName,
+  entryPrefix,
+} from "../../mirror/migrations/descriptions.ts";
+import { copyReports, keepReport } from "./copy_reports.ts";
+import {
+  gapCheckpoint,
+  type GapEntry,
+  gapEntryIn,
+  gapKey,
+  gapKeysOf,
+  noteIn,
+  noteKey,
+} from "./gap_checkpoints.ts";
+import { replicatedCursors } from "./replicated_cursors.ts";
+import { noPipeline } from "./replicated_gaps.ts";
+
+export class ReplicatedMemory implements StageMemory {
+  readonly #replicated: ReplicatedState;
+  readonly #nodeId: number;
+  readonly #stage: StageName;
+  readonly #sourceId: string;
+
+  constructor(
+    replicated: ReplicatedState,
+    nodeId: number,
+    { pipelineId, stageId }: StageName,
+  ) {
+    this.#replicated = replicated;
+    this.#nodeId = nodeId;
+    this.#stage = { pipelineId, stageId };
+    this.#sourceId = hostedName(pipelineId, stageId);
+  }
+
+  async load(name: string): Promise<string | undefined> {
+    const replicated = this.#replicated, { pipelineId, stageId } = this.#stage;
+    if (name === levelName) return `${replicated.metadata.levels.levelLowest}`;
+    if (name === openLevelName) {
+      return `${replicated.metadata.levels.levelOpen}`;
+    }
+    if (name === historyName) {
+      return (await replicatedCursors(replicated).load(this.#sourceId, 0))
+        ?.cursor;
+    }
+    const state = await replicated.upToDate(
+      AbortSignal.timeout(cursorTimeoutMs),
+    );
+    if (name === reportName) {
+      const report = copyReports(state, pipelineId).find((each) =>
+        each.stageId === stageId
+      );
+      return report && JSON.stringify(report);
+    }
+    if (name === typesName) {
+      const entries = state.checkpoints.under(gapKeysOf(pipelineId))
+        .map((each) => gapEntryIn(state, each));
+      return JSON.stringify(entries.filter((each) => each && "type" in each));
+    }
+    if (name === descriptionsDigestName) {
+      const start = this.#keyOf(entryPrefix).slice(0, -"/".length);
+      return digest(state.checkpoints.under(start).map(({ data }) => data));
+    }
+    return noteIn(state, this.#stage, name);
+  }
+
+  async save(name: string, text: string): Promise<void> {
+    const replicated = this.#replicated, stage = this.#stage;
+    if (name === historyName) {
+      // A mirror has no cursor, so its history takes that place.
+      const saved = { cursor: text, reserved: firstNumber, epoch: 0 };
+      return await replicatedCursors(replicated).save(this.#sourceId, 0, saved);
+    }
+    if (name === reportName) {
+      return await keepReport(replicated, stage, JSON.parse(text));
+    }
+    const { createdAtMs } = replicated.state.pipelines.get(stage.pipelineId) ??
+      noPipeline(stage.pipelineId);
+    const content = name === typesName ? JSON.parse(text) : { note: text };
+    const entry: GapEntry = { ...stage, createdAtMs, ...content };
+    await replicated.change(
+      `store the ${name} of stage "${this.#sourceId}"`,
+      { saveCheckpoint: gapCheckpoint(this.#keyOf(name), entry) },
+      AbortSignal.timeout(cursorTimeoutMs),
+    );
+  }
+
+  #keyOf(name: string): string {
+    if (name === typesName) return gapKey(this.#stage, `type-${this.#nodeId}`);
+    return noteKey(this.#stage, name);
+  }
+}

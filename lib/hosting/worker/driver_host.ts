@@ -1,0 +1,386 @@
+/** Runs the driver of one stage inside a Worker, and answers the calls of the router. */
+import { systemClock } from "../../base/clock.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+  quote,
+} from "../../base/errors.ts";
+import { secretHider } from "../../base/secret_hider.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import { moves } from "../../cutover/moves.ts";
+import type { ReadRequest } from "../../records/pull/local_source.ts";
+import { writeTimeoutShare } from "../../records/limits.ts";
+import { Backlog } from "../../connector/backlog.ts";
+import { Pulse } from "../../connector/connection/pulse.ts";
+import type {
+  Draft,
+  Driver,
+  Reader,
+  Recopy,
+  SourceTables,
+  StageContext,
+  WriteCall,
+  Writer,
+} from "../../connector/contract.ts";
+import type { Listener } from "../../connector/listener_contract.ts";
+import type { Finder } from "../../connector/lookup/lookup_contract.ts";
+import { resolveDefined } from "../../connector/defined_options.ts";
+import type { Connector } from "../../connector/definition.ts";
+import type { Inspector } from "../../connector/inspection.ts";
+import type { Lag } from "../../connector/lag.ts";
+import type { Move } from "../../cutover/move.ts";
+import { FolderFallback } from "../../connector/sink/folder_fallback.ts";
+import { TargetKeyNote } from "../../connector/sink/target_key.ts";
+import { KnownLease } from "./known_lease.ts";
+import { movedBytesMin } from "./limits.ts";
+import { Link, type LinkPort } from "./link.ts";
+import { portWarnings } from "./listen_port.ts";
+import { loadDefinition, loadDriver } from "./load_driver.ts";
+import type { LookupCalls } from "./lookup_calls.ts";
+import { routerCursors } from "./router_cursors.ts";
+import { gapsOf, logOf, memoryOf, type Router } from "./router_ports.ts";
+import { SourceReads } from "./source_reads.ts";
+import { StageTypes } from "./stage_types.ts";
+import type {
+  Acks,
+  CheckRequest,
+  DriverCalls,
+  DriverSetup,
+  InspectRequest,
+  LagRequest,
+  MoveRequest,
+  MoveSetup,
+  OfRead,
+  RouterCalls,
+  Sharing,
+  WriteAnswer,
+  WriteRequest,
+} from "./worker_calls.ts";
+import { writeResults } from "./write_results.ts";
+
+type Opened = Writer | SourceReads | LookupCalls;
+
+interface Loaded {
+  readonly driver: Driver<unknown, Writer | Reader | Listener | Finder>;
+  readonly setup: DriverSetup;
+  readonly options: unknown;
+  readonly stage: StageContext;
+  readonly hide: (message: string) => string;
+}
+
+export class DriverHost implements DriverCalls {
+  readonly #router: Router;
+  readonly #lease = new KnownLease((id) =>
+    this.#router.call("leaseLeftMs", id)
+  );
+  #definition!: Connector;
+  #loaded!: Loaded;
+  #opening: Promise<Opened> | undefined;
+  #reads: SourceReads | undefined;
+  #fallback: FolderFallback | undefined;
+  #inspector: Promise<Inspector> | undefined;
+  #move: Move | undefined;
+  #isClosed = false;
+
+  constructor(port: LinkPort) {
+    this.#router = new Link<DriverCalls, RouterCalls>(port, this);
+  }
+
+  async load(setup: DriverSetup): Promise<void> {
+    const { secrets, pipelineId, stageId, nodeId, dirs, runId } = setup;
+    this.#definition = await loadDefinition(setup.folder);
+    const spec = this.#definition[setup.role]!;
+    const options = resolveDefined(this.#definition, setup, secrets);
+    const log = logOf(this.#router), memory = memoryOf(this.#router);
+    const gaps = gapsOf(this.#router);
+    this.#loaded = {
+      driver: await loadDriver(spec, setup, options) as Loaded["driver"],
+      options,
+      setup,
+      stage: {
+        pipelineId,
+        stageId,
+        nodeId,
+        dirs,
+        log,
+        countValues: (kind, count) =>
+          this.#router.notify("countValues", { kind, count }),
+        run: runId === undefined ? undefined : {
+          id: runId,
+          outputClosed: () => this.#router.call("outputClosed", undefined),
+        },
+        memory,
+        pulse: new Pulse(() => this.#router.notify("progressed", undefined)),
+        gaps: {
+          keep: (gap) => gaps.keep(0, gap),
+          pass: (signal) => gaps.pass(0, signal),
+        },
+        targetKeys: new TargetKeyNote(memory, log, setup.options),
+        feed: {
+          recopy: (wanted) => this.#router.call("recopyFeed", wanted),
+          isDirect: () => this.#router.call("isFeedDirect", undefined),
+          typeRules: () => this.#router.call("typeRules", undefined),
+        },
+        types: new StageTypes(stageId, log, memory),
+        sinksBehind: () => this.#router.call("sinksBehind", undefined),
+      },
+      hide: secretHider(secrets),
+    };
+  }
+
+  ping(): true {
+    return true;
+  }
+
+  async check(
+    { source, sinks, holdsPort, behind }: CheckRequest,
+  ): Promise<readonly string[]> {
+    const { driver, options, setup, stage, hide } = this.#loaded;
+    const { listens } = this.#definition[setup.role]!.facts(options, stage);
+    const after = sinks.map((each) =>
+      resolveDefined(this.#definition, { ...each, role: "sink" })
+    );
+    const planned = { ...stage, sinksBehind: () => Promise.resolve(behind) };
+    return [
+      ...await driver.check?.(options, planned, source, after) ?? [],
+      ...holdsPort ? [] : portWarnings(listens),
+    ].map(hide);
+  }
+
+  async hasFiles(): Promise<boolean | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.hasFiles?.(options, stage);
+  }
+
+  async hasData(): Promise<boolean | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.hasData?.(options, stage);
+  }
+
+  async tables(): Promise<SourceTables | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.tables?.(options, stage);
+  }
+
+  async update(before: string): Promise<void> {
+    const { driver, setup, options, stage } = this.#loaded;
+    const earlier = resolveDefined(this.#definition, {
+      ...setup,
+      options: before,
+    });
+    await driver.update?.(options, stage, earlier);
+  }
+
+  async kept(waitMs: number): Promise<string | undefined> {
+    const { driver, options, stage, hide } = this.#loaded;
+    const warning = await driver.kept?.(options, stage, waitMs);
+    return warning && hide(warning);
+  }
+
+  async recopy(wanted: Recopy): Promise<readonly string[]> {
+    const { driver, options, stage, hide } = this.#loaded;
+    return (await driver.recopy?.(options, stage, wanted) ?? []).map(hide);
+  }
+
+  async inspect({ name, request }: InspectRequest): Promise<unknown> {
+    const { driver, options, setup, stage } = this.#loaded;
+    if (this.#isClosed) throw stopped();
+    if (!driver.inspect) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot compare stage ${
+          quote(stage.stageId)
+        }: the connector ${setup.name} cannot read its rows back. Choose another mirror with --stage`,
+      );
+    }
+    const stored = async () =>
+      (await this.#router.call("loadCursor", 0))?.cursor;
+    const inspector =
+      await (this.#inspector ??= driver.inspect(options, stage, stored));
+    if (name === "open") return undefined;
+    return await Reflect.get(inspector, name).call(
+      inspector,
+      name === "compare" ? new BatchView(request as Uint8Array) : request,
+    );
+  }
+
+  async openMove({ source, settings }: MoveSetup): Promise<void> {
+    const { options, setup, stage } = this.#loaded;
+    const definition = await loadDefinition(source.folder);
+    const { openMove } = await moves.get(definition.name)!.load();
+    if (this.#isClosed) throw stopped();
+    const from = {
+      options: resolveDefined(definition, source, setup.secrets),
+      stage: source,
+    };
+    this.#move = openMove(from, { options, stage }, settings);
+  }
+
+  move({ name, request }: MoveRequest): Promise<unknown> {
+    return this.#move![name](request as never);
+  }
+
+  async exists(): Promise<boolean> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.exists?.(options, stage) ?? false;
+  }
+
+  async holds(): Promise<string | undefined> {
+    const { driver, options, stage, hide } = this.#loaded;
+    const held = await driver.holds?.(options, stage);
+    return held && hide(held);
+  }
+
+  async remove(): Promise<string | undefined> {
+    const { driver, options, stage, hide } = this.#loaded;
+    const warning = await driver.remove?.(options, stage);
+    return warning ? hide(warning) : undefined;
+  }
+
+  async write(
+    request: WriteRequest,
+    signal: AbortSignal,
+  ): Promise<WriteAnswer> {
+    const writer = await this.#opened() as Writer;
+    const batch = BatchView.ofRequest(request.bytes);
+    const checkLease = this.#lease.checkOf(request.leaseId);
+    if (checkLease) await checkLease();
+    // The retry of a call that has timed out may have been written already.
+    signal.throwIfAborted();
+    const lostAnswer = () => this.#router.notify("lostAnswer", request.id);
+    const { pulse } = this.#loaded.stage;
+    const call = { ...callOf(request, signal), checkLease, lostAnswer, pulse };
+    const failures = await this.#fallback!.write(writer, batch, call).catch(
+      (thrown) => {
+        if (thrown instanceof ConveyorError) throw thrown;
+        return [{
+          from: 0,
+          to: batch.count,
+          error: new Error(messageOf(thrown)),
+        }];
+      },
+    );
+    if (failures.length > 0) {
+      if (systemClock.monotonicMs() >= call.deadlineMs) lostAnswer();
+      return { response: writeResults(batch, failures, this.#loaded.hide) };
+    }
+    const { bytes } = request;
+    return bytes.length < movedBytesMin ? {} : { bytes };
+  }
+
+  async open(): Promise<void> {
+    await this.#opened();
+  }
+
+  async finish(waitMs: number): Promise<void> {
+    await (await this.#opened() as Writer).finish?.(waitMs);
+  }
+
+  async draft(written: number): Promise<Draft> {
+    return await (await this.#opened() as Writer).draft!(written);
+  }
+
+  async swap(drafts: readonly Draft[]): Promise<boolean> {
+    return await (await this.#opened() as Writer).swap!(drafts);
+  }
+
+  async lookUp(
+    request: WriteRequest,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const calls = await this.#opened() as LookupCalls;
+    // The request has its records in the same field as a batch.
+    const batch = new BatchView(request.bytes);
+    return await calls.answer(batch, callOf(request, signal));
+  }
+
+  async sharing(): Promise<Sharing> {
+    return await (await this.#opened() as SourceReads).sharing();
+  }
+
+  async lag(
+    request: LagRequest,
+    signal: AbortSignal,
+  ): Promise<Lag | undefined> {
+    const { lag } = await this.#opened() as SourceReads;
+    const found = await lag.measure(request, signal);
+    return found?.ended
+      ? { ...found, ended: this.#loaded.hide(found.ended) }
+      : found;
+  }
+
+  dismissSenders(): void {
+    this.#reads?.dismissSenders();
+  }
+
+  skipped(): string | undefined {
+    const text = this.#reads?.skipped();
+    return text && this.#loaded.hide(text);
+  }
+
+  async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {
+    await (await this.#opened() as SourceReads).read(request, signal);
+  }
+
+  settled({ ranges, wereHeld }: Acks): void {
+    for (const each of ranges) this.#reads?.settled(each, wereHeld);
+  }
+
+  async endRead(read: number): Promise<void> {
+    await this.#reads?.endRead(read);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#opening?.then((open) => open.close?.(), () => {});
+    await this.#inspector?.then((open) => open.close(), () => {});
+    await this.#move?.close();
+  }
+
+  #opened(): Promise<Opened> {
+    if (this.#isClosed) throw stopped();
+    return this.#opening ??= this.#open().catch((error) => {
+      this.#opening = undefined;
+      // No record is at fault if the driver cannot open.
+      throw hasCode(error, Code.Unavailable)
+        ? error
+        : new ConveyorError(Code.FailedPrecondition, messageOf(error));
+    });
+  }
+
+  async #open(): Promise<Opened> {
+    const { driver, options, stage, setup, hide } = this.#loaded;
+    const open = await driver.open(options, stage);
+    if ("write" in open) {
+      this.#fallback = new FolderFallback(stage);
+      return open;
+    }
+    if ("find" in open) {
+      const { LookupCalls } = await import("./lookup_calls.ts");
+      return new LookupCalls(open, setup.lookup!, hide);
+    }
+    return this.#reads = new SourceReads(open, {
+      store: routerCursors(this.#router),
+      gaps: gapsOf(this.#router),
+      log: stage.log,
+      types: stage.types,
+      backlog: new Backlog(setup.backlog),
+      // The call fails only if the link is closed, which also aborts all reads.
+      admit: (batches) => this.#router.call("admit", batches).catch(() => {}),
+      offer: (batches) => this.#router.notify("offer", batches),
+    });
+  }
+}
+
+function callOf(request: WriteRequest, signal: AbortSignal): WriteCall {
+  const timeoutMs = Math.ceil(request.timeoutMs * writeTimeoutShare);
+  const deadlineMs = systemClock.monotonicMs() + timeoutMs;
+  const { hasReplacesBy = false } = request;
+  return { signal, timeoutMs, deadlineMs, hasReplacesBy };
+}
+
+function stopped(): ConveyorError {
+  return new ConveyorError(Code.Unavailable, "The connector was stopped");
+}

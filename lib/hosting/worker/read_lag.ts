@@ -1,0 +1,101 @@
+/**
+ * Measures the lag of one source in its Worker. While all reads are idle and all records are settled, the
+ * lag is zero, and the server is not asked. A source that has ended does not see new data, so its server is asked.
+ */
+import { systemClock } from "../../base/clock.ts";
+import type { Reader, ReadEvent } from "../../connector/contract.ts";
+import type { CursorRead } from "../../connector/cursor/cursor_read.ts";
+import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
+import type { Lag } from "../../connector/lag.ts";
+import { LagAge } from "../../connector/source/lag_age.ts";
+import type { LagRequest } from "./worker_calls.ts";
+
+/** The latest read of a partition. */
+interface Watch {
+  readonly read: Pick<CursorRead, "isEnding" | "ledger">;
+  /** Undefined before the first event. */
+  last: ReadEvent["kind"] | undefined;
+  /** Why the source reads nothing more. */
+  ended?: string | undefined;
+}
+
+export class ReadLag {
+  readonly #reader: Pick<Reader, "lag" | "skipped">;
+  readonly #store: CursorStore;
+  readonly #watches = new Map<number, Watch>();
+  #events = 0;
+  #age = new LagAge();
+  /** The partitions to which the age belongs. */
+  #partitions = "";
+
+  constructor(reader: Pick<Reader, "lag" | "skipped">, store: CursorStore) {
+    this.#reader = reader;
+    this.#store = store;
+  }
+
+  /** Returns the function that notes each event of the read. */
+  watch(partition: number, read: Watch["read"]): (event: ReadEvent) => void {
+    const watch: Watch = { read, last: undefined };
+    this.#watches.set(partition, watch);
+    return (event) => {
+      watch.last = event.kind;
+      if (event.kind === "idle") watch.ended = event.ended;
+      this.#events++;
+    };
+  }
+
+  /** Undefined if the source has no lag, and has not ended. */
+  async measure(
+    { sourceId, partitions }: LagRequest,
+    signal: AbortSignal,
+  ): Promise<Lag | undefined> {
+    const meter = this.#reader.lag;
+    const watches = partitions.map((partition) => this.#running(partition));
+    const ended = watches.every((watch) => watch?.ended) && watches[0]?.ended;
+    if (meter === undefined) {
+      return ended ? { amount: 0, unit: "", ageMs: 0, ended } : undefined;
+    }
+    const { unit } = meter, events = this.#events;
+    const isIdle = !ended && !meter.doubtsIdle && !this.#reader.skipped?.() &&
+      watches.every((watch) =>
+        watch?.last === "idle" && watch.read.ledger.size === 0
+      );
+    if (isIdle || this.#partitions !== partitions.join()) {
+      this.#partitions = partitions.join();
+      this.#age = new LagAge();
+    }
+    if (isIdle) return { amount: 0, unit, ageMs: 0 };
+    const cursors = await Promise.all(partitions.map(async (partition, at) =>
+      [
+        partition,
+        watches[at]
+          ? watches[at].read.ledger.cursor
+          : await this.#stored(sourceId, partition),
+      ] as const
+    ));
+    const distance = await meter.measure(new Map(cursors), signal);
+    if (distance.amount === 0 && events === this.#events) {
+      // Not every driver says that it is idle after its last records.
+      for (const watch of watches) {
+        if (watch?.last && watch.last !== "gap") watch.last = "idle";
+      }
+    }
+    const ageMs = this.#age.add(distance, systemClock.monotonicMs());
+    return { amount: distance.amount, unit, ageMs, ...ended && { ended } };
+  }
+
+  async #stored(
+    sourceId: string,
+    partition: number,
+  ): Promise<string | undefined> {
+    const saved = await this.#store.load(sourceId, partition);
+    const epoch = await this.#store.epoch(sourceId, partition);
+    return saved?.epoch === epoch ? saved.cursor : undefined;
+  }
+
+  #running(partition: number): Watch | undefined {
+    const watch = this.#watches.get(partition);
+    if (watch?.read.isEnding) this.#watches.delete(partition);
+    return this.#watches.get(partition);
+  }
+}

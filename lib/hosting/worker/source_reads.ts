@@ -1,0 +1,264 @@
+/** The reads of one source in its Worker. They number their records, and send them to the router. */
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import type { BatchBuilder } from "../../data/batch_builder.ts";
+import { BatchView } from "../../data/batch_view.ts";
+import {
+  largeRecordMessage,
+  waitsAtRecord,
+} from "../../records/large_record.ts";
+import { readAheadBytesMax } from "../../records/limits.ts";
+import type {
+  ReadRequest,
+  SettledRanges,
+} from "../../records/pull/local_source.ts";
+import type { Backlog } from "../../connector/backlog.ts";
+import type {
+  PipelineTypes,
+  Reader,
+  ReadEvent,
+  ReadStart,
+} from "../../connector/contract.ts";
+import type { Listener } from "../../connector/listener_contract.ts";
+import { CursorRead } from "../../connector/cursor/cursor_read.ts";
+import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
+import { type Admission, BatchQueue } from "./batch_queue.ts";
+import { Deliveries, notTaken } from "./deliveries.ts";
+import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
+import { offeredBytesMax } from "./limits.ts";
+import { ReadLag } from "./read_lag.ts";
+import { rereadEvents } from "./reread_events.ts";
+import type { OfRead, Sharing } from "./worker_calls.ts";
+
+export interface SourceParts extends Admission {
+  readonly store: CursorStore;
+  readonly gaps: SourceGaps;
+  readonly log: Log;
+  readonly backlog: Backlog;
+  readonly types?: PipelineTypes | undefined;
+}
+
+type Request = OfRead<ReadRequest>;
+
+export class SourceReads {
+  readonly lag: ReadLag;
+  readonly #source: Reader | Listener;
+  readonly #parts: SourceParts;
+  readonly #reads: Map<number, CursorRead | Deliveries> = new Map();
+  /** The last read of each partition. It can have a cursor that the cluster could not store. */
+  readonly #latest: Map<number, CursorRead> = new Map();
+  /** The steps of `atEnd`, by their reads. */
+  readonly #lastSteps: Map<number, () => Promise<void>> = new Map();
+  /** The latest read of a listener. Undefined until its port is open. */
+  #deliveries: Deliveries | undefined;
+  readonly #queue: BatchQueue;
+
+  constructor(source: Reader | Listener, parts: SourceParts) {
+    this.#source = source;
+    this.#parts = parts;
+    // The requests of a port collect while a message waits for its answer.
+    this.#queue = new BatchQueue(
+      parts,
+      "listen" in source ? 0 : offeredBytesMax,
+    );
+    this.lag = new ReadLag("listen" in source ? {} : source, parts.store);
+  }
+
+  async sharing(): Promise<Sharing> {
+    const source = this.#source;
+    return "listen" in source ? "local" : await source.partitions?.() ?? 1;
+  }
+
+  skipped(): string | undefined {
+    return "listen" in this.#source ? undefined : this.#source.skipped?.();
+  }
+
+  dismissSenders(): void {
+    if ("listen" in this.#source) this.#source.dismissSenders?.();
+  }
+
+  async read(request: Request, signal: AbortSignal): Promise<void> {
+    const source = this.#source;
+    if ("listen" in source) await this.#listen(source, request, signal);
+    else await this.#fetch(source, request, signal);
+  }
+
+  settled(ranges: OfRead<SettledRanges>, wereHeld = false): void {
+    const read = this.#reads.get(ranges.read);
+    this.#queue.settled(ranges);
+    if (wereHeld && read instanceof CursorRead) read.skipPause();
+    read?.settle(ranges.first, ranges.borders);
+  }
+
+  async endRead(read: number): Promise<void> {
+    await Promise.all([
+      this.#reads.get(read)?.close(),
+      this.#lastSteps.get(read)?.(),
+    ]);
+    this.#reads.delete(read);
+    this.#lastSteps.delete(read);
+    // A batch of the read can still be in the queue.
+    void this.#queue.admitted.then(() => this.#queue.forget(read));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#reads.keys().map((read) => this.endRead(read)));
+    await this.#source.close?.();
+  }
+
+  async #fetch(
+    source: Reader,
+    request: Request,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { store, gaps, log } = this.#parts;
+    const report = (reason: unknown): void =>
+      log.warn("Cannot save the cursor of a source", { reason });
+    const { partition, from } = request, earlier = this.#latest.get(partition);
+    const parts = { ...request, source, store, report, earlier };
+    const read = await CursorRead.start(parts);
+    if (signal.aborted) return;
+    this.#latest.set(partition, read);
+    this.#reads.set(request.read, read);
+    const atEnd: ReadStart["atEnd"] = (step) => {
+      if (!read.isEnding) this.#lastSteps.set(request.read, step);
+    };
+    const more = {
+      until: request.until,
+      wasReset: read.wasReset,
+      settledAtMs: () => read.settledAtMs,
+      atEnd,
+    };
+    const gated = {
+      read: (at: ReadStart) =>
+        from === undefined
+          ? gatedEvents(source, { ...at, ...more }, gaps)
+          : rereadEvents(source, { ...at, ...more }, read.stored),
+    };
+    const noteForLag = this.lag.watch(request.partition, read);
+    let isFirst = true;
+    let admitted: Promise<unknown> | undefined;
+    try {
+      for await (const event of read.items(gated, cursorsIn, signal)) {
+        noteForLag(event);
+        if (event.kind === "records" && event.batch.count > 0) {
+          if (event.type) await this.#parts.types?.announce(event.type);
+          const first = read.ledger.add(event.batch.count, event.cursorAfter);
+          await this.#send(request, event.batch, first)
+            .finally(() => admitted = this.#queue.admitted);
+        } else if (isFirst) this.#showWorking(request);
+        if (event.kind === "progress") read.skip(event.cursor);
+        if (event.kind === "end") await this.#end(request, read, admitted);
+        isFirst = false;
+      }
+    } finally {
+      await admitted;
+      await this.#queue.confirm(request.read);
+    }
+  }
+
+  /** The router learns of the end first, because a sink may wait for a full batch. */
+  async #end(
+    { read }: Request,
+    cursors: CursorRead,
+    admitted: Promise<unknown> | undefined,
+  ): Promise<void> {
+    await admitted;
+    const bytes = new Uint8Array(0);
+    await this.#parts.admit([{ read, bytes, count: 0, isEnd: true }]);
+    await cursors.finish();
+  }
+
+  async #listen(
+    source: Listener,
+    request: Request,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { backlog } = this.#parts;
+    if (this.#deliveries === undefined) {
+      await source.listen(
+        (records) =>
+          this.#deliveries?.deliver(records) ?? Promise.reject(notTaken()),
+        backlog,
+      );
+    }
+    const deliveries = new Deliveries(request.position, signal, backlog);
+    this.#deliveries = deliveries;
+    if (signal.aborted) return;
+    this.#reads.set(request.read, deliveries);
+    this.#showWorking(request);
+    for (let next; (next = await deliveries.next());) {
+      const { batch, first } = next;
+      await this.#send(request, batch, first, (i, reason) => {
+        this.#parts.log.error("Record rejected", { reason });
+        deliveries.settle(first, [i, i + 1], reason);
+      });
+      // The requests that arrive meanwhile make one batch.
+      await this.#queue.admitted;
+    }
+  }
+
+  /**
+   * Resolves when the last part is on its way, so the driver reads on while the router admits it.
+   * Without `refuse`, a record that the router cannot hold ends the read with OutOfRange.
+   */
+  async #send(
+    request: Request,
+    batch: BatchBuilder,
+    first: bigint,
+    refuse?: (i: number, reason: string) => void,
+  ): Promise<void> {
+    const { read, sourceId, partition, recordBytesMax } = request;
+    for (let from = 0, to; from < batch.count; from = to) {
+      to = partEnd(batch, from, request);
+      const count = to - from;
+      const id = { sourceId, partition, sequenceNumber: first + BigInt(from) };
+      const bytes = batch.serialize(id, from, to);
+      if (to === batch.count) batch.release();
+      const bytesMax = refuse ? recordBytesMax : request.heldBytesMax;
+      if (count === 1 && bytes.length > bytesMax) {
+        const record = new BatchView(bytes).record(0);
+        const reason = largeRecordMessage(record, bytes.length, bytesMax);
+        if (!refuse) {
+          throw new ConveyorError(
+            Code.OutOfRange,
+            `${reason}. ${waitsAtRecord}`,
+          );
+        }
+        refuse(from, reason);
+        continue;
+      }
+      const hasOthers = this.#reads.size > 1;
+      const { sent, admitted } = this.#queue.add(
+        { read, bytes, count },
+        hasOthers,
+      );
+      // The driver would hold several copies of a second large record meanwhile.
+      await (bytes.length > readAheadBytesMax ? admitted : sent);
+    }
+  }
+
+  /** An empty batch clears the previous error from the status. */
+  #showWorking({ read }: Request): void {
+    void this.#parts.admit([{ read, bytes: new Uint8Array(0), count: 0 }]);
+  }
+}
+
+function cursorsIn(event: ReadEvent): number {
+  if (event.kind === "records") return event.batch.count;
+  return event.kind === "progress" ? 1 : 0;
+}
+
+/** The end of the records from `from` on that fit into one batch. A larger record goes alone. */
+function partEnd(
+  batch: BatchBuilder,
+  from: number,
+  { sourceId, batchRecords, batchBytes }: Request,
+): number {
+  const left = batch.count - from;
+  let count = Math.ceil(left / Math.ceil(left / batchRecords));
+  while (
+    count > 1 && batch.serializedMax(sourceId, from, from + count) > batchBytes
+  ) count = Math.ceil(count / 2);
+  return from + count;
+}

@@ -1,0 +1,88 @@
+/**
+ * Groups the records of a pulled source into batches that any router accepts. A batch takes the
+ * records that are ready, up to a number and a size.
+ */
+import { recordBytes } from "../../clients/record_bytes.ts";
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { pullBatchBytes } from "../records/limits.ts";
+
+/** One record, or several. An empty array shows the router that the source works. */
+export type Yielded = MessageInit<Record> | MessageInit<Record>[];
+
+/**
+ * Yields batches of up to `recordsMax()` records. A record larger than a batch goes alone. Ends
+ * with the source, or when `signal` aborts.
+ */
+export async function* batchedRecords(
+  source: AsyncIterable<Yielded>,
+  recordsMax: () => number,
+  signal: AbortSignal,
+): AsyncGenerator<MessageInit<Record>[], void, void> {
+  let records: MessageInit<Record>[] = [];
+  let bytes = 0;
+  const take = (): MessageInit<Record>[] => {
+    const batch = records;
+    records = [];
+    bytes = 0;
+    return batch;
+  };
+  for await (const item of inReach(source, signal)) {
+    if (item === pause) {
+      if (records.length > 0) yield take();
+      continue;
+    }
+    const ready = Array.isArray(item) ? item : [item];
+    if (ready.length === 0) yield take();
+    for (const record of ready) {
+      const more = recordBytes(record);
+      if (records.length > 0 && bytes + more > pullBatchBytes) yield take();
+      records.push(record);
+      bytes += more;
+      if (records.length >= recordsMax()) yield take();
+    }
+  }
+  if (records.length > 0) yield records;
+}
+
+/** Marks a wait for the source: the records so far can be sent. */
+const pause = Symbol("pause");
+
+/**
+ * Yields the records of `source`, with a `pause` whenever the next one is not ready. Ends when
+ * `signal` aborts, even if the source ignores the signal.
+ */
+async function* inReach<T>(
+  source: AsyncIterable<T>,
+  signal: AbortSignal,
+): AsyncGenerator<T | typeof pause, void, void> {
+  const iterator = source[Symbol.asyncIterator]();
+  // Each wait has its own promise. A race with one lasting promise would keep every record.
+  let interrupt = (): void => {};
+  const interruptible = (next: Promise<IteratorResult<T>>) =>
+    new Promise<IteratorResult<T> | typeof pause>((resolve, reject) => {
+      interrupt = () => resolve(pause);
+      next.then(resolve, reject);
+      if (signal.aborted) interrupt();
+    });
+  const onAbort = (): void => interrupt();
+  signal.addEventListener("abort", onAbort, { once: true });
+  try {
+    while (!signal.aborted) {
+      const next = iterator.next();
+      const timer = setTimeout(() => interrupt(), 0);
+      let first = await interruptible(next);
+      clearTimeout(timer);
+      if (first === pause) {
+        yield pause;
+        first = await interruptible(next);
+      }
+      if (first === pause || first.done) return;
+      yield first.value;
+    }
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+    // Not awaited, as an iterator that waits for its next record returns only after it.
+    iterator.return?.().catch(() => {});
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Serves a function as a lookup. It returns what is known about a record, and each record gets
+ * exactly one answer.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import {
+  type LookupResponse,
+  type LookupServiceMethods,
+  LookupStatus,
+} from "../../proto/messages/lookup.ts";
+import { lookupService } from "../../proto/services.ts";
+import { systemClock } from "../base/clock.ts";
+import { invalidArgument, messageOf, quote } from "../base/errors.ts";
+import { requiredFunction } from "../base/options.ts";
+import type { Handlers } from "../net/rpc/handler.ts";
+import { isOutage, workInOrder } from "./record_order.ts";
+import { requireId } from "./require_id.ts";
+import {
+  type Connector,
+  type ConnectorOptions,
+  resolveConnectorOptions,
+  type ResolvedConnectorOptions,
+  serveHandlers,
+} from "./serve.ts";
+
+/** The data found, by name. `null` or `undefined` if nothing was found. */
+export type LookupOutput =
+  | { readonly [name: string]: string | Uint8Array }
+  | null
+  | undefined;
+
+/**
+ * The function that `serveLookup` serves. `keyFields` are the metadata fields that the pipeline
+ * looks up by.
+ */
+export type LookupFunction = (
+  record: Record,
+  keyFields: readonly string[],
+  signal: AbortSignal,
+) => LookupOutput | Promise<LookupOutput>;
+
+/**
+ * Serves `lookup` as a lookup service with health checks and reflection, until it is closed or the
+ * process gets a signal.
+ *
+ * Rejects with `InvalidArgument` for an invalid option and `Unavailable` if the address is in use.
+ *
+ * @example
+ * ```ts
+ * import { serveLookup } from "@conveyor/grpc/connector";
+ *
+ * const cities = new Map([["SEA", "Seattle"]]);
+ * await using server = await serveLookup((record) => {
+ *   const city = cities.get(record.metadata.airport ?? "");
+ *   return city === undefined ? null : { city };
+ * }, { address: "127.0.0.1:0" });
+ * console.log(`lookup on ${server.address}`);
+ * ```
+ */
+export async function serveLookup(
+  lookup: LookupFunction,
+  options: ConnectorOptions = {},
+): Promise<Connector> {
+  requiredFunction("lookup", lookup);
+  const resolved = resolveConnectorOptions({
+    ...options,
+    // A lookup changes nothing, and the router keeps the order of the records. So they can run in
+    // parallel.
+    order: options.order ?? "none",
+  });
+  return await serveHandlers(
+    lookupService,
+    handlersOf(lookup, resolved),
+    options,
+  );
+}
+
+function handlersOf(
+  lookup: LookupFunction,
+  { id, concurrency, order }: ResolvedConnectorOptions,
+): Handlers<LookupServiceMethods> {
+  return {
+    lookup: ({ inputRecord, keyFields }, { signal }) => {
+      if (!inputRecord) {
+        throw invalidArgument("inputRecord", "must be set", inputRecord);
+      }
+      requireId(inputRecord, "inputRecord");
+      return answerOf(lookup, inputRecord, keyFields, signal);
+    },
+    batchLookup: async (
+      { records, keyFields, acceptsNotTried },
+      call,
+    ) => {
+      records.forEach((record, i) => requireId(record, `records[${i}]`));
+      const answers = await workInOrder(
+        records,
+        { concurrency, order, acceptsNotTried, call },
+        (record) =>
+          answerOf(lookup, record, keyFields, call.signal, acceptsNotTried),
+        ({ status }) => status === LookupStatus.Error,
+      );
+      return {
+        results: answers.map((answer, i) =>
+          answer ?? { originalId: records[i]!.id, notTried: true }
+        ),
+        stats: statsOf(answers.filter((answer) => answer !== undefined)),
+      };
+    },
+    getCapabilities: () => ({ lookupId: id, supportsBatch: true }),
+  };
+}
+
+type Answered = MessageInit<LookupResponse> & {
+  readonly status: LookupStatus;
+  readonly latencyUs: bigint;
+};
+
+/**
+ * Answers one record. Rejects if the service cannot work now and the caller understands that
+ * (`throwsOutage`).
+ */
+async function answerOf(
+  lookup: LookupFunction,
+  record: Record,
+  keyFields: readonly string[],
+  signal: AbortSignal,
+  throwsOutage = false,
+): Promise<Answered> {
+  const startMs = systemClock.monotonicMs();
+  const answered = (
+    status: LookupStatus,
+    more: MessageInit<LookupResponse>,
+  ): Answered => ({
+    ...more,
+    originalId: record.id,
+    status,
+    latencyUs: BigInt(
+      Math.round((systemClock.monotonicMs() - startMs) * 1_000),
+    ),
+  });
+  try {
+    const found = await lookup(record, keyFields, signal);
+    if (found === null || found === undefined) {
+      return answered(LookupStatus.NotFound, {});
+    }
+    if (typeof found !== "object") {
+      throw new TypeError(
+        `a lookup must return an object or null, but returned ${quote(found)}`,
+      );
+    }
+    const lookupData = Object.fromEntries(
+      Object.entries(found).map(([name, value]) => [name, bytesOf(value)]),
+    );
+    return answered(LookupStatus.Found, { lookupData });
+  } catch (error) {
+    if (throwsOutage && isOutage(error)) throw error;
+    const errorMessage = messageOf(error);
+    return answered(LookupStatus.Error, { errorMessage });
+  }
+}
+
+const encoder = new TextEncoder();
+
+function bytesOf(value: string | Uint8Array): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  if (typeof value === "string") return encoder.encode(value);
+  throw new TypeError(
+    `a lookup must return strings and bytes, but returned ${quote(value)}`,
+  );
+}
+
+function statsOf(results: readonly Answered[]): object {
+  const count = (status: LookupStatus): number =>
+    results.filter((result) => result.status === status).length;
+  const totalUs = results.reduce((sum, { latencyUs }) => sum + latencyUs, 0n);
+  return {
+    found: count(LookupStatus.Found),
+    notFound: count(LookupStatus.NotFound),
+    errors: count(LookupStatus.Error),
+    avgLatencyUs: results.length === 0 ? 0n : totalUs / BigInt(results.length),
+  };
+}

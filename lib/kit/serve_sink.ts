@@ -1,0 +1,117 @@
+/** Serves a function that stores records as a sink. */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import type {
+  CapacityResponse,
+  WriteOptions,
+} from "../../proto/messages/sink.ts";
+import { sinkService } from "../../proto/services.ts";
+import { invalidArgument } from "../base/errors.ts";
+import { optionalFunctions, requiredObject } from "../base/options.ts";
+import type { notTried } from "./record_order.ts";
+import {
+  type Connector,
+  type ConnectorOptions,
+  resolveConnectorOptions,
+  serveHandlers,
+} from "./serve.ts";
+import { flushesOf, sinkHandlers } from "./sink_service.ts";
+
+/** What a sink function gets besides its records. */
+export interface SinkContext {
+  /** Options of the router: guarantee and timeout. */
+  readonly options: WriteOptions | undefined;
+  /** Aborts when the caller no longer waits for the result. */
+  readonly signal: AbortSignal;
+}
+
+/** Stores one record. When it resolves, the record counts as written. */
+export type SinkFunction = (
+  record: Record,
+  context: SinkContext,
+) => void | Promise<void>;
+
+/** A sink with more than one function. It has either `write` or `writeBatch`. */
+export interface SinkHandlers {
+  /** Stores one record. */
+  readonly write?: SinkFunction;
+  /**
+   * Stores a whole batch. If only some records fail, resolve with one element per record:
+   * `undefined` if it was written, an error if it failed, or `notTried` if it was held back because
+   * an earlier record of the same key failed. A throw fails every record. A thrown `ConveyorError`
+   * fails the call, and its code decides what the router does. `InvalidArgument`: it sends the
+   * batch in halves until it has found the bad record. `Unavailable`: it waits.
+   */
+  readonly writeBatch?: (
+    records: readonly Record[],
+    context: SinkContext,
+  ) => Promise<readonly (Error | typeof notTried | undefined)[] | void>;
+  /**
+   * Makes held records durable. Resolves with their number. Called for a commit after the records
+   * before it are written. Called for a flush after all writes in flight, unless the caller does
+   * not wait. Called once more when the server closes, if records were written since.
+   * @default nothing is held
+   */
+  readonly flush?: () => Promise<bigint>;
+  /**
+   * What the sink can accept now. With `exactlyOnce` it says that the sink drops records whose
+   * `idempotencyKey` it already has: sidecars that discover the sink then send these keys.
+   * @default no limit
+   */
+  readonly capacity?: () =>
+    | MessageInit<CapacityResponse>
+    | Promise<MessageInit<CapacityResponse>>;
+}
+
+/**
+ * Serves `sink` as a sink service with health checks and reflection, until it is closed or the
+ * process gets a signal. If the function throws, the record is sent again, unless a `ConveyorError`
+ * blames the record by its code (`InvalidArgument`, `OutOfRange`, `DataLoss`).
+ *
+ * Rejects with `InvalidArgument` for an invalid option and `Unavailable` if the address is in use.
+ *
+ * @example
+ * ```ts
+ * import { serveSink } from "@conveyor/grpc/connector";
+ *
+ * const lines: string[] = [];
+ * await using server = await serveSink((record) => {
+ *   lines.push(new TextDecoder().decode(record.payload));
+ * }, { address: "127.0.0.1:0" });
+ * console.log(`sink on ${server.address}`);
+ * ```
+ */
+export async function serveSink(
+  sink: SinkFunction | SinkHandlers,
+  options: ConnectorOptions = {},
+): Promise<Connector> {
+  const resolved = resolveConnectorOptions(options);
+  const handlers = typeof sink === "function"
+    ? { write: sink }
+    : requiredObject("sink", sink);
+  if (Boolean(handlers.write) === Boolean(handlers.writeBatch)) {
+    throw invalidArgument(
+      "sink",
+      'must have either "write" or "writeBatch"',
+      handlers,
+    );
+  }
+  optionalFunctions(
+    "sink",
+    handlers,
+    "write",
+    "writeBatch",
+    "flush",
+    "capacity",
+  );
+  // Tells sidecars that discover the sink what routers learn from its registration.
+  const { capabilities = [] } = options.register?.service ?? {};
+  const exactlyOnce = capabilities.includes("exactly_once");
+  const flushes = flushesOf(handlers, resolved.report);
+  return await serveHandlers(
+    sinkService,
+    sinkHandlers(handlers, resolved, exactlyOnce, flushes),
+    options,
+    { finish: () => flushes.close() },
+  );
+}

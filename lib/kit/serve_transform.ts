@@ -1,0 +1,322 @@
+/**
+ * Serves a function that changes records as a transform. Each record gets exactly one result. If
+ * the function throws, the record failed and the rest of its batch continues, unless the error
+ * means that the service cannot work now.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import {
+  type ProcessStreamRequest,
+  type ProcessStreamResponse,
+  type TransformResult,
+  type TransformServiceMethods,
+  TransformStatus,
+} from "../../proto/messages/transform.ts";
+import type { Service } from "../../proto/service.ts";
+import { transformService } from "../../proto/services.ts";
+import { ConveyorError, invalidArgument, messageOf } from "../base/errors.ts";
+import {
+  requiredFunction,
+  requiredObject,
+  requiredString,
+} from "../base/options.ts";
+import { markAfter } from "../data/cell_marks.ts";
+import {
+  type Output,
+  outputsOf,
+  type PayloadViews,
+} from "../function/payload_views.ts";
+import type { CallContext, Handlers } from "../net/rpc/handler.ts";
+import { overlapped } from "../net/rpc/overlapped.ts";
+import { encodableResults } from "./encodable_results.ts";
+import { type PlainRecord, withoutViews, withViews } from "./plain_views.ts";
+import {
+  heldBack,
+  isOutage,
+  KeyedWork,
+  notTried,
+  workInOrder,
+} from "./record_order.ts";
+import { requireId } from "./require_id.ts";
+import { RunningWork } from "./running_work.ts";
+import {
+  type Connector,
+  type ConnectorOptions,
+  resolveConnectorOptions,
+  type ResolvedConnectorOptions,
+  serveHandlers,
+} from "./serve.ts";
+
+const service: Service<TransformServiceMethods> = encodableResults(
+  transformService,
+);
+
+/** What a transform function gets besides its record. */
+export interface TransformContext {
+  /** Settings of the pipeline's stage. */
+  readonly config: { readonly [name: string]: string };
+  /** The values of the `secrets` of a `function` stage. Absent if it has none, and in a service. */
+  readonly secrets?: { readonly [name: string]: string };
+  /** Aborts when the caller no longer waits for the result. */
+  readonly signal: AbortSignal;
+}
+
+/** A record as a transform gets it: with `json`, `text` and `bytes` as views of its payload. */
+export interface FunctionRecord extends Record, PayloadViews {}
+
+/** A record as a transform returns it. A changed view becomes the payload; two are an error. */
+export interface ReturnedRecord
+  extends Omit<MessageInit<Record>, "key">, Partial<PayloadViews> {
+  /** The key. A string is sent as UTF-8. */
+  readonly key?: Uint8Array | string | undefined;
+}
+
+/**
+ * A record replaces the original, an array splits it, and `null` filters it. A record without `id`
+ * keeps the id of the original. Returning nothing, as a function without `return` does, is an
+ * error: otherwise the record would be lost.
+ */
+export type TransformOutput<Out = MessageInit<Record>> =
+  | Out
+  | readonly Out[]
+  | null;
+
+/** The function or object that `serveTransform` serves. */
+export type TransformFunction = (
+  record: Record,
+  context: TransformContext,
+) => TransformOutput | Promise<TransformOutput>;
+
+/** A `TransformFunction` that uses the views of the payload. A `function` stage exports one. */
+export type RecordFunction = (
+  record: FunctionRecord,
+  context: TransformContext,
+) => TransformOutput<ReturnedRecord> | Promise<TransformOutput<ReturnedRecord>>;
+
+/**
+ * A transform of whole batches, for models and stores that are faster with many records at once.
+ */
+export interface TransformHandlers {
+  /**
+   * Returns one output for each record, in order. An `Error` fails its record. `notTried` means
+   * that the record was held back because an earlier record of the same key failed. A throw, or a
+   * wrong number of outputs, fails every record of the batch. A thrown `ConveyorError` fails the
+   * call, and its code decides what the router does. `InvalidArgument`: it sends the batch in
+   * halves until it has found the bad record. `Unavailable`: it waits.
+   */
+  readonly transformBatch: (
+    records: readonly Record[],
+    context: TransformContext,
+  ) => Promise<readonly (TransformOutput | Error | typeof notTried)[]>;
+}
+
+/** Options of `serveTransform`. */
+export interface TransformOptions extends ConnectorOptions {
+  /** Record types that it accepts. The router makes dead letters of other records. @default all */
+  readonly recordTypes?: readonly string[];
+}
+
+/**
+ * Serves `transform` as a transform service with health checks and reflection, until it is closed
+ * or the process gets a signal. If the function throws, its record failed. A `ConveyorError` with
+ * `Code.Unavailable` means that the service cannot work now: it fails the call, and the router
+ * waits and tries again.
+ *
+ * Rejects with `InvalidArgument` for an invalid option and `Unavailable` if the address is in use.
+ *
+ * @example
+ * ```ts
+ * import { serveTransform } from "@conveyor/grpc/connector";
+ *
+ * await using server = await serveTransform((record) => {
+ *   if (record.payload.length === 0) return null; // filtered
+ *   return { ...record, recordType: record.recordType.toUpperCase() };
+ * }, { address: "127.0.0.1:0" });
+ * console.log(`transform on ${server.address}`);
+ * ```
+ */
+export async function serveTransform(
+  transform: RecordFunction | TransformHandlers,
+  options: TransformOptions = {},
+): Promise<Connector> {
+  const resolved = resolveConnectorOptions(options);
+  const { recordTypes = [] } = options;
+  if (!Array.isArray(recordTypes)) {
+    throw invalidArgument("recordTypes", "must be an array", recordTypes);
+  }
+  recordTypes.forEach((type, i) => requiredString(`recordTypes[${i}]`, type));
+  const work = typeof transform === "function"
+    ? oneByOne(transform, resolved)
+    : together(requiredObject("transform", transform));
+  // The records of a cancelled stream outlive its handler.
+  const running = new RunningWork();
+  const tracked: Work = (...call) => running.during(work(...call));
+  return await serveHandlers(
+    service,
+    handlersOf(tracked, recordTypes, resolved),
+    options,
+    { running },
+  );
+}
+
+type Result = MessageInit<TransformResult>;
+
+/** One result for each record. Rejects only if the service cannot work at all. */
+type Work = (
+  records: readonly Record[],
+  config: TransformContext["config"],
+  call: CallContext,
+  acceptsNotTried: boolean,
+) => Promise<Result[]>;
+
+function oneByOne(
+  transform: RecordFunction,
+  { concurrency, order }: ResolvedConnectorOptions,
+): Work {
+  return async (records, config, call, acceptsNotTried) => {
+    const context = { config, signal: call.signal };
+    const results = await workInOrder<Result>(
+      records,
+      { concurrency, order, acceptsNotTried, call },
+      async (record) => {
+        try {
+          const viewed = withViews({ ...record });
+          return resultOf(record, await transform(viewed, context), viewed);
+        } catch (error) {
+          // The record is not to blame, so the router must wait instead of making it a dead letter.
+          if (isOutage(error)) throw error;
+          return errorOf(record, error);
+        }
+      },
+      ({ status }) => status === TransformStatus.Error,
+    );
+    return results.map((result, i) => result ?? leftOut(records[i]!));
+  };
+}
+
+function together({ transformBatch }: TransformHandlers): Work {
+  requiredFunction("transform.transformBatch", transformBatch);
+  return async (records, config, { signal }, acceptsNotTried) => {
+    try {
+      const outputs = await transformBatch(records, { config, signal });
+      if (outputs.length !== records.length) {
+        throw new TypeError(
+          `the transform returned ${outputs.length} outputs for ${records.length} records`,
+        );
+      }
+      return records.map((record, i) => {
+        const output = outputs[i];
+        if (output !== notTried) return resultOf(record, output);
+        return acceptsNotTried ? leftOut(record) : errorOf(record, heldBack);
+      });
+    } catch (error) {
+      if (error instanceof ConveyorError) throw error;
+      return records.map((record) => errorOf(record, error));
+    }
+  };
+}
+
+function handlersOf(
+  work: Work,
+  recordTypes: readonly string[],
+  { id, concurrency, order }: ResolvedConnectorOptions,
+): Handlers<TransformServiceMethods> {
+  return {
+    processBatch: async (
+      { inputBatch, transformConfig: config, acceptsNotTried },
+      call,
+    ) => {
+      const { batchId, records = [] } = inputBatch ?? {};
+      records.forEach((record, i) =>
+        requireId(record, `inputBatch.records[${i}]`)
+      );
+      return {
+        batchId,
+        results: await work(records, config, call, acceptsNotTried),
+      };
+    },
+    processStream: (requests, call) => {
+      let config = {};
+      let records = 0n;
+      const inLine = new KeyedWork(order);
+      return overlapped<
+        ProcessStreamRequest,
+        MessageInit<ProcessStreamResponse>
+      >(requests, concurrency, ({ init, record, flush }) => {
+        if (init) {
+          config = init.config;
+          const bufferCapacity = BigInt(concurrency);
+          return () => ({
+            ready: { streamId: init.streamId, bufferCapacity },
+          });
+        }
+        if (record) {
+          requireId(record, "record");
+          records++;
+          const result = inLine.run(
+            record,
+            () => work([record], config, call, false),
+          ).then(([result]) => result, (error) => errorOf(record, error));
+          return async () => ({ result: await result });
+        }
+        if (!flush) return undefined;
+        const completed = {
+          streamId: flush.streamId,
+          recordsProcessed: records,
+        };
+        return () => ({ completed });
+      });
+    },
+    getCapabilities: () => ({
+      transformId: id,
+      supportedRecordTypes: recordTypes,
+      supportsStreaming: true,
+    }),
+  };
+}
+
+function resultOf(
+  record: Record,
+  output: unknown,
+  viewed?: PlainRecord,
+): Result {
+  try {
+    const outputs = outputsOf(output);
+    return {
+      originalId: record.id,
+      status: statusOf(outputs.length),
+      outputRecords: outputs.map((each) =>
+        withOrigin(viewed ? withoutViews(each, viewed) : each, record)
+      ),
+    };
+  } catch (error) {
+    return errorOf(record, error);
+  }
+}
+
+function leftOut(record: Record): Result {
+  return { originalId: record.id, notTried: true };
+}
+
+function errorOf(record: Record, error: unknown): Result {
+  return {
+    originalId: record.id,
+    status: TransformStatus.Error,
+    errorMessage: messageOf(error),
+  };
+}
+
+/** The codec checks the fields of the result. */
+function withOrigin(made: Output, origin: Record): MessageInit<Record> {
+  const { payload } = made;
+  const cells = origin.cells && payload instanceof Uint8Array
+    ? markAfter(origin.cells, origin.payload, payload)
+    : origin.cells;
+  const record = (cells ? { cells, ...made } : made) as MessageInit<Record>;
+  return record.id?.sourceId ? record : { ...record, id: origin.id };
+}
+
+function statusOf(outputs: number): TransformStatus {
+  if (outputs === 0) return TransformStatus.Filtered;
+  return outputs === 1 ? TransformStatus.Success : TransformStatus.Split;
+}

@@ -1,0 +1,194 @@
+/**
+ * SinkService from the functions of a sink, without a server. Each record gets exactly one result.
+ * A failed record is sent again, unless the error blames the record itself.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import {
+  type RecordWriteResult,
+  type SinkServiceMethods,
+  type WriteOptions,
+  WriteStatus,
+  type WriteStreamRequest,
+  type WriteStreamResponse,
+} from "../../proto/messages/sink.ts";
+import { sinkService } from "../../proto/services.ts";
+import { ConveyorError, messageOf } from "../base/errors.ts";
+import { blame } from "../base/retry.ts";
+import type { CallContext, Handlers } from "../net/rpc/handler.ts";
+import { overlapped } from "../net/rpc/overlapped.ts";
+import {
+  type BatchWork,
+  heldBack,
+  isOutage,
+  KeyedWork,
+  notTried,
+  workInOrder,
+} from "./record_order.ts";
+import { requireId } from "./require_id.ts";
+import type { ResolvedConnectorOptions } from "./serve.ts";
+import type { SinkContext, SinkFunction, SinkHandlers } from "./serve_sink.ts";
+import { SinkFlush } from "./sink_flush.ts";
+
+type Outcome = MessageInit<RecordWriteResult> & { readonly success: boolean };
+
+export function sinkHandlers(
+  sink: SinkHandlers,
+  { id, concurrency, order, report }: Pick<
+    ResolvedConnectorOptions,
+    "id" | "concurrency" | "order" | "report"
+  >,
+  exactlyOnce: boolean,
+  flushes: SinkFlush = flushesOf(sink, report),
+): Handlers<SinkServiceMethods> {
+  const write = (
+    records: readonly Record[],
+    options: WriteOptions | undefined,
+    call: CallContext,
+  ): Promise<Outcome[]> => {
+    const context = { options, signal: call.signal };
+    if (sink.writeBatch) {
+      return flushes.during(writeTogether(sink.writeBatch, records, context));
+    }
+    const acceptsNotTried = options?.acceptsNotTried ?? false;
+    const how = { concurrency, order, acceptsNotTried, call };
+    return flushes.during(writeEach(sink.write!, records, context, how));
+  };
+  return {
+    writeBatch: async ({ batch, options }, call) => {
+      const records = batch?.records ?? [];
+      records.forEach((record, i) => requireId(record, `batch.records[${i}]`));
+      const results = await write(records, options, call);
+      return { batchId: batch?.batchId, status: statusOf(results), results };
+    },
+    writeStream: (requests, call) => {
+      let options: WriteOptions | undefined;
+      const inLine = new KeyedWork(order);
+      return overlapped<WriteStreamRequest, MessageInit<WriteStreamResponse>>(
+        requests,
+        concurrency,
+        ({ init, record, commit }) => {
+          if (init) {
+            options = init.options;
+            const initialCredits = BigInt(concurrency);
+            return () => ({
+              ready: { streamId: init.streamId, initialCredits },
+            });
+          }
+          if (record) {
+            requireId(record, "record");
+            const result = inLine.run(
+              record,
+              () => write([record], options, call),
+            ).then(([result]) => result, (error) => failed(record, error));
+            return async () => ({ result: await result });
+          }
+          if (!commit) return undefined;
+          const { streamId, upToSequence: committedSequence } = commit;
+          return async () => {
+            await flushes.now();
+            return { commitAck: { streamId, committedSequence } };
+          };
+        },
+      );
+    },
+    flush: async ({ waitForCompletion }) => {
+      if (!waitForCompletion) {
+        void flushes.begin();
+        return { success: true };
+      }
+      return { success: true, flushedRecords: await flushes.complete() };
+    },
+    getCapacity: async () => ({
+      sinkId: id,
+      exactlyOnce,
+      ...await sink.capacity?.(),
+    }),
+  };
+}
+
+export function flushesOf(
+  sink: SinkHandlers,
+  report: ResolvedConnectorOptions["report"],
+): SinkFlush {
+  return new SinkFlush(
+    async () => await sink.flush?.() ?? 0n,
+    (error) => report(sinkService.methods.flush.path, error),
+  );
+}
+
+async function writeEach(
+  write: SinkFunction,
+  records: readonly Record[],
+  context: SinkContext,
+  how: BatchWork,
+): Promise<Outcome[]> {
+  const outcomes = await workInOrder<Outcome>(
+    records,
+    how,
+    async (record) => {
+      try {
+        await write(record, context);
+        return written(record);
+      } catch (error) {
+        // No record is to blame. Older routers understand that only for a whole batch.
+        if (how.acceptsNotTried && isOutage(error)) throw error;
+        return failed(record, error);
+      }
+    },
+    ({ success, retryable }) => !success && retryable === true,
+  );
+  return outcomes.map((outcome, i) => outcome ?? leftOut(records[i]!));
+}
+
+async function writeTogether(
+  writeBatch: NonNullable<SinkHandlers["writeBatch"]>,
+  records: readonly Record[],
+  context: SinkContext,
+): Promise<Outcome[]> {
+  try {
+    const errors = await writeBatch(records, context);
+    if (errors && errors.length !== records.length) {
+      throw new TypeError(
+        `the sink returned ${errors.length} results for ${records.length} records, so ` +
+          "it is not known which were written",
+      );
+    }
+    return records.map((record, i) => {
+      const error = errors?.[i] ?? undefined;
+      if (error === undefined) return written(record);
+      if (error !== notTried) return failed(record, error);
+      return context.options?.acceptsNotTried
+        ? leftOut(record)
+        : failed(record, heldBack);
+    });
+  } catch (error) {
+    if (error instanceof ConveyorError) throw error;
+    return records.map((record) => failed(record, error));
+  }
+}
+
+function written(record: Record): Outcome {
+  return { recordId: record.id, success: true };
+}
+
+function leftOut(record: Record): Outcome {
+  return { recordId: record.id, success: false, notTried: true };
+}
+
+/** `error` may be any thrown value, even `undefined`. */
+function failed(record: Record, error: unknown): Outcome {
+  return {
+    recordId: record.id,
+    success: false,
+    error: messageOf(error),
+    retryable: !(error instanceof ConveyorError) ||
+      blame(error.code) !== "record",
+  };
+}
+
+function statusOf(results: readonly Outcome[]): WriteStatus {
+  const written = results.filter(({ success }) => success).length;
+  if (written === results.length) return WriteStatus.Success;
+  return written === 0 ? WriteStatus.Failed : WriteStatus.Partial;
+}

@@ -1,0 +1,75 @@
+/** Closures of the calling program as instances of services. No request is freed, because a closure may keep its records. */
+import { sinkService } from "../../proto/services.ts";
+import { abortable } from "../base/abortable.ts";
+import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
+import { systemScheduler } from "../base/scheduler.ts";
+import { withViews } from "../kit/plain_views.ts";
+import type { SinkContext } from "../kit/serve_sink.ts";
+import type { FunctionRecord, RecordFunction } from "../kit/serve_transform.ts";
+import { sinkHandlers } from "../kit/sink_service.ts";
+import { callClosure } from "../function/closure_call.ts";
+import type { CallContext } from "../net/rpc/handler.ts";
+import type { ServiceInstance, TransformPort } from "../records/flow/ports.ts";
+
+export type SinkCallback = (
+  record: FunctionRecord,
+  context: SinkContext,
+) => unknown;
+
+export function transformInstance(
+  id: string,
+  closure: RecordFunction,
+): ServiceInstance<"transform"> {
+  const call = limited((request, { signal }) =>
+    callClosure(closure, request, signal)
+  );
+  return { id, port: { call } };
+}
+
+/** The handlers of the kit call `write`, as they do behind a server. */
+export function sinkInstance(
+  id: string,
+  write: SinkCallback,
+): ServiceInstance<"sink"> {
+  const { writeBatch } = sinkHandlers(
+    {
+      write: async (record, context) =>
+        void await write(withViews({ ...record }), context),
+    },
+    { id, concurrency: 1, order: "key", report: () => {} },
+    false,
+  );
+  const { request, response } = sinkService.methods.writeBatch;
+  const call = limited(async (bytes, context) =>
+    response.encode(await writeBatch!(request.decode(bytes), context))
+  );
+  // A record is written when its callback has returned, so none is ever pending.
+  const flush = () => Promise.resolve(true);
+  return { id, port: { call, flush, incarnation: 0 }, answersInOrder: true };
+}
+
+/** Ends a call at its timeout, and when its answer is no longer needed. */
+function limited(
+  answer: (request: Uint8Array, call: CallContext) => Promise<Uint8Array>,
+): TransformPort["call"] {
+  return async (request, { timeoutMs, signal: unwanted }) => {
+    const call = new AbortController(), { signal } = call;
+    const abort = (): void => call.abort();
+    const cancel = timeoutMs && systemScheduler.after(timeoutMs, () => {
+      const message = `The closure did not return within ${timeoutMs} ms`;
+      call.abort(new ConveyorError(Code.DeadlineExceeded, message));
+    });
+    if (unwanted.aborted) abort();
+    unwanted.addEventListener("abort", abort);
+    try {
+      const timeLeftMs = timeoutMs ?? Infinity;
+      const context = { signal, metadata: {}, peer: "", timeLeftMs };
+      return await abortable(answer(request, context), signal);
+    } catch (error) {
+      throw asConveyorError(error);
+    } finally {
+      unwanted.removeEventListener("abort", abort);
+      if (cancel) cancel();
+    }
+  };
+}

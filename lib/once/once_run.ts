@@ -1,0 +1,254 @@
+/** Runs a stored pipeline until its sources have no more records, or until it cannot go on. */
+import { systemClock } from "../base/clock.ts";
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { inTime, pause } from "../base/pause.ts";
+import { drainTimeoutMs } from "../net/limits.ts";
+import type { Failure } from "../records/flow/failure.ts";
+import type { StageReport } from "../records/flow/front/flow_report.ts";
+import {
+  readerSuffix,
+  writerSuffix,
+} from "../records/pipeline/buffer_stages.ts";
+import type { CompiledPipeline } from "../records/pipeline/types.ts";
+import { copyReports } from "../hosting/stages/copy_reports.ts";
+import { openGaps } from "../hosting/stages/open_gaps.ts";
+import { usefulRecords } from "../hosting/stages/useful_bytes.ts";
+import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "./limits.ts";
+import { AddressToEnd } from "./address_to_end.ts";
+import type { IterableSource } from "./iterable_source.ts";
+import type { LocalRouter } from "./local_router.ts";
+import { SourceToEnd } from "./source_to_end.ts";
+import { isLasting, Stall, type Trouble } from "./stall.ts";
+
+export interface OnceCounts {
+  readonly read: number;
+  /** A record counts once for each sink. */
+  readonly written: number;
+  readonly filtered: number;
+  readonly refused: number;
+}
+
+export interface OnceOptions {
+  /** How long a server may stay away. */
+  readonly waitMs: number;
+  /** True if a server may stay away only after a record was written. Before that, its address is likely wrong. */
+  readonly needsServers?: boolean | undefined;
+  /** Stops the reading. The records in flight get some time to settle. */
+  readonly signal: AbortSignal;
+  /** Called several times a second. */
+  readonly progress: (counts: OnceCounts, trouble?: Trouble) => void;
+}
+
+type ReadToEnd = SourceToEnd | AddressToEnd;
+
+export class OnceRun {
+  readonly #router: LocalRouter;
+  readonly #pipeline: CompiledPipeline;
+  readonly #options: OnceOptions;
+  readonly #draining = new AbortController();
+  readonly #closing = new AbortController();
+  /** By stage id. */
+  readonly #sources = new Map<string, ReadToEnd>();
+
+  constructor(
+    router: LocalRouter,
+    pipeline: CompiledPipeline,
+    options: OnceOptions,
+  ) {
+    this.#router = router;
+    this.#pipeline = pipeline;
+    this.#options = options;
+  }
+
+  /** By stage id. */
+  get reports(): ReadonlyMap<string, StageReport> {
+    const { flow } = this.#router.records;
+    return flow.report(this.#pipeline.id)?.stages ?? new Map();
+  }
+
+  get counts(): OnceCounts {
+    const counts = { read: 0, written: 0, filtered: 0, refused: 0 };
+    const { reports } = this;
+    for (const { id, kind } of this.#pipeline.stages) {
+      const report = reports.get(id);
+      if (!report) continue;
+      const { processed, filtered, dropped, deadLettered } = report;
+      counts.filtered += filtered + dropped;
+      counts.refused += deadLettered;
+      if (kind === "source" && !id.endsWith(readerSuffix)) {
+        counts.read += processed;
+      } else if (kind === "sink" && !id.endsWith(writerSuffix)) {
+        counts.written += Math.max(0, processed - dropped - deadLettered);
+      }
+    }
+    return counts;
+  }
+
+  /** Lets these sinks create the targets that have got no record. */
+  async createTargets(stageIds: readonly string[]): Promise<void> {
+    const { id: pipelineId, stages } = this.#pipeline;
+    for (const { id: stageId, selector } of stages) {
+      if (!stageIds.includes(stageId)) continue;
+      const stage = { pipelineId, stageId, selector };
+      await this.watch(this.#router.records.createTarget(stage));
+    }
+  }
+
+  /** Reads what the sources have now. With `replaces`, only a source can say that it has no more. Rejects as `watch` does. */
+  async read(
+    own: readonly IterableSource[] = [],
+    replaces = false,
+  ): Promise<void> {
+    const { records } = this.#router, { id } = this.#pipeline;
+    const signals = {
+      draining: this.#draining.signal,
+      closing: this.#closing.signal,
+    };
+    for (const each of own) each.usefulRecords = usefulRecords(this.#pipeline);
+    for (const source of [...records.sources(), ...own]) {
+      const stageId = source.sourceId.slice(id.length + 1);
+      this.#sources.set(stageId, new SourceToEnd(source, records, signals));
+    }
+    for (const source of records.addressedSources()) {
+      const stage = this.#pipeline.sources.find(({ selector }) =>
+        selector.serviceName === source.sourceId
+      );
+      if (stage) {
+        this.#sources.set(
+          stage.id,
+          new AddressToEnd(source, records, signals, replaces),
+        );
+      }
+    }
+    const isBuffered = this.#sources.keys().some(isBufferReader);
+    const first = [...this.#sources].filter(([id]) => !isBufferReader(id));
+    const reads = first.map(async ([id, source]) => {
+      const read = source.read();
+      const buffer = this.#sources.get(id + readerSuffix);
+      await (buffer ? this.#readBuffer(buffer, read) : read);
+    });
+    if (!isBuffered) void this.#endLingering();
+    await this.watch(Promise.all(reads));
+    for (const each of own) each.requireWhole();
+  }
+
+  /**
+   * Waits for work that sends records through the pipeline. Rejects with Unavailable if a server stays away or
+   * the signal aborts, with FailedPrecondition if a stage needs a repair, and with Aborted at a gap or at the limit of
+   * dead letters.
+   */
+  async watch(work: Promise<unknown>): Promise<void> {
+    const { waitMs, needsServers, signal, progress } = this.#options;
+    const stall = new Stall(waitMs), atStart = new Stall(lastingTroubleMs);
+    const done = work.then(() => true);
+    try {
+      for (let lastMs = systemClock.monotonicMs();;) {
+        if (await inTime(onceLookMs, done)) return;
+        this.#router.failed.throwIfAborted();
+        if (signal.aborted) throw interrupted();
+        const troubles = this.#troubles(), nowMs = systemClock.monotonicMs();
+        const last = stall.observe(nowMs - lastMs, this.#progress(), troubles);
+        if (last) throw errorOf(last, waitMs);
+        const first = needsServers && this.counts.written === 0 &&
+          atStart.observe(nowMs - lastMs, this.#progress(), troubles);
+        if (first) throw errorOf(first, lastingTroubleMs);
+        lastMs = nowMs;
+        progress(this.counts, troubles[0]);
+      }
+    } finally {
+      this.#draining.abort();
+      this.#router.records.flow.endLingering();
+      const ended = done.catch(() => {});
+      const canDrain = signal.aborted && this.#troubles().length === 0;
+      if (!this.#router.failed.aborted) {
+        await inTime(canDrain ? drainTimeoutMs : lastingTroubleMs, ended);
+      }
+      this.#closing.abort();
+    }
+  }
+
+  /** A full buffer holds up its source, so the buffer is read meanwhile, and once more afterwards. */
+  async #readBuffer(buffer: ReadToEnd, filled: Promise<void>): Promise<void> {
+    const done = filled.then(() => true);
+    while (!await inTime(onceLookMs, done)) await buffer.read();
+    await buffer.read();
+  }
+
+  /** A stage that waits for a full batch sends the rest when no other stage has records for it. */
+  async #endLingering(): Promise<void> {
+    const { stages } = this.#pipeline, { signal } = this.#draining;
+    const others = stages.filter(({ batch }) => batch.lingerMs === 0);
+    if (others.length === stages.length) return;
+    const isIdle = (): boolean => {
+      const { reports } = this;
+      return others.every(({ id }) => !reports.get(id)?.buffered);
+    };
+    const isRead = () => this.#sources.values().every(({ isRead }) => isRead);
+    while (!signal.aborted && !(isRead() && isIdle())) {
+      await pause(onceQuickLookMs, signal);
+    }
+    this.#router.records.flow.endLingering();
+  }
+
+  #progress(): number {
+    return this.reports.values()
+      .reduce((sum, { processed }) => sum + processed, 0);
+  }
+
+  #troubles(): readonly Trouble[] {
+    const { state } = this.#router.records, { id } = this.#pipeline;
+    const troubles: Trouble[] = [];
+    for (const { stageId, gaps } of openGaps(state, id)) {
+      if (gaps.waits) troubles.push({ ...atGap, stageId });
+    }
+    for (const [stageId, { trouble, buffered }] of this.reports) {
+      if (trouble && buffered > 0) troubles.push({ ...trouble, stageId });
+    }
+    for (const [stageId, { trouble }] of this.#sources) {
+      if (trouble) troubles.push({ ...trouble, stageId });
+    }
+    for (const { stageId, tables } of copyReports(state, id)) {
+      const held = tables.find(({ isBlocked }) => isBlocked);
+      const message = `The copy waits for ${held?.waitsFor}`;
+      if (held) troubles.push({ stageId, code: "UNAVAILABLE", message });
+    }
+    return troubles;
+  }
+}
+
+const atGap: Failure = {
+  code: "FAILED_PRECONDITION",
+  message: "It waits at a gap",
+  obstacle: { kind: "gap" },
+};
+
+function isBufferReader(stageId: string): boolean {
+  return stageId.endsWith(readerSuffix);
+}
+
+export function interrupted(): ConveyorError {
+  return new ConveyorError(Code.Unavailable, "Stopped by a signal");
+}
+
+export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
+  const { stageId, message, obstacle } = trouble,
+    stage = `stage ${quote(stageId)}`;
+  if (!isLasting(trouble)) {
+    return new ConveyorError(
+      Code.Unavailable,
+      `Stopped after ${stage} waited for ${
+        waitMs / 1000
+      } s (--wait): ${message}`,
+    );
+  }
+  if (obstacle?.kind === "full of dead letters") {
+    return new ConveyorError(
+      Code.Aborted,
+      `Stopped at ${stage} before the end of the input. ${obstacle.what}. Correct the cause, or raise "dead_letter.max_records"`,
+    );
+  }
+  return new ConveyorError(
+    obstacle?.kind === "gap" ? Code.Aborted : Code.FailedPrecondition,
+    `Stopped at ${stage}: ${message}`,
+  );
+}

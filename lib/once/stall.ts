@@ -1,0 +1,52 @@
+// Pure: no I/O, no clock, no randomness.
+/** Decides when a run gives up: it has trouble, and no record moves. */
+import type { Failure } from "../records/flow/failure.ts";
+import { lastingTroubleMs } from "./limits.ts";
+
+/** Why a stage waits. */
+export interface Trouble extends Failure {
+  readonly stageId: string;
+}
+
+/** These last until someone changes the pipeline, a file or a server. */
+const lastingCodes: ReadonlySet<string> = new Set([
+  "FAILED_PRECONDITION",
+  "PERMISSION_DENIED",
+  "UNAUTHENTICATED",
+  "UNIMPLEMENTED",
+]);
+
+/** A router waits for an operator to remove an obstacle. That is impossible while a run has the data directory. */
+export function isLasting({ code, obstacle }: Failure): boolean {
+  return obstacle !== undefined || lastingCodes.has(code);
+}
+
+export class Stall {
+  readonly #waitMs: number;
+  #progress = 0;
+  /** The time with trouble since the last progress. A retry hides a trouble for a moment, and does not reset it. */
+  #troubledMs = 0;
+  #lastingMs = 0;
+
+  constructor(waitMs: number) {
+    this.#waitMs = waitMs;
+  }
+
+  /** `progress` rises with each record that passes a stage. Returns the trouble that ends the run. */
+  observe(
+    elapsedMs: number,
+    progress: number,
+    troubles: readonly Trouble[],
+  ): Trouble | undefined {
+    if (progress !== this.#progress) {
+      this.#progress = progress;
+      this.#troubledMs = this.#lastingMs = 0;
+      return undefined;
+    }
+    const lasting = troubles.find(isLasting);
+    if (troubles.length > 0) this.#troubledMs += elapsedMs;
+    if (lasting) this.#lastingMs += elapsedMs;
+    if (lasting && this.#lastingMs >= lastingTroubleMs) return lasting;
+    return this.#troubledMs > this.#waitMs ? lasting ?? troubles[0] : undefined;
+  }
+}

@@ -1,0 +1,393 @@
+/**
+ * Moves records from sources through pipelines to sinks. A source gets the ack of a record when every required sink
+ * has the record. Services, dead letters, offsets and time are reached through ports, so that tests need no network.
+ *
+ * Every accepted record is settled, rejected, or in flight. Records that are in flight when the flow closes have no
+ * ack, so their sources send them again.
+ */
+import { AckTracker } from "../acks/ack_tracker.ts";
+import { Budget } from "../acks/budget.ts";
+import { CallHold } from "../call_hold.ts";
+import { CallLedger } from "../call_ledger.ts";
+import type { InboundBatch } from "../acks/inbound_batch.ts";
+import { housekeepingMs } from "../../limits.ts";
+import type { CompiledPipeline } from "../../pipeline/types.ts";
+import { log } from "../../../base/log.ts";
+import { onBeat } from "../../../base/scheduler.ts";
+import { DeadLetterLog } from "../dead_letter_log.ts";
+import { FlowCounters } from "../counters.ts";
+import { stopping } from "../failure.ts";
+import type {
+  FailedCondition,
+  FlowContext,
+  FlowPorts,
+} from "../flow_context.ts";
+import { type FlowOptions, resolveFlowOptions } from "../flow_options.ts";
+import { type PipelineReport, reportOf } from "./flow_report.ts";
+import { OffsetCommitter } from "../acks/offset_committer.ts";
+import { Pipelines } from "../pipelines/pipelines.ts";
+import { OpenWrites } from "../open_writes.ts";
+import { Repairer } from "../admission/repairer.ts";
+import type { CreditAnswer } from "../admission/credits.ts";
+import { grantCredits } from "../admission/credit_requests.ts";
+import { heldPartitions } from "../admission/held_partitions.ts";
+import { type Handover, Receiver } from "../admission/receiver.ts";
+import {
+  type Replay,
+  Replayer,
+  type ReplayOutcome,
+} from "../admission/replayer.ts";
+import type { SourceListener } from "../admission/source_listener.ts";
+import {
+  type PulledSource,
+  type SessionHost,
+  SourceSession,
+} from "../admission/source_session.ts";
+import { Sources, type UsedNumbers } from "../admission/sources.ts";
+import { StageEntry } from "../admission/stage_entry.ts";
+import { Views } from "../views.ts";
+import { type Places, placesOf } from "../admission/record_places.ts";
+import type { RecordName } from "../tracing/sighting.ts";
+import { Tracer } from "../tracing/tracer.ts";
+
+const sequenceMax = 2n ** 64n - 1n;
+
+/** Options of a source's stream. */
+export interface SourceOpening {
+  /** The source, if the router pulls from it. */
+  readonly pulled?: PulledSource;
+  /** The one pipeline that gets the records. Its progress is stored separately. */
+  readonly pipelineId?: string;
+  /** Name of the producer, if it is known. */
+  readonly producerId?: string;
+  /** True if the source sends refused records again. The flow then keeps their order. @default false */
+  readonly resends?: boolean;
+}
+
+/** The flow of one router or sidecar. */
+export class Flow implements AsyncDisposable {
+  readonly counters: FlowCounters = new FlowCounters();
+  readonly taps: FlowContext["taps"] = new Set();
+  readonly repairer: Repairer;
+  readonly #context: FlowContext;
+  readonly #sources: Sources;
+  readonly #pipelines: Pipelines;
+  readonly #committer: OffsetCommitter;
+  readonly #entry: StageEntry;
+  readonly #replayer: Replayer;
+  readonly #receiver: Receiver;
+  readonly #sessions: Set<SourceSession> = new Set();
+  /** Sessions that wait for room. */
+  readonly #waiting: Set<SourceSession> = new Set();
+  readonly #host: SessionHost;
+  #closed = false;
+  #isFlushing = false;
+  #mustFlush = false;
+  #cancelTick: () => void;
+
+  constructor(ports: FlowPorts, options: FlowOptions = {}) {
+    const resolved = resolveFlowOptions(options);
+    const budget = new Budget(resolved.bounds);
+    const views = new Views();
+    this.#context = {
+      isDraining: false,
+      ports,
+      options: resolved,
+      budget,
+      tracker: new AckTracker(budget),
+      tracer: ports.spans && new Tracer(ports.spans, ports),
+      counters: this.counters,
+      taps: this.taps,
+      views,
+      releaseBatch: (view) => {
+        ports.release(view.bytes);
+        views.records.give(view);
+      },
+      calls: new CallLedger(),
+      deadLetterLog: new DeadLetterLog(ports.clock, ports.warn ?? log.warn),
+      openWrites: ports.noteOpenWrites &&
+        new OpenWrites(ports.noteOpenWrites, ports.scheduler),
+      replays: new Map(),
+      failedConditions: [],
+      hold: new CallHold(() => this.#flushAcks()),
+      flushAcks: () => this.#flushAcks(),
+    };
+    this.#sources = new Sources(this.#context);
+    this.#pipelines = new Pipelines(this.#context);
+    this.#committer = new OffsetCommitter(this.#context);
+    const entry = this.#entry = new StageEntry(this.#context);
+    this.#replayer = new Replayer(this.#context, this.#pipelines, entry);
+    this.#receiver = new Receiver(this.#context, this.#pipelines, entry);
+    this.repairer = new Repairer(this.#context, this.#pipelines);
+    this.#host = this.#sessionHost("");
+    this.#cancelTick = this.#tickLater();
+  }
+
+  /** Records in flight, their bytes, and the partitions that are tracked. */
+  get inFlight(): {
+    readonly records: number;
+    readonly bytes: number;
+    readonly partitions: number;
+  } {
+    const { records, bytes, waitingBytes } = this.#context.budget;
+    const { partitions } = this.#sources;
+    return { records, bytes: bytes + waitingBytes, partitions };
+  }
+
+  /** Opens a stream of a source. Throws Unavailable while the flow drains. */
+  openSource(
+    listener: SourceListener,
+    { pulled, pipelineId = "", producerId = "", resends }: SourceOpening = {},
+  ): SourceSession {
+    if (this.#context.isDraining) throw stopping("open source");
+    const host = pipelineId === "" ? this.#host : this.#sessionHost(pipelineId);
+    const session = new SourceSession(host, listener, pulled, resends);
+    session.producerId = producerId;
+    this.#sessions.add(session);
+    return session;
+  }
+
+  /** Grants credit that any stream of the source can use. */
+  requestCredits(
+    sourceId: string,
+    requested: number,
+    pipelineId = "",
+  ): CreditAnswer {
+    const source = this.#sources.get(sourceId, pipelineId);
+    return grantCredits(this.#context, source, requested);
+  }
+
+  /** Finds the given partitions to which another connected producer pushes here. */
+  heldPartitions(
+    name: string,
+    partitions: readonly number[],
+    producerId: string,
+  ): Promise<readonly number[]> {
+    return heldPartitions(this.#sources, name, partitions, producerId);
+  }
+
+  /**
+   * Starts a pipeline, or a new version of it. Records in an older version finish there first. If that version cannot
+   * finish them, they restart in the new one.
+   */
+  setPipeline(pipeline: CompiledPipeline): void {
+    this.#flushAcks(() => this.#pipelines.set(pipeline));
+  }
+
+  /** Stops accepting records for the pipeline. Resolves when its records are settled. */
+  removePipeline(pipelineId: string): Promise<void> {
+    return this.#pipelines.remove(pipelineId);
+  }
+
+  /** Stops accepting records from sources for the pipeline. It still accepts records from other processes. */
+  finishPipeline(pipelineId: string): void {
+    this.#pipelines.finish(pipelineId);
+  }
+
+  /** Ids of the pipelines that accept records from sources. */
+  get pipelineIds(): readonly string[] {
+    return this.#pipelines.ids;
+  }
+
+  /** Ids of all pipelines that accept records or still have some. */
+  get presentPipelineIds(): readonly string[] {
+    return this.#pipelines.presentIds;
+  }
+
+  /** Conditions that failed for the first time. The caller logs and removes them. */
+  get failedConditions(): FailedCondition[] {
+    return this.#context.failedConditions;
+  }
+
+  /** Ids of the pipelines with a stage that waits for its service or for the store of dead letters. */
+  get troubledIds(): readonly string[] {
+    return this.#pipelines.troubledIds;
+  }
+
+  /** Rejects the records in a pipeline. Their sources still have them. */
+  giveUpPipeline(pipelineId: string): void {
+    this.#flushAcks(() => this.#pipelines.abandonAll(pipelineId));
+  }
+
+  /** Takes the records of closed fences out of all queues and retries. */
+  withdraw(): void {
+    this.#pipelines.withdraw();
+    this.#flushAcks();
+  }
+
+  /** The status of a pipeline. Undefined if it does not run here. */
+  report(pipelineId: string): PipelineReport | undefined {
+    return reportOf(this.#pipelines.runsOf(pipelineId));
+  }
+
+  /** Says where a record is in this flow. */
+  find(name: RecordName): Places {
+    return placesOf(name, this.#host, this.#sessions);
+  }
+
+  /** Ids of the pipeline's source stages that accept records of the source. */
+  entriesOf(pipelineId: string, sourceId: string): readonly string[] {
+    const run = this.#pipelines.get(pipelineId);
+    return run?.entriesOf(sourceId).map((index) =>
+      run.pipeline.stages[index]!.id
+    ) ?? [];
+  }
+
+  /** Looks for services again after a change. */
+  servicesChanged(): void {
+    this.#pipelines.servicesChanged();
+    this.#flushAcks();
+  }
+
+  /**
+   * Applies a changed position of a partition. Records up to its offset are duplicates from now on. If an operator
+   * has reset the partition, its next records are new.
+   */
+  positionChanged(sourceId: string, partition: number): void {
+    this.#sources.positionChanged(sourceId, partition);
+  }
+
+  /** Applies all changed positions. */
+  positionsChanged(): void {
+    this.#sources.positionsChanged();
+  }
+
+  /** Moves the offset past refused records, for one partition or all. */
+  skipRefused(sourceId: string, partition?: number): void {
+    for (const window of this.#sources.find(sourceId)?.windows() ?? []) {
+      if (partition !== undefined && window.partition !== partition) continue;
+      if (!window.giveUp({ first: 0n, last: sequenceMax })) continue;
+      this.#context.tracker.raised.push(window);
+    }
+    this.#flushAcks();
+  }
+
+  /** Notes the record at which the source resumes. From this record on, records are new. */
+  resumesAt(sourceId: string, partition: number, next: bigint): void {
+    this.#sources.resumesAt(sourceId, partition, next);
+  }
+
+  /** Says which sequence numbers of a partition are used. */
+  numbers(name: string, partition: number, producerId: string): UsedNumbers {
+    return this.#sources.numbers(name, partition, producerId);
+  }
+
+  /** Replays a dead letter and resolves with the outcome. Rejects with Unavailable while the flow drains. */
+  replay(replay: Replay): Promise<ReplayOutcome> {
+    if (this.#context.isDraining) {
+      return Promise.reject(stopping("replay dead letter"));
+    }
+    return this.#replayer.replay(replay);
+  }
+
+  /**
+   * Accepts records from another process for a stage that runs here. Calls `done` once, with the outcome of each
+   * record, or without a batch if the flow closes first. Throws NotFound, ResourceExhausted, InvalidArgument or
+   * Unavailable if it accepts none of them.
+   */
+  receive(
+    handover: Handover,
+    done: (batch: InboundBatch | undefined) => void,
+  ): void {
+    if (this.#context.isDraining) throw stopping("accept records");
+    this.#receiver.receive(handover, done);
+  }
+
+  /** Commits the offsets of the source now. Resolves when they are committed, or when one attempt has failed. */
+  commitOffsets(sourceId: string): Promise<void> {
+    return this.#committer.commitOf(sourceId);
+  }
+
+  /** From now on, no stage waits for a full batch. */
+  endLingering(): void {
+    this.#pipelines.endIntake();
+  }
+
+  /** Stops accepting records. Resolves when all records are settled and their offsets are committed. */
+  async drain(): Promise<void> {
+    this.#context.isDraining = true;
+    this.#pipelines.endIntake();
+    // Batches that wait for room were read already, so they are accepted too.
+    for (let waited = true; waited;) {
+      await this.#pipelines.settled();
+      const { waitingBytes } = this.#context.budget;
+      this.#flushAcks();
+      waited = this.#context.budget.waitingBytes < waitingBytes;
+    }
+    await this.#committer.flush();
+  }
+
+  /** Stops at once. Records in flight have no ack. Idempotent. */
+  close(): Promise<void> {
+    if (this.#closed) return Promise.resolve();
+    this.#closed = this.#context.isDraining = true;
+    this.#cancelTick();
+    for (const session of this.#sessions) session.close();
+    this.#pipelines.close();
+    this.#entry.close();
+    this.#context.openWrites?.close();
+    this.#committer.close();
+    this.#context.tracer?.close();
+    return Promise.resolve();
+  }
+
+  /** Calls `close`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /**
+   * Sends all known acks and schedules offset commits. Batches that are accepted during this are handled in the same
+   * loop. No batch is accepted during `change`, because it would find the pipelines half changed.
+   */
+  #flushAcks(change?: () => void): void {
+    this.#mustFlush = true;
+    if (this.#isFlushing) return change?.();
+    this.#isFlushing = true;
+    const { tracker } = this.#context;
+    try {
+      change?.();
+      while (this.#mustFlush) {
+        this.#mustFlush = false;
+        tracker.sendAcks();
+        for (const session of this.#waiting) {
+          if (session.isWaiting) session.update();
+          if (!session.isWaiting) this.#waiting.delete(session);
+        }
+        if (tracker.raised.length === 0) continue;
+        this.#committer.add(tracker.raised);
+        tracker.raised.length = 0;
+      }
+    } finally {
+      this.#isFlushing = false;
+    }
+  }
+
+  #sessionHost(pipelineId: string): SessionHost {
+    return {
+      context: this.#context,
+      sources: this.#sources,
+      pipelines: this.#pipelines,
+      pipelineId,
+      held: () => this.#committer.commitRaised(),
+      sessionClosed: (session) => {
+        this.#sessions.delete(session);
+        // The source may continue at another router, which needs the offsets.
+        if (!this.#closed) void this.#committer.commitAll();
+      },
+      sessionWaits: (session) => void this.#waiting.add(session),
+    };
+  }
+
+  /** Runs the periodic checks: stuck pipelines, reset partitions, expired credit, and new room. */
+  #tickLater(): () => void {
+    const { scheduler } = this.#context.ports;
+    return onBeat(scheduler).after(housekeepingMs, () => {
+      this.#pipelines.checkProgress();
+      this.#sources.closeResets();
+      this.#flushAcks();
+      for (const session of this.#sessions) session.update();
+      this.#cancelTick = this.#tickLater();
+    });
+  }
+}

@@ -1,0 +1,83 @@
+/** The status of a pipeline for operators, by stage. It covers all versions of the pipeline that have records. */
+import type { Histogram } from "../../../monitor/histogram.ts";
+import type { Failure } from "../failure.ts";
+import type { PipelineRun } from "../pipelines/pipeline_run.ts";
+import type { StageRun } from "../stages/stage_run.ts";
+
+export interface PipelineReport {
+  /** Records in the pipeline. A record counts once for each place where it is in flight. */
+  readonly branches: number;
+  /** By stage id. */
+  readonly stages: ReadonlyMap<string, StageReport>;
+}
+
+export interface StageReport {
+  readonly isSource: boolean;
+  readonly processed: number;
+  readonly buffered: number;
+  /** Time since the oldest of these records arrived. 0 if there is none. */
+  readonly oldestMs: number;
+  readonly errors: number;
+  readonly deadLettered: number;
+  readonly filtered: number;
+  readonly unrouted: number;
+  readonly dropped: number;
+  readonly repeated: number;
+  readonly missed: number;
+  readonly conditionFailures: number;
+  /** Why the first condition failed. Undefined if none failed. */
+  readonly conditionFailure: string | undefined;
+  /** Average duration of the answered calls. */
+  readonly avgLatencyMs: number;
+  /** As in StageCounters. */
+  readonly latency: Histogram;
+  readonly sent: ReadonlyMap<string, number> | undefined;
+  /** Why the stage waits. Undefined if it does not wait. */
+  readonly trouble: Failure | undefined;
+  /** How the stage could be faster. */
+  readonly advice?: string | undefined;
+}
+
+/** Sums up all versions of a pipeline. Returns undefined if there is none. */
+export function reportOf(
+  runs: readonly PipelineRun[],
+): PipelineReport | undefined {
+  if (runs.length === 0) return undefined;
+  const stages = new Map<string, StageReport>();
+  let branches = 0;
+  for (const run of runs) {
+    branches += run.branches;
+    for (const stage of run.stages) {
+      const { id } = stage.settings;
+      stages.set(id, sum(stages.get(id), stage));
+    }
+  }
+  return { branches, stages };
+}
+
+/** Adds a version of a stage to its report. All versions share their counters. */
+function sum(before: StageReport | undefined, stage: StageRun): StageReport {
+  const { counters } = stage;
+  const { processed, errors, deadLettered, filtered, dropped } = counters;
+  return {
+    isSource: stage.settings.kind === "source",
+    processed,
+    buffered: (before?.buffered ?? 0) + stage.buffered,
+    oldestMs: Math.max(before?.oldestMs ?? 0, stage.oldestMs),
+    errors,
+    deadLettered,
+    filtered,
+    unrouted: counters.unrouted,
+    dropped,
+    repeated: counters.repeated,
+    missed: counters.missed,
+    conditionFailures: (before?.conditionFailures ?? 0) +
+      stage.conditionFailures,
+    conditionFailure: before?.conditionFailure ?? stage.conditionFailure,
+    avgLatencyMs: counters.calls === 0 ? 0 : counters.callMs / counters.calls,
+    latency: counters.latency,
+    sent: counters.sent,
+    trouble: before?.trouble ?? stage.trouble,
+    advice: before?.advice ?? stage.advice,
+  };
+}

@@ -1,8 +1,0 @@
-/** The Workers of a router without ports. */
-import { busyWorkerYoungMib } from "../../connector/host/limits.ts";
-import { ConnectorWorkers } from "../hosted/connector_workers.ts";
-
-/** They may dial all that the user may. */
-export function localWorkers(): ConnectorWorkers {
-  return new ConnectorWorkers({ workerHosts: undefined }, busyWorkerYoungMib);
-}

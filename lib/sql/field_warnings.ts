@@ -1,0 +1,78 @@
+/** Warns of the values of written rows that are not stored as the records have them. */
+import type { StageContext } from "../connector/contract.ts";
+import {
+  emptyColumn,
+  rounded,
+  unknownField,
+  ValueWarnings,
+} from "../connector/sink/value_warnings.ts";
+import type { Rows } from "./rows.ts";
+import type { Column } from "./table.ts";
+
+const computedField = {
+  ...unknownField,
+  text:
+    "Field has a generated or protected column, so its values are not stored. If that is meant, set unknown_fields: ignore",
+};
+
+export class FieldWarnings {
+  readonly #stage: StageContext;
+  readonly #warnings: ValueWarnings;
+  #version = "";
+  /** The columns for which a record has had a value. */
+  readonly #filled = new Set<string>();
+  /** The columns that have got the warning of empty cells. */
+  readonly #keptEmpty = new Set<string>();
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+    this.#warnings = new ValueWarnings(stage);
+  }
+
+  /** Counts a batch that was written. */
+  add(rows: Rows): void {
+    const { name: table, version, columns, names } = rows.table;
+    const warnings = this.#warnings;
+    if (version !== this.#version) warnings.clear();
+    this.#version = version;
+    for (const [name, records] of rows.unknownFields) {
+      const warning = names.includes(name) ? computedField : unknownField;
+      warnings.add(warning, name, records, { table });
+    }
+    for (const [{ name }, { warning: text, records }] of rows.doubts) {
+      warnings.add({ kind: "changed", text }, name, records, { table });
+    }
+    for (const [{ name }, records] of rows.rounded) {
+      warnings.add(rounded, name, records, { table });
+    }
+    for (const { name } of rows.keptEmpty) {
+      if (this.#keptEmpty.has(name)) continue;
+      this.#keptEmpty.add(name);
+      this.#stage.log.warn(
+        'Column gets the empty text for empty cells without quotes. To store NULL, set "types" on the source',
+        { table, column: name },
+      );
+    }
+    for (const column of columns) {
+      if (!column.field && !column.isAlwaysIdentity) continue;
+      if (!this.#filled.has(column.name)) this.#watch(column, rows);
+    }
+  }
+
+  #watch(column: Column, { accepted, cells, table }: Rows): void {
+    const { name, field } = column;
+    if (accepted.some((i) => cells.has(column, i))) {
+      this.#filled.add(name);
+      if (!column.isAlwaysIdentity) return;
+      return this.#stage.log.warn(
+        "Identity column gets the ids of the records, and its sequence does not advance. Call setval before others insert rows",
+        { table: table.name, column: name },
+      );
+    }
+    if (!field || table.unknownFields === "ignore") return;
+    this.#warnings.add(emptyColumn, name, accepted.length, {
+      table: table.name,
+      ...field.jsonPath && { path: `json.${field.jsonPath.join(".")}` },
+    });
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * Moves a snapshot's values between JSON and text as a cast does. Otherwise the JSON "1" would equal 1 in a column
+ * of text, and the documents of MariaDB and SQLite, which are texts, would be strings in a column of JSON.
+ */
+import { textIn } from "../../proto/text_cache.ts";
+import type { DataType } from "../table/data_type.ts";
+import { char } from "./cells.ts";
+import { announcedFor } from "./column_types.ts";
+import type { Rows } from "./rows.ts";
+import { isJsonColumn } from "./table.ts";
+
+export function castJsonTexts(rows: Rows, atSource: DataType): void {
+  const { table, cells, accepted } = rows;
+  for (const column of table.columns) {
+    const { kind } = announcedFor(atSource, column, table);
+    const cast = kind === "json" && column.isText
+      ? JSON.stringify
+      : kind === "string" && isJsonColumn(column) && documentIn;
+    if (isJsonColumn(column)) rows.doubts.delete(column);
+    if (!cast) continue;
+    for (const i of accepted) {
+      if (cells.firstByte(column, i) !== char.quote) continue;
+      const cell = cells.cell(column, i), end = cells.ranges[cell + 1]!;
+      const { bytes } = end < 0 ? cells.made : cells.batch;
+      const json = textIn(bytes, cells.ranges[cell]!, Math.abs(end));
+      cells.setJson(column, i, cast(json));
+    }
+  }
+}
+
+/** A text that is no JSON stays a string. The space keeps a null of JSON from being NULL. */
+function documentIn(json: string): string {
+  const text: string = JSON.parse(json);
+  try {
+    JSON.parse(text);
+    return text.replace(/[\t\n\r]/g, " ").replace(/^null/, " null");
+  } catch {
+    return json;
+  }
+}

@@ -1,0 +1,145 @@
+/** The options of the sinks that write records as rows of an SQL table, and the rules between them. */
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import type { RecordField } from "../data/field.ts";
+import { mirrorConflict, type MirrorOptions } from "../mirror/options.ts";
+import type { Facts } from "../connector/facts.ts";
+import {
+  hasIdempotencyKey,
+  readsJson,
+  recordFields,
+} from "../connector/field_option.ts";
+import { inferenceFields } from "../connector/inference_option.ts";
+import { hasPlaceholder } from "../connector/names/template.ts";
+import {
+  choice,
+  type Field,
+  flag,
+  list,
+  optional,
+  text,
+} from "../connector/option.ts";
+import type { FormerTypes } from "./replace/former_types.ts";
+
+export interface RowOptions {
+  readonly create: boolean;
+  readonly infer_types: boolean;
+  readonly columns: ReadonlyMap<string, RecordField> | undefined;
+  readonly on_conflict: "error" | "nothing" | "update";
+  readonly key: readonly string[] | undefined;
+  readonly version: string | undefined;
+  readonly tombstones: "dead_letter" | "delete";
+  readonly unknown_fields: "warn" | "ignore" | "dead_letter";
+}
+
+export interface TableOptions extends RowOptions {
+  readonly table: string;
+  /** Set for a draft. */
+  readonly formerTypes?: FormerTypes;
+  /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
+  readonly sourceKey?: readonly string[] | undefined;
+}
+
+/** The options for one of the tables of a sink. Throws FailedPrecondition if a `key` for all would merge its rows. */
+export function optionsForTable<Options extends TableOptions>(
+  options: Options,
+  table: string,
+  { key }: { readonly key?: readonly string[] } = {},
+): Options {
+  const sourceKey = options.columns ? undefined : key;
+  const given = options.key?.map((name) => name.toLowerCase());
+  if (
+    given && hasPlaceholder(options.table) &&
+    sourceKey?.some((name) => !given.includes(name.toLowerCase()))
+  ) {
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `The rows for the table ${quote(table)} have the primary key (${
+        sourceKey.join(", ")
+      }), so the key (${
+        options.key!.join(", ")
+      }) could merge them. Name no key: on_conflict: update then uses that of each table`,
+    );
+  }
+  return { ...options, table, sourceKey };
+}
+
+export const rowFields: {
+  readonly [Name in keyof RowOptions]: Field<RowOptions[Name]>;
+} = {
+  create: optional(
+    flag,
+    "Creates a missing table and its schema, and adds a column for each new field.",
+    { default: false, since: 3 },
+  ),
+  ...inferenceFields,
+  columns: optional(recordFields, "The value of each column.", {
+    unset: "the payload's fields, by name",
+  }),
+  on_conflict: optional(
+    choice("error", "nothing", "update"),
+    "If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter.",
+    { default: "error" },
+  ),
+  key: optional(
+    list(text()),
+    "The columns of the unique key for `on_conflict`, and the primary key for `create`.",
+    { unset: "by the table's unique keys" },
+  ),
+  version: optional(
+    text(),
+    "A column whose value grows with each change. `update` then keeps a row that is newer than the record.",
+    { since: 3 },
+  ),
+  tombstones: optional(
+    choice("dead_letter", "delete"),
+    "With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`.",
+    { default: "dead_letter", since: 3 },
+  ),
+  unknown_fields: optional(
+    choice("warn", "ignore", "dead_letter"),
+    "What happens to a field without a column.",
+    { default: "warn", since: 3 },
+  ),
+};
+
+/** Describes options that do not fit together. */
+export function tableConflict(
+  options: TableOptions & MirrorOptions,
+): string | undefined {
+  const { table, create, columns, key, on_conflict, version } = options;
+  const conflict = mirrorConflict(options, ["table", table], {
+    create,
+    infer_types: !options.infer_types,
+    columns,
+    key,
+    version,
+    on_conflict: on_conflict !== "error",
+    tombstones: options.tombstones === "delete",
+    unknown_fields: options.unknown_fields !== "warn",
+  });
+  if (conflict || options.mirror) return conflict;
+  return table === ""
+    ? 'must have "table", or mirror: true'
+    : key && on_conflict === "error" && !create
+    ? 'has "key", which needs on_conflict: nothing or update'
+    : version && on_conflict !== "update"
+    ? 'has "version", which needs on_conflict: update'
+    : options.tombstones === "delete" && on_conflict !== "update"
+    ? "has tombstones: delete, which needs on_conflict: update"
+    : undefined;
+}
+
+/** `table` names the table in messages. */
+export function tableFacts(
+  { columns, on_conflict, version }: RowOptions,
+  table: string,
+): Facts {
+  return {
+    needsJson: readsJson(columns),
+    keyScope: hasIdempotencyKey(columns) ? table : undefined,
+    onlyInserts: on_conflict === "error",
+    overwrites: on_conflict === "update" && !version
+      ? 'has on_conflict: update without "version", so a replayed record may overwrite a newer row'
+      : undefined,
+  };
+}

@@ -1,0 +1,31 @@
+/** The source that reads the result of a query, or the tables of a snapshot. */
+import type { SourceDriver, StageContext } from "../../connector/contract.ts";
+import { checkQuery } from "./check.ts";
+import type { Dialect } from "./dialect.ts";
+import type { QueryOptions, SelectOptions } from "./options.ts";
+import { QueryReader } from "./reader.ts";
+import { SnapshotReader } from "./snapshot_reader.ts";
+
+/** Only `once` reads a snapshot. Its read begins with all checks, so it needs no login before that. */
+export function selectDriver<Options extends SelectOptions>(
+  dialectOf: (options: Options & QueryOptions, stage: StageContext) => Dialect,
+): Required<Pick<SourceDriver<Options>, "check" | "open">> {
+  const withQuery = (options: Options) => ({
+    ...options,
+    query: options.query ?? "select 1",
+  });
+  return {
+    async check(given, stage) {
+      if (given.snapshot) return [];
+      const options = withQuery(given);
+      return await checkQuery(dialectOf(options, stage), options);
+    },
+    open(given, stage) {
+      const options = withQuery(given), { snapshot, exclude } = given;
+      const dialect = dialectOf(options, stage);
+      return snapshot
+        ? new SnapshotReader(dialect, { snapshot, exclude }, stage)
+        : new QueryReader(dialect, options, stage);
+    },
+  };
+}

@@ -1,0 +1,186 @@
+/** The options of a source that reads the result of a query, and the rules between them. */
+import { Faults } from "../../records/pipeline/faults.ts";
+import { plural, wordsBy } from "../../connector/cursor/words.ts";
+import type { Facts } from "../../connector/facts.ts";
+import { hasParts } from "../../connector/names/table_patterns.ts";
+import {
+  duration,
+  type Field,
+  integer,
+  list,
+  type Option,
+  optional,
+  parsed,
+  since,
+  text,
+} from "../../connector/option.ts";
+import {
+  isOneSelect,
+  parametersIn,
+} from "../../connector/lookup/lookup_query.ts";
+import { queryEveryMs, queryOverlapMs, queryOverlapRows } from "./limits.ts";
+
+export interface QueryOptions {
+  readonly query: string;
+  readonly cursor: string | undefined;
+  readonly key: readonly string[] | undefined;
+  readonly every: number | undefined;
+  readonly overlap: Overlap | undefined;
+}
+
+export type Overlap = { readonly ms: number } | { readonly rows: number };
+
+export interface SnapshotOptions {
+  readonly snapshot: readonly string[];
+  readonly exclude: readonly string[] | undefined;
+}
+
+/** A source can have another mode, so `query` and `snapshot` may be missing. */
+export type SelectOptions = GivenOptions & Pick<SnapshotOptions, "exclude">;
+
+type GivenOptions = Omit<QueryOptions, "query"> & {
+  readonly query: string | undefined;
+  readonly snapshot: readonly string[] | undefined;
+};
+
+const dayMs = 86_400_000;
+
+const patterns = list(
+  text(
+    'must be a table, or a pattern such as "shop.*". A name with a space needs double quotes, as in SQL',
+    (name) => hasParts(name, 1, 2, "exact"),
+  ),
+);
+
+export const excludeField: Field<SnapshotOptions["exclude"]> = optional(
+  patterns,
+  "Tables that `snapshot` does not stand for.",
+  { since: 5 },
+);
+
+const selectOption: Option<string> = since(
+  4,
+  text(
+    'must be one "select" without parameters; $1 belongs to a stage with "lookup"',
+    (query) =>
+      isOneSelect(query) &&
+      parametersIn(query).length === 0,
+  ),
+);
+
+const overlap: Option<Overlap> = parsed(
+  'must be a time up to 365 days such as "5m", or a number of rows up to 10000000',
+  (value) => {
+    const faults = new Faults();
+    const found = typeof value === "number"
+      ? { rows: integer(0, 10_000_000).read(value, "", faults) }
+      : { ms: duration(0, 365 * dayMs).read(value, "", faults) };
+    return faults.none ? found : undefined;
+  },
+  { kind: "scalar" },
+);
+
+export const queryFields: {
+  readonly [Name in keyof GivenOptions]: Field<GivenOptions[Name]>;
+} = {
+  query: optional(
+    selectOption,
+    "A `select`. Each row of its result becomes a record.",
+  ),
+  snapshot: optional(
+    patterns,
+    "The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text.",
+    { since: 5 },
+  ),
+  cursor: optional(
+    text(),
+    "A column of the result whose value grows with each change. The source then takes only new and changed rows.",
+    { since: 4 },
+  ),
+  key: optional(
+    list(text()),
+    "The columns that identify a row. They become the key of its record. `cursor` needs them.",
+    { since: 4 },
+  ),
+  every: optional(
+    duration(10, 7 * dayMs),
+    "How often a router runs the query.",
+    {
+      unset: `\`${queryEveryMs / 1_000}s\` with \`cursor\`, else only once`,
+      since: 4,
+    },
+  ),
+  overlap: optional(
+    overlap,
+    "How far the source reads back for rows that commit late: a time, or a number of rows.",
+    {
+      unset: `\`${
+        queryOverlapMs / 60_000
+      }m\` for a time, else \`${queryOverlapRows}\``,
+      since: 4,
+    },
+  ),
+};
+
+/** Describes options that do not fit together. */
+export function queryConflict(
+  options: GivenOptions,
+): string | undefined {
+  const { query, cursor, key, overlap } = options;
+  const given = (["cursor", "key", "every", "overlap"] as const)
+    .find((name) => options[name] !== undefined);
+  return query === undefined
+    ? given && `has "${given}", which needs "query"`
+    : options.snapshot
+    ? 'must have either "query" or "snapshot"'
+    : cursor && !key
+    ? 'has "cursor", which needs the columns that identify a row, such as key: [id]'
+    : overlap && !cursor
+    ? 'has "overlap", which needs "cursor"'
+    : undefined;
+}
+
+/** The same for a source that has no other mode. */
+export function selectConflict(options: SelectOptions): string | undefined {
+  return !selects(options)
+    ? 'must have either "query" or "snapshot"'
+    : options.exclude && !options.snapshot
+    ? 'has "exclude", which needs "snapshot"'
+    : queryConflict(options);
+}
+
+/** False for a source of changes. */
+export function selects(options: object): boolean {
+  const { query, snapshot }: Partial<SelectOptions> = options;
+  return (query ?? snapshot) !== undefined;
+}
+
+export function queryFacts(
+  { cursor, every, snapshot, key }: GivenOptions,
+): Facts {
+  if (snapshot) return { gives: "data", describes: "tables" };
+  const sendsRowsAgain = (cursor ?? every) !== undefined;
+  const describes = cursor ? undefined : "result";
+  return {
+    gives: "data",
+    sendsRowsAgain,
+    readsLatest: true,
+    describes,
+    lacksKeys: !key?.length,
+  };
+}
+
+const rowsOf = (count: string): string => plural(Number(count), "row");
+
+/** A cursor value that is no time can be the key of a row, so the words leave it out. */
+export const queryWords: (cursor: string) => string | undefined = wordsBy(
+  [
+    /^query:\w+:(\d+):\{"floor":"\\"(\d{4}-\d\d-\d\d[\d T:.Z+-]*)\\"/,
+    (count, time) => `after ${rowsOf(count)}, with an overlap from ${time}`,
+  ],
+  [
+    /^query:\w+:(\d+):\{"endedMs"/,
+    (count) => `at the end of a result of ${rowsOf(count)}`,
+  ],
+  [/^query:\w+:(\d+):/, (count) => `after ${rowsOf(count)}`],
+);

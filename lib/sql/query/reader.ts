@@ -1,0 +1,321 @@
+/**
+ * Reads the result of a query from any SQL database. Each pass has a session of its own, so an idle source
+ * holds no connection and no lock.
+ */
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { type Log, warningOnce } from "../../base/log.ts";
+import { pause } from "../../base/pause.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { DataType } from "../../table/data_type.ts";
+import type {
+  Reader,
+  ReadEvent,
+  ReadStart,
+  StageContext,
+} from "../../connector/contract.ts";
+import type { Distance, LagMeter } from "../../connector/lag.ts";
+import { ended } from "../../connector/source/ended.ts";
+import {
+  type Hold,
+  leftBlocked,
+  whileHeld,
+} from "../../connector/source/held.ts";
+import { sourceKey } from "../../connector/source/source_key.ts";
+import { orderOf, sourceOf } from "./check.ts";
+import type { Dialect, QuerySession } from "./dialect.ts";
+import { fromFloor, overlapOf, raised } from "./floor.ts";
+import {
+  queryBlockedMsMax,
+  queryEveryMs,
+  queryResultSpansMax,
+  querySpansMax,
+} from "./limits.ts";
+import type { QueryOptions } from "./options.ts";
+import { Pass } from "./pass.ts";
+import {
+  cursorOf,
+  firstPosition,
+  type Position,
+  positionIn,
+} from "./position.ts";
+import { RowBuffer } from "./row_buffer.ts";
+import { rowsIn } from "./spans.ts";
+
+type Events = AsyncGenerator<ReadEvent, Position>;
+
+/** In the memory of the stage: the names of the result's columns, as JSON. */
+const columnsName = "columns";
+
+export class QueryReader implements Reader {
+  readonly lag?: LagMeter;
+  readonly #dialect: Dialect;
+  readonly #options: QueryOptions;
+  readonly #stage: StageContext;
+  readonly #warnOfWriter: Log["warn"];
+  readonly #warnOfNull: Log["warn"];
+  /** The latest pass over a whole result that this reader has started. */
+  #ownPass: string | undefined;
+  /** Set if a run of `once` has sent a mix of two results. No further read can mend that. */
+  #mixed: ConveyorError | undefined;
+  /** The text under `columnsName`. */
+  #columns: string | undefined;
+
+  constructor(dialect: Dialect, options: QueryOptions, stage: StageContext) {
+    this.#dialect = dialect;
+    this.#options = options;
+    this.#stage = stage;
+    this.#warnOfWriter = warningOnce(stage.log);
+    this.#warnOfNull = warningOnce(stage.log);
+    if (options.cursor === undefined) return;
+    this.lag = {
+      unit: "rows",
+      doubtsIdle: true,
+      measure: (cursors, signal) => this.#distance(cursors.get(0), signal),
+    };
+  }
+
+  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+    const { signal, until } = start, { cursor, every } = this.#options;
+    const everyMs = every ?? (cursor ? queryEveryMs : Infinity);
+    if (this.#mixed) throw this.#mixed;
+    let position = positionIn(start.cursor);
+    try {
+      while (!signal.aborted) {
+        const startMs = systemClock.monotonicMs();
+        position = yield* this.#pass(position, start, everyMs);
+        if (!until && everyMs === Infinity) {
+          return yield* ended(
+            'it needs "every" or "cursor" to read new rows',
+            signal,
+          );
+        }
+        yield { kind: until ? "end" : "idle" };
+        if (until) return;
+        const passedMs = position.endedMs === undefined
+          ? systemClock.monotonicMs() - startMs
+          : systemClock.nowMs() - position.endedMs;
+        await pause(Math.max(0, everyMs - Math.max(0, passedMs)), signal);
+        position = { ...position, endedMs: undefined };
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  close(): void {
+    this.#dialect.close?.();
+  }
+
+  async *#pass(
+    stored: Position | undefined,
+    start: ReadStart,
+    everyMs: number,
+  ): Events {
+    const { signal, until, isReread } = start;
+    using _ = await this.#dialect.turn?.(signal);
+    await using session = this.#open(signal);
+    const from = await this.#positionIn(session, stored);
+    if (stored && from !== stored) {
+      this.#stage.log.info(
+        "Query, cursor column or database has changed: the source starts at the first row",
+      );
+    }
+    const isEarly = systemClock.nowMs() - (from.endedMs ?? -Infinity) < everyMs;
+    if (isEarly && !until) return from;
+    const rows = this.#options.cursor
+      ? this.#newRows(session, from)
+      : this.#allRows(session, from, until !== undefined && !isReread);
+    const end = yield* whileHeld(
+      rows,
+      start,
+      (hold) => this.#giveWay(session, hold),
+    );
+    // The next event can wait too.
+    await session.close();
+    const cursor = cursorOf(end);
+    if (cursor !== cursorOf(from)) yield { kind: "progress", cursor };
+    if (this.#mixed) throw this.#mixed;
+    return end;
+  }
+
+  /** A query without `cursor` stays longer, because it repeats rows if its result changes meanwhile. */
+  async #giveWay(
+    { holdings }: QuerySession,
+    { isBlocked, stillMs }: Hold,
+  ): Promise<void> {
+    if (this.#options.cursor ? isBlocked : stillMs >= queryBlockedMsMax) {
+      return holdings?.release(leftBlocked);
+    }
+    // The sessions that wait can have taken the server's last connection.
+    if (await holdings?.areAwaited().catch(() => isBlocked)) {
+      holdings?.release(
+        "the source has ended its query, because a lock or another session waited for it",
+      );
+    }
+  }
+
+  /** Sends the whole result. After an interruption, it leaves out the rows that were sent. */
+  async *#allRows(
+    session: QuerySession,
+    from: Position,
+    isOnce: boolean,
+  ): Events {
+    const start = from.pass ? from : {
+      ...firstPosition(from.source),
+      pass: this.#ownPass = crypto.randomUUID().slice(-12),
+    };
+    const pass = this.#passFrom(session, start);
+    let isNamed = start === from;
+    for await (const records of pass.read("")) {
+      // With the name of the pass, a repeat after a crash gets the same idempotency key.
+      if (!isNamed) yield { kind: "progress", cursor: cursorOf(start) };
+      isNamed = true;
+      yield records;
+    }
+    const { missingRows, end: { source, sent } } = pass;
+    const mix = "The read was interrupted, and the result changed meanwhile";
+    if (missingRows > 0 && isOnce && start.pass === this.#ownPass) {
+      this.#mixed = new ConveyorError(
+        Code.FailedPrecondition,
+        `${mix}: up to ${missingRows} rows were sent twice, or are gone. Run the load again`,
+      );
+    } else if (missingRows > 0) {
+      this.#stage.log.warn(`${mix}: some rows were sent twice, or are gone`, {
+        rowsMax: missingRows,
+      });
+    }
+    return { source, sent, spans: [], endedMs: systemClock.nowMs() };
+  }
+
+  /** Sends the rows below the new floor, those of the overlap, and those without a cursor value. */
+  async *#newRows(session: QuerySession, stored: Position): Events {
+    const options = this.#options, column = session.column(options.cursor!);
+    const overlap = await overlapOf(session, options);
+    const from = overlap && "ms" in overlap
+      ? stored
+      : await this.#unlessRestarted(session, column, stored);
+    const { floor, nextFloor } = overlap
+      ? await raised(session, column, overlap, from)
+      : from;
+    if (nextFloor && nextFloor === from.nextFloor) {
+      this.#warnOfWriter(
+        "A transaction stays open, so the overlap of the query grows until it ends",
+      );
+    }
+    const pass = this.#passFrom(session, { ...from, nextFloor });
+    const order = orderOf(session, options);
+    const rest = (floor?: string) =>
+      `where ${fromFloor(session, column, floor)}`;
+    if (floor !== undefined && floor !== from.floor) {
+      const below = `${column} < ${session.literal(floor)}`;
+      yield* pass.rise(`${rest(from.floor)} and ${below} ${order}`, floor);
+    }
+    yield* pass.read(`${rest(floor)} ${order}`);
+    if ((yield* pass.read(`where ${column} is null ${order}`)) > 0) {
+      this.#warnOfNull(
+        `Rows have NULL in ${
+          quote(options.cursor)
+        }, so each pass reads them to find changes. ` +
+          "To avoid that, select a value such as coalesce(updated_at, created_at) as the cursor",
+      );
+    }
+    return pass.end;
+  }
+
+  /** If no row reaches the floor, the table was emptied or restored, and its numbers may be used again. */
+  async #unlessRestarted(
+    session: QuerySession,
+    column: string,
+    position: Position,
+  ): Promise<Position> {
+    const { floor, source, sent } = position;
+    if (floor === undefined) return position;
+    const clauses = `where ${fromFloor(session, column, floor)} limit 1`;
+    if (await session.value("1", clauses)) return position;
+    this.#stage.log.warn(
+      "The latest rows of the query are gone, as after a restore: the source starts at the first row",
+    );
+    return { ...firstPosition(source), sent };
+  }
+
+  #passFrom(session: QuerySession, start: Position): Pass {
+    const stage = this.#stage, { pass } = start;
+    const keyHead = sourceKey(stage, `0/query:${pass ?? ""}:`);
+    return new Pass(start, {
+      session,
+      rows: new RowBuffer(keyHead, pass !== undefined),
+      spansMax: pass ? queryResultSpansMax : querySpansMax,
+      announce: async (type) => {
+        if (!pass) await this.#noteColumns(type, start);
+        await stage.types?.announce(type);
+      },
+    });
+  }
+
+  /** `select *` can get a column, which the rows before the cursor have left without. */
+  async #noteColumns(type: DataType, { floor }: Position): Promise<void> {
+    const { memory, log, run, pipelineId, stageId } = this.#stage;
+    const names = "fields" in type ? type.fields.map(([name]) => name) : [];
+    const text = JSON.stringify(names);
+    this.#columns ??= await memory?.load(columnsName);
+    if (text === this.#columns) return;
+    const known: string[] = JSON.parse(this.#columns ?? text);
+    const added = names.filter((name) => !known.includes(name));
+    if (added.length > 0 && floor !== undefined) {
+      const step = run
+        ? "run the pipeline once without --data-dir"
+        : `conveyor offsets reset ${
+          hostedName(pipelineId, stageId)
+        } --to earliest --yes`;
+      log.warn(
+        `Query has new columns, which the rows before its cursor lack at the target. To send all rows again: ${step}`,
+        { columns: added.join(", ") },
+      );
+    }
+    await memory?.save(columnsName, text);
+    this.#columns = text;
+  }
+
+  async #distance(
+    cursor: string | undefined,
+    signal: AbortSignal,
+  ): Promise<Distance> {
+    await using session = this.#open(signal);
+    const { floor, spans, sent } = await this.#positionIn(
+      session,
+      positionIn(cursor),
+    );
+    const column = session.column(this.#options.cursor!);
+    let count = 0;
+    for (
+      const rows of [fromFloor(session, column, floor), `${column} is null`]
+    ) {
+      count += Number(await session.value("count(*)", `where ${rows}`));
+    }
+    const amount = Math.max(0, count - rowsIn(spans));
+    return { amount, end: sent + amount };
+  }
+
+  async #positionIn(
+    session: QuerySession,
+    stored: Position | undefined,
+  ): Promise<Position> {
+    const source = await sourceOf(session, this.#options);
+    return stored?.source === source ? stored : firstPosition(source);
+  }
+
+  /** The session closes as soon as `signal` aborts, also while the reader waits under backpressure. */
+  #open(signal: AbortSignal): QuerySession & AsyncDisposable {
+    signal.throwIfAborted();
+    const session = this.#dialect.open();
+    const close = () => session.close();
+    signal.addEventListener("abort", close);
+    return Object.assign(session, {
+      [Symbol.asyncDispose]: async () => {
+        signal.removeEventListener("abort", close);
+        await close();
+      },
+    });
+  }
+}

@@ -1,0 +1,119 @@
+/** Reads whole tables from one snapshot of any SQL database. A snapshot ends with its session, so a read never resumes. */
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import type {
+  Reader,
+  ReadEvent,
+  ReadStart,
+  StageContext,
+} from "../../connector/contract.ts";
+import {
+  labelOf,
+  snapshotName,
+  type SnapshotTable,
+} from "../../connector/snapshot.ts";
+import { sourceKey } from "../../connector/source/source_key.ts";
+import type { Dialect, QuerySession } from "./dialect.ts";
+import { queryEventBytes, queryEventRows } from "./limits.ts";
+import type { SnapshotOptions } from "./options.ts";
+import { chosenTables } from "./table_choice.ts";
+
+export class SnapshotReader implements Reader {
+  readonly #dialect: Dialect;
+  readonly #options: SnapshotOptions;
+  readonly #stage: StageContext;
+  /** Set if a read has ended after the sinks got its tables. */
+  #broken: Error | undefined;
+
+  constructor(dialect: Dialect, options: SnapshotOptions, stage: StageContext) {
+    this.#dialect = dialect;
+    this.#options = options;
+    this.#stage = stage;
+  }
+
+  async *read({ signal }: ReadStart): AsyncGenerator<ReadEvent> {
+    if (this.#broken) throw this.#broken;
+    const session = this.#dialect.open(), close = () => session.close();
+    signal.addEventListener("abort", close);
+    try {
+      const tables = await this.#begin(session);
+      this.#broken = brokenBy("the read was interrupted");
+      yield* this.#rows(session, tables);
+    } catch (error) {
+      this.#broken &&= brokenBy(messageOf(error));
+      if (signal.aborted) return;
+      throw this.#broken ?? error;
+    } finally {
+      signal.removeEventListener("abort", close);
+      await close();
+    }
+    yield { kind: "end" };
+  }
+
+  close(): void {
+    this.#dialect.close?.();
+  }
+
+  async #begin(session: QuerySession): Promise<readonly SnapshotTable[]> {
+    const { log, memory, types } = this.#stage, { letters } = this.#dialect;
+    const chosen = chosenTables(await session.tables(), this.#options, letters);
+    const found = await session.beginSnapshot(chosen);
+    const tables = chosen.map(({ schema, name, key }, n) => (
+      { schema, name, key, type: found[n]! }
+    ));
+    const loose = chosen.filter(({ lacksSnapshot }) => lacksSnapshot);
+    if (loose.length > 0) {
+      log.warn(
+        "Tables without transactions are read as they are at their turn, so they can have later changes than the others",
+        { tables: loose.map(labelOf).join(", ") },
+      );
+    }
+    if (tables.length === 1) await types?.announce(found[0]!);
+    await memory?.save(snapshotName, JSON.stringify(tables));
+    return tables;
+  }
+
+  /** Small tables share an event. */
+  async *#rows(
+    session: QuerySession,
+    tables: readonly SnapshotTable[],
+  ): AsyncGenerator<ReadEvent> {
+    const run = crypto.randomUUID().slice(-12);
+    const head = sourceKey(this.#stage, `0/snapshot:${run}:`);
+    let fields: Uint8Array, sent = 0;
+    const out = {
+      batch: new BatchBuilder(),
+      cursors: new ByteWriter(),
+      end(): void {
+        const { batch } = out;
+        batch.idempotencyKey.raw(head).decimal(sent + batch.count);
+        batch.fields.raw(fields);
+        batch.end();
+      },
+    };
+    const take = (): ReadEvent => {
+      const { batch } = out, first = sent + 1;
+      out.batch = new BatchBuilder();
+      sent += batch.count;
+      const cursorAfter = (i: number) => `snapshot:${run}:${first + i}`;
+      return { kind: "records", batch, cursorAfter };
+    };
+    for (const [n, { schema, name: table }] of tables.entries()) {
+      fields = sharedFields({ metadata: { schema, table } });
+      await session.selectTable(n);
+      while (await session.fetch(out)) {
+        const { count, payload: { length } } = out.batch;
+        if (count >= queryEventRows || length >= queryEventBytes) yield take();
+      }
+    }
+    if (out.batch.count > 0) yield take();
+  }
+}
+
+function brokenBy(reason: string): Error {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `The snapshot has ended before all tables were read: ${reason}. A new one would not fit the rows that were sent, so run the load again, and replace these rows`,
+  );
+}

@@ -1,0 +1,104 @@
+/** The reasons for which a record becomes a dead letter before the server has seen it. */
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import type { BatchView } from "../data/batch_view.ts";
+import { notJson } from "../data/field.ts";
+import { scanJson } from "../data/json_scan.ts";
+import { removalRefusal } from "../connector/sink/removals.ts";
+import { createdColumnsMax } from "./limits.ts";
+import type { TableOptions } from "./options.ts";
+import type { Column, Table } from "./table.ts";
+
+export function emptyRefusal({ name, columns }: Table): Error {
+  const names = columns.map(({ name }) => name).join(", ");
+  return refusal(
+    `The record must have a value for a column of ${name}: ${names}`,
+  );
+}
+
+/** For a record from which `create` cannot make a table. */
+export function noFieldRefusal(
+  { bytes, view, payloads }: BatchView,
+  i: number,
+  { table, key }: Pick<TableOptions, "table" | "key">,
+): Error {
+  const wanted = key
+    ? `each field of "key" (${key.map(quote).join(", ")})`
+    : "a field";
+  const start = payloads.starts[i]!, end = payloads.ends[i]!;
+  return scanJson(view, start, end) === 0
+    ? notJson(bytes, start, end)
+    : refusal(
+      `The record must be a JSON object with ${wanted} for the new table ${
+        quote(table)
+      }`,
+    );
+}
+
+export function keyRefusal({ name }: Column): Error {
+  return refusal(
+    `The record must have a value for the key column ${
+      quote(name)
+    }, because on_conflict: update finds the row by it. ` +
+      'Add the value, or name other columns in "key"',
+  );
+}
+
+export function versionRefusal({ name }: Column): Error {
+  return refusal(
+    `The record must have a value for the version column ${
+      quote(name)
+    }, which shows whether it is newer than the row`,
+  );
+}
+
+export function unknownFieldRefusal(
+  field: string,
+  { name, names }: Table,
+): Error {
+  const step = names.includes(field) ? "Remove the field" : "Add the column";
+  return refusal(
+    `The field ${
+      quote(field)
+    } has no column in ${name} that the sink can write. ` +
+      `${step}, or set unknown_fields: ignore`,
+  );
+}
+
+export function noColumnRefusal(field: string, { name, names }: Table): Error {
+  const reason = names.length >= createdColumnsMax
+    ? `the table has ${createdColumnsMax} columns or more`
+    : "other fields have taken the names that it could get";
+  return refusal(
+    `The field ${quote(field)} cannot get a column in ${name}: ${reason}. ` +
+      'Choose names in "columns", change the record in a function, or set unknown_fields: ignore',
+  );
+}
+
+export function misfitRefusal(
+  { name, type }: Column,
+  wanted: string,
+  reason: string,
+): Error {
+  return refusal(
+    `The value for column ${
+      quote(name)
+    } (${type}) needs the type ${wanted}, but the sink cannot change the column: ${
+      reason.replace(/\.$/, "")
+    }. Remove that obstacle, and replay the record`,
+  );
+}
+
+/** For a record that has only its key. A function may have taken that from the old row of a delete. */
+export function bareKeyRefusal(
+  batch: BatchView,
+  i: number,
+  table: Table,
+): Error | undefined {
+  const isDelete = batch.recordType(i).endsWith(".delete") &&
+    ["postgres.lsn", "mysql.gtid"].some((name) => name in batch.metadata(i));
+  return isDelete ? removalRefusal("delete", table.name) : undefined;
+}
+
+function refusal(message: string): Error {
+  return new ConveyorError(Code.InvalidArgument, message);
+}

@@ -1,0 +1,139 @@
+/** The changes that a sink makes to its table, and what a database must do for them. */
+import type { Log } from "../base/log.ts";
+import { type DataType, isFloat, isSameType } from "../table/data_type.ts";
+import { staysText } from "../table/usual_type.ts";
+import type { NameRules } from "./column_names.ts";
+import type { TableOptions } from "./options.ts";
+import type { Catalog, ChosenType, StoredColumn } from "./table.ts";
+
+export interface TableStore<C extends StoredColumn> {
+  readonly names: NameRules;
+  /** The type of the column that the database has for this type. A text column holds all values. */
+  columnType(type: DataType): DataType;
+  typeName(type: DataType): string;
+  /** Undefined if the table does not exist. */
+  read(): Promise<Catalog<C> | undefined>;
+  /**
+   * Makes the change in one transaction, if `isStillDue` says so under a lock. Returns what it has done: a
+   * column becomes text if the wanted type does not hold the stored values. Can throw `FixedColumn`.
+   */
+  change(change: TableChange): Promise<TableChange | undefined>;
+}
+
+export interface TableChange {
+  /** Set for a new table: its primary key, which may be empty. */
+  readonly key?: readonly string[];
+  /** True if the columns get the mark of a `ChosenType`. False for a table that keeps texts as text. */
+  readonly isTyped: boolean;
+  readonly added: readonly NewColumn[];
+  readonly widened: readonly Widening[];
+}
+
+/** The type that the first values of a column give it. */
+export interface FirstType extends ChosenType {
+  /** True if the values are numbers or times, but only text holds them. */
+  readonly isTextToBeExact?: boolean;
+  /** The type in a new table, if the user should know that a draft's column stays text. */
+  readonly wanted?: DataType;
+}
+
+export interface NewColumn extends FirstType {
+  readonly name: string;
+  /** The name of the field, which can differ. */
+  readonly field: string;
+}
+
+export interface Widening extends FirstType {
+  readonly name: string;
+  readonly from: ChosenType;
+}
+
+/** The database cannot change the type of a column, as when a view uses it. The message is its reason. */
+export class FixedColumn extends Error {}
+
+export const textType: DataType = { kind: "string" };
+
+/** False if another writer has made a part of the change, or another change to its columns. */
+export function isStillDue(
+  { key, isTyped, added, widened }: TableChange,
+  catalog: Catalog | undefined,
+  { fold }: NameRules,
+): boolean {
+  if (key || !catalog) return !!key && !catalog;
+  const names = new Set(catalog.names.map(fold));
+  return !added.some(({ name }) => names.has(fold(name))) &&
+    widened.every(({ name, from }) => {
+      const column = catalog.columns.find((each) => each.name === name);
+      return isTyped
+        ? column?.chosen && isSameType(column.chosen.type, from.type)
+        : column?.madeFor;
+    });
+}
+
+/** Logs a change that was made. `typeName` gives the database's name of a type. */
+export function reportChange(
+  { key, added, widened }: TableChange,
+  { table, version, formerTypes }: TableOptions,
+  log: Log,
+  typeName: (type: DataType) => string,
+): void {
+  if (added.length > 0) {
+    const columns = added.map(({ name }) => name).join(", ");
+    log.info(key ? "Table created" : "Columns added", { table, columns });
+  }
+  for (const { name: column, field } of added) {
+    if (column !== field) {
+      log.warn(
+        "Field got a column with another name, because its own is reserved, too long or taken",
+        { table, field, column },
+      );
+    }
+  }
+  for (const { name: column, isTextToBeExact } of [...added, ...widened]) {
+    if (isTextToBeExact) {
+      log.warn("Column is text, because no other type keeps all its digits", {
+        table,
+        column,
+      });
+    }
+  }
+  for (const { name: column, from, type, wanted } of widened) {
+    const details = { table, column, type: typeName(type) };
+    if (wanted) {
+      log.warn(
+        staysText,
+        { table, column, wanted: typeName(wanted) },
+      );
+    }
+    if (from.type.kind === "null") {
+      // In a draft, each column gets its type in each run.
+      log[formerTypes ? "debug" : "info"]("Column got its type", details);
+    } else if (!formerTypes?.get(column) || respells(from.type, type)) {
+      log.warn(wideningWarning(from.type, type), {
+        ...details,
+        was: typeName(from.type),
+      });
+    }
+  }
+  const versions = [...added, ...widened].find(({ name }) => name === version);
+  if (versions && /^(string|mixed|json)$/.test(versions.type.kind)) {
+    log.warn(
+      'Version column is text, so "10" is lower than "9". Unless it has ISO times, make its values numbers in a function',
+      { table, column: version },
+    );
+  }
+}
+
+function respells(from: DataType, to: DataType): boolean {
+  return to.kind === "string" &&
+    (isFloat(from) || from.kind === "time" && from.form === "instant");
+}
+
+function wideningWarning(from: DataType, to: DataType): string {
+  if (to.kind !== "string") {
+    return "Column was widened, because a value did not fit";
+  }
+  return respells(from, to)
+    ? 'Column became text, because a value did not fit. Its earlier values now all have one spelling. To keep their own zeros and offsets, load a new table with the type text in "types"'
+    : "Column became text, to keep its values exact";
+}

@@ -1,0 +1,87 @@
+/** The driver of an SQL sink: for one table, for the tables that the records name, or for those of a snapshot. */
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+  quote,
+} from "../base/errors.ts";
+import type { SinkDriver, Writer } from "../connector/contract.ts";
+import { withSnapshot } from "../connector/names/snapshot_writer.ts";
+import {
+  openTargetSet,
+  type TargetSetup,
+} from "../connector/names/target_set.ts";
+import { type Targets, withTargets } from "../connector/names/target_writer.ts";
+import { hasPlaceholder } from "../connector/names/template.ts";
+import { optionsForTable } from "./options.ts";
+import {
+  checkDrafts,
+  type Drafts,
+  openDrafts,
+  withReplace,
+} from "./replace/draft_writer.ts";
+import { draftOption, type ReplaceOptions } from "./replace/options.ts";
+
+export function tableDriver<Options extends ReplaceOptions>(
+  oneTable: SinkDriver<Options>,
+  drafts: Drafts<Options>,
+  own: Required<Pick<Targets<Options>, "naming" | "checkServer" | "share">>,
+): SinkDriver<Options> {
+  const targets: Targets<Options> = {
+    ...own,
+    template: ({ table }) => table,
+    optionsFor: optionsForTable,
+  };
+  const driver = withTargets(withReplace(oneTable, drafts), targets);
+  return withSnapshot(driver, targets, async (setups, options, stage) => {
+    const open = (each: readonly TargetSetup<Options>[]) =>
+      openTargetSet(own.share(options, stage), each);
+    const tables = setups.map((it) => it.options);
+    if (draftOption(options)) {
+      await checkDrafts(drafts, tables, stage);
+      return await openDrafts(drafts, setups, open);
+    }
+    const set = await open(setups);
+    if (options.on_conflict !== "error") return set;
+    // Before the run, `once` could ask only about a table without placeholders.
+    const full = options.require_empty === undefined &&
+      hasPlaceholder(options.table) &&
+      await drafts.withRows(tables, stage).catch(() => {});
+    if (full) {
+      stage.log.warn(
+        "Sink adds to the rows that a table has already, so rows of an earlier run can be there twice. Set replace: true, or require_empty: false if you mean to add",
+        { table: full.table },
+      );
+    }
+    const writes = set.writes.map((write, n) =>
+      withoutRepeats(write, tables[n]!.table)
+    );
+    return { ...set, writes };
+  });
+}
+
+/** A write that has failed may have committed. A draft finds that by its count, but here a repeat would double rows. */
+function withoutRepeats(
+  write: Writer["write"],
+  table: string,
+): Writer["write"] {
+  let stop: Error | undefined;
+  const stopBy = (reason: string) =>
+    stop = new ConveyorError(
+      Code.FailedPrecondition,
+      `A write to the table ${
+        quote(table)
+      } has failed, and a repeat could double its rows: ${reason}. The tables have a part of the new rows. With "replace" or on_conflict: update, a run can be repeated`,
+    );
+  return async (batch, call) => {
+    if (stop) throw stop;
+    const failures = await write(batch, call).catch((error) => {
+      throw hasCode(error, Code.FailedPrecondition)
+        ? error
+        : stopBy(messageOf(error));
+    });
+    if (call.signal.aborted) throw stopBy("it took too long");
+    return failures;
+  };
+}

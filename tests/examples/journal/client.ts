@@ -1,0 +1,67 @@
+/** The two requests of a journal's server. Each throws an error whose code says who is at fault. */
+import type { WriteCall } from "../../../lib/connector/contract.ts";
+import {
+  answerError,
+  blamelessCode,
+  textOf,
+} from "../../../lib/connector/http/http_answer.ts";
+import {
+  HttpClient,
+  type HttpRequest,
+  urlBelow,
+} from "../../../lib/connector/http/http_client.ts";
+import type { JournalOptions } from "./definition.ts";
+
+export interface Page {
+  /** Changes if the journal is created again. */
+  readonly id: string;
+  /** The server has deleted the entries up to this number. */
+  readonly deleted: number;
+  /** The number of the newest entry. */
+  readonly end: number;
+  readonly entries: readonly string[];
+}
+
+export class JournalClient implements Disposable {
+  readonly #http = new HttpClient({});
+  readonly #url: URL;
+
+  constructor({ url, name }: JournalOptions) {
+    this.#url = urlBelow(url, encodeURIComponent(name));
+  }
+
+  /** The oldest entries that the server has behind the number `after`. */
+  async read(
+    after: number,
+    limit: number,
+    request?: HttpRequest,
+  ): Promise<Page> {
+    const url = new URL(`?after=${after}&limit=${limit}`, this.#url);
+    return JSON.parse(await this.#send(url, request));
+  }
+
+  async append(
+    entries: readonly string[],
+    { signal, deadlineMs }: WriteCall,
+  ): Promise<void> {
+    const body = new TextEncoder().encode(JSON.stringify(entries));
+    await this.#send(this.#url, { method: "POST", body, signal, deadlineMs });
+  }
+
+  [Symbol.dispose](): void {
+    this.#http.close();
+  }
+
+  async #send(url: URL, request?: HttpRequest): Promise<string> {
+    const answer = await this.#http.send(url, request);
+    if (!answer.ok) throw answerError(answer, blamelessCode(answer.status));
+    return textOf(answer);
+  }
+}
+
+/** For `apply`. Throws if the journal is missing. */
+export async function check(options: JournalOptions): Promise<string[]> {
+  using client = new JournalClient(options);
+  await client.read(0, 0);
+  return [];
+}

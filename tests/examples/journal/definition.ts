@@ -1,0 +1,61 @@
+/** Defines `journal`. Its server keeps named lists of texts, and numbers their entries from 1. */
+import { wordsBy } from "../../../lib/connector/cursor/words.ts";
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../../lib/connector/definition.ts";
+import { httpUrl } from "../../../lib/connector/http/http_options.ts";
+import {
+  group,
+  hostOf,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../../lib/connector/option.ts";
+import { loopBy, serverOf } from "../../../lib/connector/place.ts";
+
+/** The `commandLevel` at which the connector was added. A cluster with an older router refuses it. */
+const level = 3;
+
+const options = group({
+  url: required(httpUrl, "The address of the server."),
+  name: required(text(), "The name of an existing journal."),
+});
+
+export type JournalOptions = ValueOf<typeof options>;
+
+/** A cursor has the id of the journal, and the number of the last entry that was read. */
+export const cursorForm = /^journal (\S+) (\d+)$/;
+
+const source: Spec<JournalOptions> = {
+  options: since(level, options),
+  onGap: "continue",
+  load: driverAt(new URL("./source.ts", import.meta.url)),
+  facts: ({ url, name }) => ({
+    uses: { hosts: [hostOf(url)] },
+    gives: "data",
+    reads: {
+      servers: [serverOf(url)],
+      loopWith: (written) => written.name === name && loopBy("name", name),
+    },
+  }),
+  words: wordsBy([cursorForm, (_id, number) => `after entry ${number}`]),
+};
+
+const sink: Spec<JournalOptions> = {
+  options: since(level, options),
+  load: driverAt(new URL("./sink.ts", import.meta.url)),
+  facts: ({ url, name }) => ({
+    uses: { hosts: [hostOf(url)] },
+    writes: { servers: [serverOf(url)], name },
+  }),
+};
+
+export const journal: Connector = {
+  name: "journal",
+  summary: "Reads and appends to a journal.",
+  source,
+  sink,
+};

@@ -1,0 +1,34 @@
+/** Appends each payload to a journal as one entry. A record that comes again is stored again. */
+import type { Failure, SinkDriver } from "../../../lib/connector/contract.ts";
+import {
+  encodingFault,
+  failureAt,
+} from "../../../lib/connector/sink/write_encoded.ts";
+import { requireValue } from "../../../lib/data/tombstone.ts";
+import { check, JournalClient } from "./client.ts";
+import type { JournalOptions } from "./definition.ts";
+
+const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+export const driver: SinkDriver<JournalOptions> = {
+  check,
+  open: (options) => {
+    const client = new JournalClient(options);
+    return {
+      async write(batch, call) {
+        const entries: string[] = [], refused: Failure[] = [];
+        for (let i = 0; i < batch.count; i++) {
+          try {
+            requireValue(batch, i);
+            entries.push(utf8.decode(batch.payload(i)));
+          } catch (error) {
+            refused.push(failureAt(i, encodingFault(error)));
+          }
+        }
+        await client.append(entries, call);
+        return refused;
+      },
+      close: () => client[Symbol.dispose](),
+    };
+  },
+};

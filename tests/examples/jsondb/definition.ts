@@ -1,0 +1,64 @@
+/** Defines `jsondb`, a target that is only a mirror. */
+import {
+  type Connector,
+  driverAt,
+  type Spec,
+} from "../../../lib/connector/definition.ts";
+import { nameOption } from "../../../lib/connector/names/name_option.ts";
+import {
+  group,
+  optional,
+  required,
+  since,
+  text,
+  type ValueOf,
+} from "../../../lib/connector/option.ts";
+import {
+  mirrorBatch,
+  mirrorConflict,
+  mirrorFields,
+} from "../../../lib/mirror/options.ts";
+
+/** The `commandLevel` at which the connector was added. A cluster with an older router refuses it. */
+const level = 3;
+
+const options = group(
+  {
+    folder: required(text(), "An existing folder."),
+    table: optional(
+      nameOption(text(), /schema|table/),
+      "A template for the name of each file.",
+      {
+        default: "{{schema}}.{{table}}",
+      },
+    ),
+    ...mirrorFields,
+  },
+  (options) =>
+    options.mirror
+      ? mirrorConflict(options, ["table", options.table], {})
+      : "must have mirror: true",
+);
+
+export type JsonDbOptions = ValueOf<typeof options>;
+
+const load: Spec<JsonDbOptions>["load"] = driverAt(
+  new URL("./store.ts", import.meta.url),
+);
+
+const sink: Spec<JsonDbOptions> = {
+  options: since(level, options),
+  load,
+  loadMirror: load,
+  facts: ({ folder }) => ({
+    uses: { paths: [folder] },
+    needsJson: true,
+    batch: mirrorBatch,
+  }),
+};
+
+export const jsondb: Connector = {
+  name: "jsondb",
+  summary: "Mirrors each table into a JSON file.",
+  sink,
+};

@@ -1,0 +1,65 @@
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import type { Call } from "../../../../lib/command/command.ts";
+import { describe } from "../../../../lib/command/connectors/connectors.ts";
+import type { Output } from "../../../../lib/command/output.ts";
+import { render } from "../../../../lib/command/render.ts";
+import { ConveyorError } from "../../../../lib/base/errors.ts";
+import { builtins } from "../../../../lib/builtin/connectors.ts";
+import {
+  pages,
+  tablePattern,
+  tables,
+  withTables,
+} from "../../../fixtures/manual/connector_tables.ts";
+
+function printed(name?: string, output: Output = "table"): string {
+  let text = "";
+  const call: Partial<Call> = {
+    words: [name],
+    show: (found) => text = render(output, found),
+  };
+  describe(call as Call);
+  return text;
+}
+
+Deno.test("ctl connectors lists each name with its roles", () => {
+  assertMatch(
+    printed(),
+    /^opensearch +sink .*^kafka +source,sink .*^jetstream +buffer /ms,
+  );
+});
+
+Deno.test("ctl connectors NAME prints the options of each role in 80 columns", () => {
+  assertMatch(
+    printed("kafka"),
+    /SOURCE.*sasl\.password.*secret text; required.*keep, skip; default: keep.*SINK.*compression/s,
+  );
+  const lines = builtins.flatMap(({ name }) => printed(name).split("\n"));
+  assertEquals(lines.filter((line) => line.length > 80), []);
+  assertEquals(JSON.parse(printed("generate", "json")).source[0], {
+    name: "rate",
+    type: "integer",
+    required: false,
+    default: 1,
+    secret: false,
+    help: "Records a second.",
+  });
+  assertThrows(() => printed("kafak"), ConveyorError, 'did you mean "kafka"');
+});
+
+Deno.test("the manual has each table of connectors and options once, and it is current", () => {
+  const named = [...pages.values()].join("").matchAll(tablePattern);
+  assertEquals(
+    Array.from(named, ([, name]) => name).sort(),
+    [...tables.keys()].sort(),
+  );
+  const unpadded = (text: string): string =>
+    text.replace(/\s+/g, " ").replace(/-+/g, "-");
+  for (const [page, text] of pages) {
+    assertEquals(
+      unpadded(text),
+      unpadded(withTables(page)),
+      `run "deno task options" for ${page}`,
+    );
+  }
+});

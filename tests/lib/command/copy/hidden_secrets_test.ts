@@ -1,0 +1,30 @@
+import { assertEquals } from "@std/assert";
+import { HiddenSecrets } from "../../../../lib/command/copy/hidden_secrets.ts";
+
+Deno.test("each secret gets a variable, and no variable is overwritten", () => {
+  const known = "postgres://ada:a/b@host/shop";
+  const secrets = new HiddenSecrets({ PG_URL: known, TO_URL: "other" });
+  const hidden = secrets.hide({
+    url: known,
+    other: "postgres://host/shop?password=x",
+    path: "https://host/a.csv?sig=x",
+    sasl: { username: "ada", password: "x" },
+  }, "TO");
+  assertEquals(hidden, {
+    url: "${env:PG_URL}",
+    other: "${env:TO_URL_2}",
+    path: "${env:TO_URL_2_2}",
+    sasl: { username: "ada", password: "${env:TO_PASSWORD}" },
+  });
+  assertEquals(secrets.added.get("TO_PASSWORD"), "x");
+});
+
+Deno.test("options without a secret stay readable", () => {
+  const options = {
+    url: "postgres://ada@host:5432/shop?sslmode=require",
+    path: "https://host/a.csv",
+    secret_access_key: "${env:KEY}",
+    types: { password: "text" },
+  };
+  assertEquals(new HiddenSecrets({}).hide(options, "FROM"), options);
+});

@@ -1,0 +1,73 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { ConveyorError, messageOf } from "../../../../lib/base/errors.ts";
+import { Grants } from "../../../../lib/hosting/stages/grants.ts";
+import { resolveRouterOptions } from "../../../../lib/router/router_options.ts";
+import { inFolder } from "../../../fixtures/process/in_folder.ts";
+
+/** The flag that a refusal names, or "" if there is no refusal. */
+function flagFor(use: () => void): string {
+  try {
+    use();
+    return "";
+  } catch (error) {
+    return /--\S+$/.exec(messageOf(error))![0];
+  }
+}
+
+Deno.test("Grants has everything on a router that listens on loopback alone, and nothing otherwise", () => {
+  const peers = { 1: "127.0.0.1:50052", 2: "127.0.0.1:50053" };
+  assertEquals(
+    [{ grpcAddr: "127.0.0.1:0" }, { grpcAddr: "unix:/a" }, {}, {
+      grpcAddr: "[::1]:0",
+      peers,
+    }]
+      .map((options) =>
+        flagFor(() => resolveRouterOptions(options).grants.requireVariable("A"))
+      ),
+    ["", "", "--connector-env=A", "--connector-env=A"],
+  );
+});
+
+Deno.test("Grants matches a host with any port, or with the named one", () => {
+  const grants = new Grants(true, { hosts: ["LocalHost", "127.0.0.1:9092"] });
+  assertEquals(
+    ["localhost:1", "127.0.0.1:9092", "127.0.0.1:90", "127.0.0.2:9092"].map((
+      host,
+    ) => flagFor(() => grants.requireHost(host))),
+    [
+      "",
+      "",
+      "--connector-hosts=127.0.0.1:90",
+      "--connector-hosts=127.0.0.2:9092",
+    ],
+  );
+  assertThrows(
+    () => new Grants(true, { hosts: ["http://a"] }),
+    ConveyorError,
+    "settings.connectors.hosts",
+  );
+});
+
+Deno.test("Grants refuses a path that leaves its folder", () =>
+  inFolder(async (folder) => {
+    await Deno.mkdir(`${folder}/in`);
+    await Deno.symlink(folder, `${folder}/in/up`);
+    const grants = new Grants(false, { dirs: [`${folder}/in`] });
+    assertEquals(
+      [
+        "in",
+        "in/new/a",
+        "in/..a",
+        "in2/a",
+        "in/../a",
+        "in/up/a",
+        "in/new/../../a",
+        "in/new/../up/a",
+        "in/up/../a",
+      ]
+        .filter((path) =>
+          flagFor(() => grants.requirePath(`${folder}/${path}`)) === ""
+        ),
+      ["in", "in/new/a", "in/..a"],
+    );
+  }));

@@ -1,0 +1,85 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { ConveyorError } from "../../../../lib/base/errors.ts";
+import { Backlog } from "../../../../lib/connector/backlog.ts";
+import { Deliveries } from "../../../../lib/hosting/worker/deliveries.ts";
+import {
+  busyDeliveryRecords,
+  deliveredBytesMax,
+} from "../../../../lib/hosting/worker/limits.ts";
+
+const listening = () => new Deliveries(0n, new AbortController().signal);
+
+Deno.test("Deliveries puts requests into one batch, and answers each when its own records are settled", async () => {
+  const deliveries = listening();
+  const next = deliveries.next();
+  const [two, one] = [deliveries.deliver([{}, {}]), deliveries.deliver([{}])];
+  const { batch, first } = (await next)!;
+  assertEquals(batch.count, 3);
+  deliveries.settle(first, [1, 3]);
+  assertEquals(await one, []);
+  deliveries.settle(first, [0, 1], "too large");
+  assertEquals(await two, ["too large"]);
+});
+
+Deno.test("Deliveries asks the sender to try again unless every record is settled", async () => {
+  const deliveries = listening();
+  const next = deliveries.next();
+  const answer = deliveries.deliver([{}, {}]);
+  deliveries.settle((await next)!.first, [0, 1]);
+  deliveries.close();
+  await assertRejects(() => answer, ConveyorError, "again later");
+  await assertRejects(
+    () => deliveries.deliver([{}]),
+    ConveyorError,
+    "again later",
+  );
+  assertEquals(await deliveries.next(), undefined);
+});
+
+Deno.test("Deliveries refuses records while too many bytes are unsettled", async () => {
+  const deliveries = listening();
+  for (let round = 0; round < 2; round++) {
+    const next = deliveries.next();
+    const large = deliveries.deliver([{
+      payload: new Uint8Array(deliveredBytesMax),
+    }]);
+    await assertRejects(
+      () => deliveries.deliver([{}]),
+      ConveyorError,
+      "Too many records",
+    );
+    deliveries.settle((await next)!.first, [0, 1]);
+    assertEquals(await large, []);
+  }
+});
+
+Deno.test("Deliveries sends the requests of a busy source too, and leaves no timer", async () => {
+  const deliveries = listening();
+  const answers: Promise<unknown>[] = [];
+  for (const count of [busyDeliveryRecords, 1]) {
+    const next = deliveries.next();
+    answers.push(deliveries.deliver(Array(count).fill({})));
+    assertEquals((await next)!.batch.count, count);
+  }
+  answers.push(deliveries.deliver([{}]));
+  deliveries.close();
+  const ends = await Promise.allSettled(answers);
+  assertEquals(
+    new Set(ends.map(({ status }) => status)),
+    new Set(["rejected"]),
+  );
+});
+
+Deno.test("Deliveries counts requests until the flow has them, and refuses more than its backlog takes", async () => {
+  const backlog = new Backlog({ bytesMax: 5_000_000 });
+  const deliveries = new Deliveries(0n, new AbortController().signal, backlog);
+  const send = () => deliveries.deliver([{ payload: new Uint8Array(1e6) }]);
+  const answers = Promise.allSettled([send(), send(), send()]);
+  await assertRejects(send, ConveyorError, "Too many records");
+  const { first } = (await deliveries.next())!;
+  assertEquals((await deliveries.next())!.first, first + 1n);
+  assertEquals(Math.round(backlog.bytes / 1e6), 2);
+  deliveries.close();
+  await answers;
+  assertEquals(backlog.bytes, 0);
+});

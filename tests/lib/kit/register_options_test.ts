@@ -1,0 +1,17 @@
+import { assertThrows } from "@std/assert";
+import { ConveyorError } from "../../../lib/base/errors.ts";
+import { resolveRegisterOptions } from "../../../lib/kit/register_options.ts";
+
+Deno.test("resolveRegisterOptions() names the right place of tls and bearerToken", () => {
+  const options = {
+    router: "https://127.0.0.1:1",
+    service: { serviceId: "a", name: "a" },
+  };
+  for (const name of ["tls", "bearerToken"]) {
+    assertThrows(
+      () => resolveRegisterOptions({ ...options, [name]: {} }, ""),
+      ConveyorError,
+      `"register.${name}": is not an option; use "register.connect.${name}"`,
+    );
+  }
+});
