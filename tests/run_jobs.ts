@@ -5,7 +5,6 @@ import { parseArgs } from "node:util";
 import { gateOf } from "./runner/gate.ts";
 import { git } from "./runner/git.ts";
 import { listPath, readJobs, withCost } from "./runner/job_list.ts";
-import { jobsNamed } from "./runner/job_names.ts";
 import { printStatus, runSlice } from "./runner/long_run.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
 import type { Result } from "./runner/report.ts";
@@ -53,7 +52,10 @@ function chosenJobs(names: readonly string[]): Runnable[] {
   const jobs = withCommands(readJobs());
   if (names.length === 0) return gateOf(jobs, git("rev-parse", "HEAD"));
   const chosen = names.flatMap((name) => {
-    const named = jobsNamed(jobs, name);
+    const exact = jobs.find((job) => job.name === name);
+    const named = exact
+      ? [exact]
+      : jobs.filter((job) => job.name.includes(name));
     return named.length > 0
       ? named
       : refuse(`No job has "${name}" in its name`);

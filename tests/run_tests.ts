@@ -1,7 +1,7 @@
 /**
  * Runs `deno task test [WHAT] [ARGS]`. WHAT is one of these, and ARGS go to `deno test`:
  *
- * - nothing for the quick suite, `--long`, `--connectors` or `--extra` for another suite
+ * - nothing for the quick suite
  * - the name of a connector
  * - folders below `tests/`
  * - files, which `deno test` gets as they are
@@ -12,24 +12,16 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { testSeed } from "./fixtures/test_seed.ts";
 import { readJobs } from "./runner/job_list.ts";
-import { jobsNamed } from "./runner/job_names.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
 import { runDeno } from "./runner/run_deno.ts";
 import {
   allTestFiles,
   denoTest,
-  jobOfFile,
   jobsFor,
   type Runnable,
   testsOfConnector,
   withCommands,
 } from "./runner/test_files.ts";
-
-const suites = new Map([
-  ["--long", "clusters"],
-  ["--connectors", "connectors"],
-  ["--extra", "extra"],
-]);
 
 const jobs = readJobs();
 
@@ -37,15 +29,8 @@ const isTestFolder = (path: string): boolean =>
   /^(\.\/)?tests\b/.test(path) &&
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** Empty if `word` names no suite, folder or connector. */
+/** Empty if `word` names no folder or connector. */
 function filesOf(word: string): string[] {
-  const suite = suites.get(word);
-  if (suite) {
-    const chosen = jobsNamed(jobs, suite);
-    return allTestFiles().filter((file) =>
-      chosen.includes(jobOfFile(jobs, file)!)
-    );
-  }
   if (isTestFolder(word)) {
     return allTestFiles().filter((file) => file.startsWith(join(word, "/")));
   }

@@ -5,7 +5,6 @@ import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { gateOf, queueSeconds, turnsOf } from "./gate.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
-import { jobsNamed, releasedNames } from "./job_names.ts";
 import {
   allSecondsMax,
   gateSecondsMax,
@@ -116,12 +115,6 @@ Deno.test("the measured costs fit the budgets", () => {
     assertFits("A gate", queueSeconds(gate), gateSecondsMax);
   }
   assertFits("The long run", queueSeconds(jobs), allSecondsMax);
-});
-
-Deno.test("each released name of a part or a suite has jobs", () => {
-  for (const name of ["static", "quick", "newest", ...releasedNames.keys()]) {
-    assert(jobsNamed(jobs, name).length > 0, name);
-  }
 });
 
 Deno.test("a wrong line of the list is refused with its number", () => {
