@@ -142,6 +142,8 @@ export const recoveryPollMs = 10;
  */
 export const peerDialTimeoutMs = 1_000;
 export const peerDialTimeoutMsMax = 5 * 60_000;
+/** Time for a peer to answer for the first time. Then the log warns of it. */
+export const peerStartMs = 3_000;
 /** grpc-js keeps a timer this long for a dial, even if its channel closes. A link that closes waits for it. */
 export const peerDialTimerMs = 250;
 /**

@@ -13,6 +13,7 @@ import {
   peerDialTimeoutMs,
   peerDialTimeoutMsMax,
   peerDialTimerMs,
+  peerStartMs,
 } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
@@ -58,6 +59,8 @@ export class PeerLink {
   #losing: "queueFull" | "broken" | undefined;
   /** The last logged reason, without its numbers. Each reason is logged once. */
   #reason = "";
+  /** A new peer may still be starting, and may not know this node yet. */
+  #patientUntilMs = systemClock.monotonicMs() + peerStartMs;
 
   constructor(
     address: PeerAddress,
@@ -150,6 +153,7 @@ export class PeerLink {
       return await stream.run(() => {
         answered();
         this.#reason = "";
+        this.#patientUntilMs = 0;
         log.info("Connected to peer", this.#fields());
       });
     } finally {
@@ -170,7 +174,9 @@ export class PeerLink {
     const { peer } = this.#address;
     const refuses = refusals.includes(error.code);
     const reason = error.message.replace(/\d+/g, "");
-    if (this.#reason !== reason) {
+    const mayBeStarting = (!refuses || error.code === Code.NotFound) &&
+      systemClock.monotonicMs() < this.#patientUntilMs;
+    if (this.#reason !== reason && !mayBeStarting) {
       this.#reason = reason;
       log.warn(refuses ? "Peer refused this node" : "Lost peer", {
         ...this.#fields(),

@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { configureLog } from "../../../../lib/base/log.ts";
 import type { Message } from "../../../../lib/metadata/raft/types.ts";
 import {
   append,
@@ -79,6 +80,9 @@ Deno.test("GrpcTransport leaves no timer if it closes during a dial", async () =
 
 Deno.test("GrpcTransport reports why a peer refuses it, and retries until it is admitted", async () => {
   let member = false;
+  const warnings: string[] = [];
+  configureLog({ level: "WARN", write: (line) => warnings.push(line) });
+  using _ = { [Symbol.dispose]: () => configureLog() };
   await using two = await RaftPeer.start(2, {
     admit: ({ nodeId }) => {
       if (member) return;
@@ -96,6 +100,8 @@ Deno.test("GrpcTransport reports why a peer refuses it, and retries until it is 
   assertEquals(refused.node, 2);
   assertEquals(refused.error.code, Code.NotFound);
   assert(refused.error.message.includes("it is not a member"));
+  // A peer that has just joined learns of this node a moment later.
+  assertEquals(warnings.filter((line) => line.includes("this node")), []);
   member = true;
   await two.until(() => two.admitted.length === 1);
 });
