@@ -1,6 +1,6 @@
 /**
- * All planted bugs: reverted fixes, and removed guards against loss, wrong values and leaks. Each run of
- * the gate must catch each of them.
+ * All planted bugs: reverted fixes, and removed guards against loss, wrong values and leaks. Jobs of
+ * `.ci/run all` must catch each of them.
  */
 import { connectorMutants } from "./connectors.ts";
 import { handoverMutants } from "./handover.ts";

@@ -1,11 +1,10 @@
 /** Chooses the jobs of the gate. */
 import type { Job } from "./job_list.ts";
-import { laneCount, turnSeconds } from "./limits.ts";
+import { laneCount, turnCount } from "./limits.ts";
 
 /** The fixed jobs, and the turn of this commit. A commit always gets the same jobs. */
 export function gateOf<J extends Job>(jobs: readonly J[], commit: string): J[] {
-  const turns = turnsOf(jobs);
-  const turn = turns[parseInt(commit.slice(0, 8), 16) % turns.length] ?? [];
+  const turn = turnsOf(jobs)[parseInt(commit.slice(0, 8), 16) % turnCount]!;
   return jobs.filter((job) => job.tier === "gate" || turn.includes(job));
 }
 
@@ -13,8 +12,7 @@ export function gateOf<J extends Job>(jobs: readonly J[], commit: string): J[] {
 export function turnsOf<J extends Job>(jobs: readonly J[]): J[][] {
   const dealt = jobs.filter(({ tier }) => tier === "turn")
     .sort((a, b) => queueSeconds([b]) - queueSeconds([a]));
-  const length = Math.ceil(queueSeconds(dealt) / turnSeconds);
-  const turns = Array.from({ length }, (): J[] => []);
+  const turns = Array.from({ length: turnCount }, (): J[] => []);
   for (const job of dealt) {
     turns.sort((a, b) => queueSeconds(a) - queueSeconds(b))[0]!.push(job);
   }

@@ -3,12 +3,13 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { builtins } from "../../lib/builtin/connectors.ts";
 import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
+import { jobOfFeature } from "./features.ts";
 import { gateOf, queueSeconds, turnsOf } from "./gate.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
 import {
-  allSecondsMax,
   gateSecondsMax,
   jobSecondsMax,
+  longSecondsMax,
   quickSecondsMax,
 } from "./limits.ts";
 import { neededServers } from "./needed_servers.ts";
@@ -26,8 +27,6 @@ const quick = jobs.filter(({ tier }) => tier === "quick");
 const gates = turnsOf(jobs).map((_, at) => gateOf(jobs, at.toString(16)));
 
 const namesOf = (jobs: readonly Job[]) => jobs.map(({ name }) => name);
-const isInEachGate = (job: Job | undefined): boolean =>
-  job?.tier === "quick" || gates.every((gate) => gate.includes(job!));
 
 Deno.test("each test file has a job that runs it, with its servers", () => {
   const runnable = withCommands(jobs);
@@ -72,32 +71,31 @@ Deno.test("the quick suite needs no server, and starts no router as a process", 
   );
 });
 
-Deno.test("each gate has the job of each planted fault", () => {
+Deno.test("some gate has the job of each planted fault", () => {
   assertEquals(
     mutants.map(({ job }) => job)
       .filter((name) =>
-        !isInEachGate(jobOfFile(jobs, `tests/${name}_test.ts`))
+        jobOfFile(jobs, `tests/${name}_test.ts`)?.tier === "long"
       ),
     [],
   );
 });
 
-Deno.test("each gate has the README, verify, a failover, a mirror from MySQL, and the newest update", () => {
-  for (
-    const name of [
-      "quick",
-      "integration/demo",
-      "integration/readme",
-      "connectors/mirror/verify",
-      "connectors/mirror/failover",
-      "connectors/mysql/mirror",
-      `update/${lastRelease}`,
-      "releases/results",
-    ]
-  ) assert(isInEachGate(jobs.find((job) => job.name === name)), name);
+Deno.test("each gate has each feature, the checks of the whole tree, and the newest update", () => {
+  const names = [
+    ...Object.values(jobOfFeature),
+    "quick",
+    "static",
+    `update/${lastRelease}`,
+    "releases/results",
+  ];
+  for (const gate of gates) {
+    assertEquals(names.filter((name) => !namesOf(gate).includes(name)), []);
+  }
 });
 
-Deno.test("each job that takes turns is in exactly one turn", () => {
+Deno.test("each job that takes turns is in exactly one of four turns", () => {
+  assertEquals(gates.length, 4);
   const turning = (jobs: readonly Job[]) =>
     namesOf(jobs.filter(({ tier }) => tier === "turn")).sort();
   assertEquals(turning(gates.flat()), turning(jobs));
@@ -114,7 +112,7 @@ Deno.test("the measured costs fit the budgets", () => {
   for (const gate of gates) {
     assertFits("A gate", queueSeconds(gate), gateSecondsMax);
   }
-  assertFits("The long run", queueSeconds(jobs), allSecondsMax);
+  assertFits("The long run", queueSeconds(jobs), longSecondsMax);
 });
 
 Deno.test("a wrong line of the list is refused with its number", () => {

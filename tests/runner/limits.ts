@@ -8,7 +8,7 @@ export const jobSecondsMax = 600;
  * still stays within two minutes, half an hour and three and a half hours. `jobs_test.ts` checks them.
  */
 export const quickSecondsMax = 80;
-export const gateSecondsMax = 21 * 60;
-export const allSecondsMax = 150 * 60;
-/** The part of the gate for the jobs that take turns. With more such jobs, each runs less often. */
-export const turnSeconds = 2 * 60;
+export const gateSecondsMax = 1_280;
+export const longSecondsMax = 150 * 60;
+/** The groups of jobs that take turns in the gate. */
+export const turnCount = 4;
