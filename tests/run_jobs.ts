@@ -13,12 +13,16 @@ import { type Runnable, withCommands } from "./runner/test_files.ts";
 const usage = `Usage:
   .ci/run                     the gate
   .ci/run NAME...             this job of ${listPath}, or else all with NAME in their name
-  .ci/run long [--minutes N]  the jobs that have not passed on this commit
-  .ci/run long --status       the last pass of each job
+  .ci/run all                 the gate with all its turns, but no job that has passed on this commit
+  .ci/run long                the same, and the long jobs
   .ci/run benches             all benches, which need an idle machine
 Flags:
   --seed N                    the seed of random tests (default: 1, and new seeds for long)
-  --record                    write the cost of each job that passes into the list`;
+  --record                    write the cost of each job that passes into the list
+Flags of all and long:
+  --minutes N                 start only jobs that end within this time
+  --since COMMIT              after a mend: passes on this commit and on later ones count too
+  --status                    run nothing, and show the last pass of each job`;
 
 function refuse(reason: string): never {
   console.error(`${reason}\n${usage}`);
@@ -34,6 +38,7 @@ function readArgs() {
         minutes: { type: "string" },
         record: { type: "boolean" },
         seed: { type: "string" },
+        since: { type: "string" },
         status: { type: "boolean" },
       },
     });
@@ -63,6 +68,17 @@ function chosenJobs(names: readonly string[]): Runnable[] {
   return [...new Set(chosen)];
 }
 
+/** The last commit, and those back to `since`. */
+function commitsSince(since = "HEAD"): string[] {
+  try {
+    const first = git("rev-parse", "--verify", "--quiet", `${since}^{commit}`);
+    const later = git("rev-list", `${first}..HEAD`).match(/\w+/g) ?? [];
+    return [...new Set([git("rev-parse", "HEAD"), ...later, first])];
+  } catch {
+    return refuse(`--since must be a commit, not "${since}"`);
+  }
+}
+
 async function main(): Promise<number> {
   const { values: flags, positionals: names } = readArgs();
   if (flags.help) {
@@ -77,12 +93,20 @@ async function main(): Promise<number> {
     const text = withCost(Deno.readTextFileSync(list), result.name, result);
     Deno.writeTextFileSync(list, text);
   };
-  if (flags.status) return printStatus();
-  if (names.includes("long")) {
-    if (names.length > 1) refuse('"long" takes no names of jobs');
-    return await runSlice({ minutes: minutes ?? Infinity, seed, onResult });
+  const run = names.find((name) => name === "all" || name === "long");
+  if (run || flags.status) {
+    const scope = { run: run ?? "long", commits: commitsSince(flags.since) };
+    if (flags.status) return printStatus(scope);
+    if (names.length > 1) refuse(`"${run}" takes no names of jobs`);
+    return await runSlice(scope, {
+      minutes: minutes ?? Infinity,
+      seed: run === "all" ? seed ?? 1 : seed,
+      onResult,
+    });
   }
-  if (minutes !== undefined) refuse('--minutes needs "long"');
+  for (const flag of ["minutes", "since"]) {
+    if (flag in flags) refuse(`--${flag} needs "all" or "long"`);
+  }
   const jobs = inQueueOrder(chosenJobs(names));
   return await runQueue(jobs, { seedOf: () => seed ?? 1, onResult });
 }

@@ -1,4 +1,4 @@
-/** The results of the long run, one line for each job that has ended. A job that was cut off has no line. */
+/** The results of `.ci/run all` and `.ci/run long`, one line for each job that has ended. A job that was cut off has no line. */
 import { existsSync } from "node:fs";
 import type { Job } from "./job_list.ts";
 import { repeatCommand, type Result } from "./report.ts";
@@ -29,22 +29,26 @@ export function openFailure(
   return last?.passed ? undefined : last;
 }
 
-function lastPass(entries: readonly Entry[], { name }: Job): Entry | undefined {
+export function lastPass(
+  entries: readonly Entry[],
+  { name }: Job,
+): Entry | undefined {
   return entries.findLast((entry) => entry.name === name && entry.passed);
 }
 
-/** The jobs that have not passed on this commit: failed jobs first, then by the age of their last pass. */
+/** The jobs that have not passed on one of these commits: failed jobs first, then by the age of their last pass. */
 export function dueJobs<J extends Job>(
   jobs: readonly J[],
   entries: readonly Entry[],
-  commit: string,
+  commits: readonly string[],
 ): J[] {
   const rank = (job: Job): number =>
     openFailure(entries, job)
       ? -1
       : Date.parse(lastPass(entries, job)?.time ?? "") || 0;
   return jobs.filter((job) =>
-    openFailure(entries, job) || lastPass(entries, job)?.commit !== commit
+    openFailure(entries, job) ||
+    !commits.includes(lastPass(entries, job)?.commit ?? "")
   ).sort((a, b) => rank(a) - rank(b));
 }
 

@@ -1,17 +1,23 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * The long run: all jobs, in slices. It tests the last commit in a clone, so the work in the tree can go on.
- * Each job gets a new seed, but a seed that has failed stays until it passes.
+ * The runs `all` and `long`, which go on where they stopped. They test the last commit in a clone, so the work in
+ * the tree can go on. A seed that has failed stays until it passes.
+ *
+ *     .ci/run all                   on 1a2b3c4d, "static" passes and "quick" fails
+ *     git commit                    the mend is 5e6f7a8b
+ *     .ci/run all --since 1a2b3c4d  runs only "quick", and says that "static" has passed on 1a2b3c4d
+ *     .ci/run all                   runs only "static"
  */
 import { randomInt } from "node:crypto";
 import { rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { queueSeconds } from "./gate.ts";
 import { git } from "./git.ts";
-import { type Job, readJobs } from "./job_list.ts";
+import { type Job, readJobs, type Tier } from "./job_list.ts";
 import {
   appendEntry,
   dueJobs,
+  lastPass,
   openFailure,
   readJournal,
   statusLine,
@@ -26,17 +32,27 @@ const folder = `${
 const journal = `${folder}/journal.jsonl`;
 
 /** The job `quick` runs the jobs of that tier. */
-const isInLongRun = ({ tier }: Job): boolean => tier !== "quick";
+const tiersOf: Record<Scope["run"], readonly Tier[]> = {
+  all: ["gate", "turn"],
+  long: ["gate", "turn", "long"],
+};
+
+export interface Scope {
+  readonly run: "all" | "long";
+  /** The commits whose passes count. The first is the last commit. */
+  readonly commits: readonly string[];
+}
 
 export interface Slice {
   readonly minutes: number;
-  /** It replaces the new seeds. */
+  /** Without it, each job gets a new seed. */
   readonly seed: number | undefined;
   readonly onResult: (result: Result) => void;
 }
 
 /** Returns the exit code. */
 export async function runSlice(
+  scope: Scope,
   { minutes, seed, onResult }: Slice,
 ): Promise<number> {
   const logs = `${folder}/logs`;
@@ -46,15 +62,16 @@ export async function runSlice(
     console.error(`Cannot start: another long run uses ${folder}`);
     return 69;
   }
-  const commit = enterClone();
+  const commit = scope.commits[0]!;
+  enterClone(commit);
   console.log(
     `Testing ${
-      commit.slice(0, 8)
+      short(commit)
     }, without uncommitted changes. The logs are in ${logs}`,
   );
-  const jobs = inQueueOrder(withCommands(readJobs()).filter(isInLongRun));
+  const jobs = inQueueOrder(jobsOf(scope, withCommands(readJobs())));
   const entries = readJournal(journal);
-  const code = await runQueue(dueJobs(jobs, entries, commit), {
+  const code = await runQueue(dueJobs(jobs, entries, scope.commits), {
     logs,
     secondsMax: minutes * 60,
     seedOf: (job) =>
@@ -65,32 +82,57 @@ export async function runSlice(
       onResult(result);
     },
   });
-  console.log(restLine(jobs, commit));
+  printRest(jobs, scope);
+  if (code !== 0) {
+    console.log(
+      `To go on after a mend: .ci/run ${scope.run} --since ${
+        short(scope.commits.at(-1)!)
+      }`,
+    );
+  }
   return code;
 }
 
 /** Returns 1 if the last run of a job has failed. */
-export function printStatus(): number {
-  const jobs = readJobs().filter(isInLongRun), entries = readJournal(journal);
+export function printStatus(scope: Scope): number {
+  const jobs = jobsOf(scope, readJobs()), entries = readJournal(journal);
   for (const job of jobs) console.log(statusLine(entries, job));
-  console.log(restLine(jobs, git("rev-parse", "HEAD")));
+  printRest(jobs, scope);
   return jobs.some((job) => openFailure(entries, job)) ? 1 : 0;
 }
 
-function restLine(jobs: readonly Job[], commit: string): string {
-  const due = dueJobs(jobs, readJournal(journal), commit);
-  const minutes = Math.ceil(queueSeconds(due) / 60);
-  return `${jobs.length - due.length} of ${jobs.length} jobs have passed on ${
-    commit.slice(0, 8)
-  }${due.length > 0 ? `. The others take about ${minutes} min` : ""}`;
+function jobsOf<J extends Job>({ run }: Scope, jobs: readonly J[]): J[] {
+  return jobs.filter(({ tier }) => tiersOf[run].includes(tier));
 }
 
-/** Makes a new clone the working directory, and returns its commit. Its path stays, so Deno's cache fits it. */
-function enterClone(): string {
-  const commit = git("rev-parse", "HEAD"), clone = `${folder}/clone`;
+function printRest(jobs: readonly Job[], { commits }: Scope): void {
+  const entries = readJournal(journal), due = dueJobs(jobs, entries, commits);
+  const passed = Map.groupBy(
+    jobs.filter((job) => !due.includes(job)),
+    (job) => lastPass(entries, job)!.commit,
+  );
+  const line = (commit: string): string =>
+    `${passed.get(commit)?.length ?? 0} of ${jobs.length} jobs have passed on ${
+      short(commit)
+    }`;
+  for (const commit of commits.slice(1).reverse()) {
+    const names = passed.get(commit)?.map(({ name }) => name).join(" ");
+    if (names) console.log(`${line(commit)}, an earlier commit: ${names}`);
+  }
+  const minutes = Math.ceil(queueSeconds(due) / 60);
+  const rest = `. ${due.length} still to pass, in about ${minutes} min`;
+  console.log(line(commits[0]!) + (due.length > 0 ? rest : ""));
+}
+
+function short(commit: string): string {
+  return commit.slice(0, 8);
+}
+
+/** Makes a new clone the working directory. Its path stays, so Deno's cache fits it. */
+function enterClone(commit: string): void {
+  const clone = `${folder}/clone`;
   rmSync(clone, { recursive: true, force: true });
   git("clone", "--quiet", "--no-checkout", ".", clone);
   Deno.chdir(clone);
   git("checkout", "--quiet", "--detach", commit);
-  return commit;
 }

@@ -3,14 +3,19 @@ import { existsSync } from "node:fs";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { until } from "../fixtures/time/until.ts";
 import { git } from "./git.ts";
+import type { Tier } from "./job_list.ts";
 
 class Repository implements Disposable {
   readonly path = Deno.makeTempDirSync();
 
   /** Each job runs alone. It notes its name and its seed in the file `ran`, and then runs its command in `path`. */
-  constructor(jobs: Record<string, [seconds: number, command: string]>) {
-    const lines = Object.entries(jobs).map(([name, [seconds, command]]) =>
-      `gate 3 1 ${seconds} ${name}: cd ${this.path}; echo ${name} $SEED >>ran; ${command}`
+  constructor(
+    jobs: Record<string, [seconds: number, command: string, tier?: Tier]>,
+  ) {
+    const lines = Object.entries(jobs).map((
+      [name, [seconds, command, tier = "gate"]],
+    ) =>
+      `${tier} 3 1 ${seconds} ${name}: cd ${this.path}; echo ${name} $SEED >>ran; ${command}`
     );
     Deno.mkdirSync(`${this.path}/tests`);
     this.write("tests/jobs.txt", lines.join("\n"));
@@ -117,6 +122,43 @@ Deno.test("a failed job keeps its seed until it passes, and the printed command 
   assertEquals(repo.read("ran"), failed.repeat(3));
 });
 
+Deno.test("all runs each turn, shows a failure at once, and goes on after a kill and after a mend", async () => {
+  using repo = new Repository({
+    fixed: [4, "true"],
+    broken: [3, "[ -e mended ] || { echo Got 3; false; }", "turn"],
+    cut: [2, "[ -e began ] || { touch began; sleep 9999; }", "turn"],
+    last: [1, "true", "turn"],
+    slow: [9, "true", "long"],
+  });
+  const killed = repo.start("all");
+  let shown = "";
+  for await (const text of killed.stdout.pipeThrough(new TextDecoderStream())) {
+    shown += text;
+    if (/Got 3\s+FAILED.*broken/.test(shown)) break;
+  }
+  await until(() => existsSync(`${repo.path}/began`));
+  killed.kill("SIGKILL");
+  await Promise.all([killed.status, killed.stderr.cancel()]);
+
+  const [, line, before] = /after a mend: \.ci\/run (.* (\w+))/.exec(
+    await repo.run("all", 1),
+  )!;
+  repo.write("mended");
+  repo.commit();
+  assertMatch(
+    await repo.run(line!),
+    RegExp(
+      `3 of 4 jobs have passed on ${before}, an earlier commit: fixed cut last\n1 of 4 jobs have passed on \\w+\n$`,
+    ),
+  );
+  assertStringIncludes(await repo.run("all"), "4 of 4 jobs");
+  assertEquals(
+    repo.ran,
+    "fixed broken cut broken cut last broken fixed cut last",
+  );
+  assertMatch(repo.read("ran"), /^(\w+ 1\n)+$/);
+});
+
 Deno.test("the gate ends with each error and the totals, and records the cost of a pass", async () => {
   using repo = new Repository({
     sums: [500, "deno test sums.js"],
@@ -136,10 +178,16 @@ Deno.test("the gate ends with each error and the totals, and records the cost of
 Deno.test("a wrong argument is refused", async () => {
   using repo = new Repository({});
   for (
-    const [line, says] of [["nothing", '"nothing"'], [
-      "long --minutes ten",
-      '"ten"',
-    ], ["--minute", "--minute'"]] as const
+    const [line, says] of [
+      ["nothing", '"nothing"'],
+      [
+        "long --minutes ten",
+        '"ten"',
+      ],
+      ["--minute", "--minute'"],
+      ["all --since never", '"never"'],
+      ["--since HEAD", '"all"'],
+    ] as const
   ) {
     assertStringIncludes(await repo.run(line, 64), says);
   }
