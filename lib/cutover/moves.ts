@@ -11,17 +11,10 @@ interface KnownMove {
 export const moves: ReadonlyMap<string, KnownMove> = new Map([
   ["mysql", {
     to: "postgres",
-    load: driverAt(
-      new URL("./mysql/move.ts", import.meta.url),
-    ),
+    load: driverAt(new URL("./mysql/move.ts", import.meta.url)),
   }],
   ["postgres", {
     to: "postgres",
-    load: driverAt(
-      new URL(
-        "./postgres/move.ts",
-        import.meta.url,
-      ),
-    ),
+    load: driverAt(new URL("./postgres/move.ts", import.meta.url)),
   }],
 ]);

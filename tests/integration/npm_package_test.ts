@@ -10,6 +10,7 @@ import {
   fail,
 } from "@std/assert";
 import { builtins } from "../../lib/builtin/connectors.ts";
+import { moves } from "../../lib/cutover/moves.ts";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
 import { serveTransform } from "../../lib/connector/connector.ts";
@@ -199,7 +200,9 @@ async function useBundle(user: Shell): Promise<void> {
         for (const load of ["load", "loadMirror"]) await spec?.[load]?.();
       }
     }
-    for (const { load } of (await import(lib + "/cutover/moves.js")).moves.values()) await load();
+    for (const name of ${
+    JSON.stringify([...moves.keys()])
+  }) await import(lib + "/cutover/" + name + "/move.js");
     const { validatorOf } = await import(lib + "/formats/json_schema/validator.js");
     try { validatorOf() } catch (error) { console.log(error.stack) }
 END
