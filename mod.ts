@@ -2,8 +2,8 @@
  * Conveyor as a library. `runOnce` runs a pipeline to the end of its input, and `RouterServer` keeps
  * pipelines running. This module also has clients for the router, and for transforms, sinks and
  * lookups in any language. Clients of the router take one address or those of a cluster.
- * `@conveyor/grpc/clients` has only the clients, and `@conveyor/grpc/connector` turns
- * TypeScript functions into services.
+ * `@conveyor/grpc/clients` has only the clients, `@conveyor/grpc/router` only the router, and
+ * `@conveyor/grpc/connector` turns TypeScript functions into services.
  *
  * @example Transform a batch of records
  * ```ts
@@ -24,8 +24,7 @@
  * @module
  */
 export * from "./clients/mod.ts";
-export { configureLog } from "./lib/base/log.ts";
-export type { LogLevel, LogOptions } from "./lib/base/log.ts";
+export * from "./lib/router/mod.ts";
 export { runOnce } from "./lib/command/once/run_once.ts";
 export type {
   OncePipeline,
@@ -34,21 +33,6 @@ export type {
   OnceStage,
   RunOnceOptions,
 } from "./lib/command/once/run_once.ts";
-export { RouterServer } from "./lib/router/router_server.ts";
-export type {
-  OnLateWrite,
-  RouterServerOptions,
-  RouterSettings,
-} from "./lib/router/router_options.ts";
-export type { RouterAddresses } from "./lib/router/router_addresses.ts";
-export type { ConsensusOptions } from "./lib/metadata/consensus/settings.ts";
-export type { FlowOptions } from "./lib/records/flow/flow_options.ts";
-export type {
-  RpcServerOptions,
-  ServerTlsOptions,
-} from "./lib/net/rpc/server_options.ts";
-export type { AccessOptions } from "./lib/net/access/access.ts";
-export type { Renewal } from "./lib/net/access/guard.ts";
 export { Sidecar } from "./lib/sidecar/sidecar.ts";
 export type { SidecarAddresses } from "./lib/sidecar/running_sidecar.ts";
 export type {
@@ -56,9 +40,6 @@ export type {
   SidecarOptions,
   SidecarSettings,
 } from "./lib/sidecar/sidecar_options.ts";
-export { SidecarCoordinatorImpl } from "./lib/router/handlers/sidecar_handler.ts";
-export type { CallContext } from "./lib/net/rpc/handler.ts";
-export type { ConnectorGrants } from "./lib/hosting/stages/grants.ts";
 
 // Never called. It puts the drivers and Workers into the module graph.
 void (() => import("./lib/command/late_modules.ts"));

@@ -84,6 +84,7 @@ const reExporters = [
   "clients/mod.ts",
   "lib/net/runtime/grpc.ts",
   "lib/connector/connector.ts",
+  "lib/router/mod.ts",
 ];
 const generated =
   /^proto\/(messages\/|(descriptor_set|texts)\.ts$)|^(clients\/forms\/pipeline|lib\/command\/(init\/templates|late_modules))\.ts$/;

@@ -76,6 +76,15 @@ function reachedFrom(files: readonly string[], withLate = false): Set<string> {
   return reached;
 }
 
+/** The packages of npm among these imports, such as "yaml@2.9.1". */
+function packagesIn(reached: ReadonlySet<string>): string[] {
+  const imports: Record<string, string> = manifest.imports;
+  const names = [...reached].flatMap((specifier) =>
+    /^npm:(.+@[\d.]+)/.exec(imports[specifier] ?? specifier)?.[1] ?? []
+  );
+  return [...new Set(names)].sort();
+}
+
 Deno.test("publish: the library and the server each have every driver and Worker in their module graph", () => {
   assertEquals(readSource(lateList), lateListText(), "run: deno task options");
   for (const entry of ["mod.ts", "server.ts"]) {
@@ -93,6 +102,23 @@ Deno.test("publish: the export of the clients reaches no router, no driver and n
       .filter((each) => reached.has(each)),
     [],
   );
+});
+
+Deno.test("publish: the export of the router reaches no driver, and six packages", () => {
+  const reached = reachedFrom(["lib/router/mod.ts"], true);
+  assertEquals(lateModules().filter((path) => reached.has(path)), []);
+  assertEquals(
+    packagesIn(reached).map((name) => name.replace(/@[\d.]+$/, "")),
+    [
+      "@dagrejs/dagre",
+      "@grpc/grpc-js",
+      "@marcbachmann/cel-js",
+      "re2js",
+      "sorted-btree",
+      "yaml",
+    ],
+  );
+  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 17);
 });
 
 Deno.test("publish: every import is one that JSR and npm's tools read", () => {
@@ -142,16 +168,11 @@ Deno.test("publish: package.json has the version and the exports of deno.json", 
 });
 
 Deno.test("publish: one install brings each library that the package imports", () => {
-  const imports: Record<string, string> = manifest.imports;
-  const imported = [...reachedFrom(exported, true)]
-    .flatMap((specifier) =>
-      /^npm:(.+@[\d.]+)/.exec(imports[specifier] ?? specifier)?.[1] ?? []
-    );
   // Only the compiled package imports core-js.
   const declared = Object.entries(packageJson.dependencies)
     .filter(([name]) => name !== "core-js").map((entry) => entry.join("@"));
   // npm leaves an optional dependency out in silence if it asks for a newer Node.js.
-  assertEquals([...new Set(imported)].sort(), declared.sort());
+  assertEquals(packagesIn(reachedFrom(exported, true)), declared.sort());
 });
 
 Deno.test("publish: a Worker may read all of its modules with the permissions of -P", async () => {

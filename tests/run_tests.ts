@@ -2,7 +2,7 @@
  * Runs `deno task test [WHAT] [ARGS]`. WHAT is one of these, and ARGS go to `deno test`:
  *
  * - nothing for the quick suite
- * - the name of a connector
+ * - `router` for the router without connectors, or the name of a connector
  * - folders below `tests/`
  * - files, which `deno test` gets as they are
  *
@@ -20,6 +20,7 @@ import {
   jobsFor,
   type Runnable,
   testsOfConnector,
+  testsOfRouter,
   withCommands,
 } from "./runner/test_files.ts";
 
@@ -29,8 +30,9 @@ const isTestFolder = (path: string): boolean =>
   /^(\.\/)?tests\b/.test(path) &&
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** Empty if `word` names no folder or connector. */
+/** Empty if `word` names no folder, no connector and not the router. */
 function filesOf(word: string): string[] {
+  if (word === "router") return testsOfRouter();
   if (isTestFolder(word)) {
     return allTestFiles().filter((file) => file.startsWith(join(word, "/")));
   }

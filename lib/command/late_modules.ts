@@ -60,6 +60,7 @@ void (() => [
   import("../formats/parquet/format.ts"),
   import("../formats/protobuf/messages.ts"),
   import("../formats/zip/format.ts"),
+  import("../hosting/stages/drivers_mark.ts"),
   import("../hosting/worker/thread_parent.ts"),
   import("../hosting/worker/worker.ts"),
 ]);

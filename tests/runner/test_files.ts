@@ -33,6 +33,15 @@ export function testsOfConnector(name: string): string[] {
   );
 }
 
+/** The tests of the export `./router`: its layers, and whole routers between gRPC services. They need no driver and no server. */
+export function testsOfRouter(): string[] {
+  const layers = "router|records|metadata|net|monitor|data|base";
+  const own = new RegExp(
+    `^tests/((lib/(${layers})|proto|raft|http2|handover)/|integration/router(_|_alone_|_cluster_|_restart_)test)`,
+  );
+  return allTestFiles().filter((file) => own.test(file));
+}
+
 /** A job with its command. */
 export type Runnable = Job & { readonly command: string };
 

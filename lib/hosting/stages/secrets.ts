@@ -12,12 +12,14 @@ import {
 import type { FunctionSecrets } from "../../function/sandbox/protocol.ts";
 import { secretBytesMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
+import { requireDrivers } from "./require_drivers.ts";
 
 /** A connector with the values of its numbers, and the secrets of its texts. */
 export async function resolveConnector<Connector extends NamedConnector>(
   connector: Connector,
   grants: Grants,
 ): Promise<{ readonly stage: Connector; readonly secrets: Secrets }> {
+  if (Deno.build.standalone) await requireDrivers();
   const values = await readSecrets(connector.options, grants);
   if (values.size === 0) return { stage: connector, secrets: values };
   const { type } = specOf(connector)!.options;
