@@ -1,6 +1,6 @@
 /** A Kafka sink behind a proxy that damages or holds back requests. Each record must be stored once. */
 import { Buffer } from "node:buffer";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import {
   kafkaSink,
@@ -9,15 +9,17 @@ import {
 import { driver } from "../../../lib/builtin/kafka/sink.ts";
 import { driver as source } from "../../../lib/builtin/kafka/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import { openSink, optionsOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertRead, openReader } from "../../fixtures/drivers/open_reader.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
+import { readerOf, readToEnd } from "./trial.ts";
 
 testOrSkip(
   kafkaMissing,
   "kafka sink leaves unknown errors and timeouts to the stage",
-  async () => {
+  async (t) => {
     await using server = await KafkaServer.start();
     const { proxy } = server, topic = "faults";
     await server.createTopic(topic);
@@ -42,5 +44,25 @@ testOrSkip(
       optionsOf(kafkaSource, { brokers: [server.address], topic }),
     );
     await assertRead(reader, undefined, "no gap", ["first", "a", "b", "c"]);
+
+    await t.step(
+      "a read with an end commits its group, and a reread does not",
+      async () => {
+        const group = "ending", { signal } = new AbortController();
+        await using ending = await readerOf(server, { topic, group });
+        const cursors: string[] = [];
+        const start = { partition: 0, cursor: undefined, signal };
+        for await (const event of ending.read({ ...start, until: "now" })) {
+          for (const { cursor } of recordsOf(event)) {
+            cursors.push(cursor);
+            await ending.stored!(0, cursor);
+          }
+        }
+        const committed = await server.committed(group, topic);
+        assert(committed! >= 4, `${committed}`);
+        await readToEnd(ending, { cursor: cursors[0], isReread: true });
+        assertEquals(await server.committed(group, topic), committed);
+      },
+    );
   },
 );

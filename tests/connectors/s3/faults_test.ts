@@ -23,7 +23,7 @@ async function texts(source: Reading, count: number): Promise<string[]> {
   return (await source.take(count)).map(({ payload }) => textOf(payload));
 }
 
-Deno.test("s3 source skips an object at which the server keeps failing", async () => {
+Deno.test("s3 source skips an object at which the server keeps failing, and reports its loss", async () => {
   const entries = ["a", "b"].map((key) =>
     `<Contents><Key>${key}</Key><Size>2</Size><LastModified>2024-01-01T00:00:00Z</LastModified>`
   );
@@ -45,6 +45,25 @@ Deno.test("s3 source skips an object at which the server keeps failing", async (
   await using source = new Reading(reader);
   assertEquals(await texts(source, 1), ["b"]);
   assertMatch(stage.logged.join(), /skipped.*"a".*InternalError/s);
+
+  const { signal } = new AbortController();
+  const toEnd = (cursor?: string) =>
+    reader.read({ partition: 0, cursor, until: "now", signal });
+  let cursor: string | undefined;
+  const { message } = await rejection(
+    (async () => {
+      for await (const event of toEnd()) {
+        if (event.kind === "progress") cursor = event.cursor;
+      }
+    })(),
+    Code.FailedPrecondition,
+  );
+  assertMatch(message, /^Objects skipped: 1/);
+  entries.shift();
+  const gaps = (await Array.fromAsync(toEnd(cursor))).filter(({ kind }) =>
+    kind === "gap"
+  );
+  assertEquals(gaps.length, 1);
 });
 
 Deno.test("s3 source takes no part of a listing for the whole", async () => {

@@ -565,5 +565,8 @@ letterTest(
     });
     await reaches(0, 2);
     assertEquals(letters.count, 0);
+    await letters.put([letter(3, { lastFailureMs: time.nowMs() })], unbounded);
+    await time.advance(ageMs);
+    await reaches(0, 3);
   },
 );
