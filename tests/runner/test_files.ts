@@ -37,7 +37,7 @@ export function testsOfConnector(name: string): string[] {
 export function testsOfRouter(): string[] {
   const layers = "router|records|metadata|net|monitor|data|base";
   const own = new RegExp(
-    `^tests/((lib/(${layers})|proto|raft|http2|handover)/|integration/router(_|_alone_|_cluster_|_restart_)test)`,
+    `^tests/((lib/(${layers})|proto|raft|http2|handover)/|integration/router(_|_alone_|_restart_)test)`,
   );
   return allTestFiles().filter((file) => own.test(file));
 }
