@@ -27,23 +27,19 @@ export interface SessionCall
   refuse(i: number, refusal: Error): void;
 }
 
-/**
- * `server` names the server in errors. `lateCode` is the code for records that took too long.
- * With DeadlineExceeded, the stage sends them again in halves.
- */
-export function sessionWriter(
-  server: string,
-  open: () => Session,
-  lateCode?: Code,
-): Writer {
+/** `server` names the server in errors. */
+export function sessionWriter(server: string, open: () => Session): Writer {
   const sessions = ownSessions(server, open);
   return {
-    write: sessionWrite(sessions, (session) => session, lateCode),
+    write: sessionWrite(sessions, (session) => session),
     close: () => sessions.close(),
   };
 }
 
-/** The `write` of such a writer, for connections that it does not own. */
+/**
+ * The `write` of such a writer, for connections that it does not own. `lateCode` is the code for records
+ * that took too long. With DeadlineExceeded, the stage sends them again in halves.
+ */
 export function sessionWrite<Connection>(
   connections: Connections<Connection>,
   sessionOn: (connection: Connection) => Pick<Session, "write">,

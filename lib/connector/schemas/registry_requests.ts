@@ -70,11 +70,8 @@ export class RegistryRequests {
   }
 
   /** Undefined also if the registry does not know the request, or the login may not send it. */
-  async tryAsk(path: string, body?: object): Promise<Entry | undefined> {
-    const answer = await this.send(path, {
-      isOptional: true,
-      ...body && { body },
-    });
+  async tryAsk(path: string): Promise<Entry | undefined> {
+    const answer = await this.send(path, { isOptional: true });
     return answer.ok ? entryOf(answer) : undefined;
   }
 

@@ -44,8 +44,6 @@ export class StageCounters {
   /** Answered calls, and their total duration. */
   calls = 0;
   callMs = 0;
-  /** Results for records that were not in the request. */
-  unknownResults = 0;
   /** For each record, the duration of its call. At a source stage, the time from arrival to settlement. */
   readonly latency: Histogram = new Histogram();
   /** Records sent along each edge, by the id of its target. Undefined until the first is sent. */

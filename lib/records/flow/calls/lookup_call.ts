@@ -90,18 +90,16 @@ export class LookupCall implements StageCall {
   }
 
   decode(answer: Uint8Array | undefined, nowMs: number): MadeRecords {
-    let unknown = 0;
     if (answer !== undefined) {
       const view = this.#views.lookups.take();
       view.reset(answer).addResponse();
-      unknown = this.#readResults(view, nowMs);
+      this.#readResults(view, nowMs);
       this.#views.lookups.give(view);
     }
     const dropped: number[] = [];
     const outputs = this.#merge(dropped);
     return {
       kind: "made",
-      unknown,
       outputs,
       split: [],
       filtered: none,
@@ -126,15 +124,14 @@ export class LookupCall implements StageCall {
     );
   }
 
-  /** Stores the answer for each record. Returns the number of results for records that were not sent. */
-  #readResults(view: LookupResultView, nowMs: number): number {
+  /** Stores the answer for each record. */
+  #readResults(view: LookupResultView, nowMs: number): void {
     match.match(view, this.#batch, this.sent, this.#isTagged);
     match.markUncertain(this.#batch);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
       if (position >= 0) this.#readResult(view, result, position, nowMs);
     }
-    return match.unknown;
   }
 
   #readResult(

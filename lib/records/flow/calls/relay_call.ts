@@ -75,19 +75,17 @@ export class RelayCall implements StageCall {
     const deadLetters = this.#replay
       ? receiveResponse.decode(answer).deadLetters
       : [];
-    const acks = this.#readAcks(view);
+    const left = this.#readAcks(view);
     this.#views.give(view);
-    return { kind: "written", ...acks, deadLetters };
+    return { kind: "written", left, deadLetters };
   }
 
-  /** Sets the status of each record that has an answer. */
-  #readAcks(
-    view: RelayAckView,
-  ): { readonly unknown: number; readonly left: Failure | undefined } {
+  /** Sets the status of each record that has an answer. Returns why others are left. */
+  #readAcks(view: RelayAckView): Failure | undefined {
     const batch = this.#batch;
     if (view.count === 0 && view.success) {
       batch.setAll(this.positions, RecordStatus.Done);
-      return { unknown: 0, left: undefined };
+      return undefined;
     }
     let reason = view.refusal;
     match.match(view, batch, this.positions);
@@ -112,8 +110,7 @@ export class RelayCall implements StageCall {
       batch.statuses[position] === RecordStatus.Open
     );
     const message = reason || "the sidecar did not accept every record";
-    const left = isLeft ? { code: "UNAVAILABLE", message } : undefined;
-    return { unknown: match.unknown, left };
+    return isLeft ? { code: "UNAVAILABLE", message } : undefined;
   }
 
   /** The lineage of each record. Undefined if all came directly from their source. */

@@ -28,8 +28,6 @@ export function areIdsOf(
 export class ResultMatch {
   /** The position for each result. -1 if it has no record, or if its record is not certain. */
   positions: Int32Array = new Int32Array(0);
-  /** Number of results without a record. */
-  unknown = 0;
   /** Positions as in `Pairs`. */
   #unclear: readonly number[] = noPositions;
   #contradicted: readonly number[] = noPositions;
@@ -48,13 +46,12 @@ export class ResultMatch {
     if (this.positions.length < ids.count) {
       this.positions = new Int32Array(Math.max(64, ids.count));
     }
-    this.unknown = 0;
     this.#unclear = this.#contradicted = noPositions;
     if (
       areIdsOf(ids, batch, sent) &&
       (!isTagged || sent.every((position, n) => tags[n] === tagOf(position)))
     ) return this.positions.set(sent);
-    const { recordOf, unclear, contradicted, unknown } = pairResults(
+    const { recordOf, unclear, contradicted } = pairResults(
       Array.from(sent, (position) => ({
         id: keyOf(batch.idsOf(position), batch.indexes[position]!),
         tag: isTagged ? tagOf(position) : 0,
@@ -66,7 +63,6 @@ export class ResultMatch {
       (result) => results.outcome(result),
     );
     this.positions.set(recordOf.map((n) => sent[n] ?? -1));
-    this.unknown = unknown;
     this.#unclear = unclear.map((n) => sent[n]!);
     this.#contradicted = contradicted.map((n) => sent[n]!);
   }

@@ -20,8 +20,6 @@ export interface Pairs {
   readonly unclear: number[];
   /** Records with an id of their own, and with several results that differ. */
   readonly contradicted: number[];
-  /** Number of results that no record can have. */
-  unknown: number;
 }
 
 /** The records and results with one id. */
@@ -37,18 +35,14 @@ export function pairResults(
   outcomeOf: (result: number) => string,
 ): Pairs {
   const recordOf = new Int32Array(results.length).fill(-1);
-  const pairs: Pairs = { recordOf, unclear: [], contradicted: [], unknown: 0 };
+  const pairs: Pairs = { recordOf, unclear: [], contradicted: [] };
   const groups = new Map<string, { records: number[]; results: number[] }>();
   records.forEach(({ id }, record) => {
     const group = groups.get(id);
     if (group) group.records.push(record);
     else groups.set(id, { records: [record], results: [] });
   });
-  results.forEach(({ id }, result) => {
-    const group = groups.get(id);
-    if (group) group.results.push(result);
-    else pairs.unknown++;
-  });
+  results.forEach(({ id }, result) => groups.get(id)?.results.push(result));
   for (const group of groups.values()) {
     const isShared = group.records.length > 1;
     const rest = isShared
@@ -93,6 +87,5 @@ function pairAlike(
     return false;
   }
   records.forEach((record, n) => pairs.recordOf[results[n]!] = record);
-  pairs.unknown += results.length - records.length;
   return true;
 }

@@ -86,25 +86,24 @@ export class SinkCall implements StageCall {
     const batch = this.#batch;
     const { positions } = this;
     const view = this.#views.take().reset(answer);
-    let unknown = 0;
     const written = view.idsIfAllWritten();
     // Tags do not matter if all records are written.
     if (
       !areIdsOf(written, batch, positions) || view.status === WriteStatus.Failed
     ) {
       view.addResponse();
-      if (view.count > 0) unknown = this.#readResults(view);
+      if (view.count > 0) this.#readResults(view);
       else throwUnlessWritten(view.status);
     }
     const { status } = view;
     if (batch.refused === 0) batch.setAll(positions, RecordStatus.Done);
     this.#views.give(view, written?.count);
     const pendingIn = status === WriteStatus.Pending ? this.#sink : undefined;
-    return { kind: "written", unknown, pendingIn, spent: answer };
+    return { kind: "written", pendingIn, spent: answer };
   }
 
-  /** Sets the status of each record. Returns the number of results for records that were not sent. */
-  #readResults(view: WriteResultView): number {
+  /** Sets the status of each record. */
+  #readResults(view: WriteResultView): void {
     const batch = this.#batch;
     match.match(view, batch, this.positions, this.#isTagged);
     for (let result = 0; result < view.count; result++) {
@@ -132,7 +131,6 @@ export class SinkCall implements StageCall {
     match.markUncertain(batch);
     if (batch.wasUnclear) this.#repeatSuccessors();
     batch.failOpen(this.positions, unanswered);
-    return match.unknown;
   }
 
   /** An unclear record may be written twice. The later records of its key follow it, so that the newest is the last. */

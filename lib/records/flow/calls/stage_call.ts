@@ -40,8 +40,6 @@ export type CallResult = MadeRecords | WrittenRecords;
 /** The service made new records for the next stages. */
 export interface MadeRecords {
   readonly kind: "made";
-  /** Number of results for records that were not sent. */
-  readonly unknown: number;
   /** The new records. Undefined if there are none. */
   readonly outputs: Outputs | undefined;
   /** Records with more than one output. */
@@ -58,7 +56,6 @@ export interface MadeRecords {
 /** Records were written or accepted by another sidecar. They end here. */
 export interface WrittenRecords {
   readonly kind: "written";
-  readonly unknown: number;
   /** The sink in which the records are pending. Undefined if they are durable. */
   readonly pendingIn?: PendingSink | undefined;
   /** Why some records were not accepted. These are still open. */

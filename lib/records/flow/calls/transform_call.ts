@@ -126,12 +126,7 @@ export class TransformCall implements StageCall {
       if (position >= 0) this.#readResult(view, result, position, slots);
     }
     batch.failOpen(positions, unanswered);
-    const made = this.#result(
-      view,
-      match.unknown,
-      slots,
-      this.#lineageOf(view),
-    );
+    const made = this.#result(view, slots, this.#lineageOf(view));
     if (!this.#isTagged) return made;
     this.#noteTags(view);
     removeTags(view);
@@ -194,7 +189,6 @@ export class TransformCall implements StageCall {
 
   #result(
     view: TransformResultView,
-    unknown: number,
     slots: Uint32Array,
     lineage: number | Float64Array,
   ): MadeRecords {
@@ -203,7 +197,6 @@ export class TransformCall implements StageCall {
     const recycle = (): void => views.give(view, records);
     return {
       kind: "made",
-      unknown,
       outputs: { view: view.outputs, slots, lineage, recycle },
       split: this.#split,
       filtered: Uint32Array.from(this.#filtered),

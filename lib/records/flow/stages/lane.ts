@@ -257,7 +257,6 @@ export class Lane<Kind extends ServedKind> {
     } catch (error) {
       return this.#follow(this.#failures.unreadable(error, ended));
     }
-    counters.unknownResults += result.unknown;
     if (ended.isUnanswered) {
       counters.repeated +=
         batch.positionsWith(call.positions, RecordStatus.Failed).length;

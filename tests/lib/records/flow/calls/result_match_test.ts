@@ -36,39 +36,35 @@ function matched(
   batch: LaneBatch,
   sent: Uint32Array,
   ...results: readonly (number | bigint)[]
-): { positions: number[]; unknown: number } {
+): number[] {
   const match = new ResultMatch();
   const { ids } = viewOf(recordsOf(...results));
   match.match({ ids, tags: [], outcome: () => "alike" }, batch, sent);
-  return {
-    positions: Array.from(match.positions.subarray(0, results.length)),
-    unknown: match.unknown,
-  };
+  return Array.from(match.positions.subarray(0, results.length));
 }
 
 Deno.test("ResultMatch finds the records of results in any order", () => {
   const batch = batchOf(5, 6, 7);
   const sent = firstPositions(3);
-  assertEquals(matched(batch, sent, 5, 6, 7).positions, [0, 1, 2]);
-  assertEquals(matched(batch, sent, 7, 5, 6).positions, [2, 0, 1]);
-  assertEquals(matched(batch, sent, 5, 7, 6).positions, [0, 2, 1]);
+  assertEquals(matched(batch, sent, 5, 6, 7), [0, 1, 2]);
+  assertEquals(matched(batch, sent, 7, 5, 6), [2, 0, 1]);
+  assertEquals(matched(batch, sent, 5, 7, 6), [0, 2, 1]);
 });
 
 Deno.test("ResultMatch marks results for records that were not sent or have a result", () => {
   const batch = batchOf(5, 6, 7);
-  assertEquals(matched(batch, Uint32Array.of(0, 2), 5, 6, 7, 9), {
-    positions: [0, -1, 2, -1],
-    unknown: 2,
-  });
-  assertEquals(matched(batch, firstPositions(3), 5, 5), {
-    positions: [0, -1],
-    unknown: 1,
-  });
+  assertEquals(matched(batch, Uint32Array.of(0, 2), 5, 6, 7, 9), [
+    0,
+    -1,
+    2,
+    -1,
+  ]);
+  assertEquals(matched(batch, firstPositions(3), 5, 5), [0, -1]);
 });
 
 Deno.test("ResultMatch gives alike results to the records with their id", () => {
   const batch = batchOf(5, 6, 5);
-  assertEquals(matched(batch, firstPositions(3), 6, 5, 5).positions, [1, 0, 2]);
+  assertEquals(matched(batch, firstPositions(3), 6, 5, 5), [1, 0, 2]);
 });
 
 Deno.test("ResultMatch compares ids over the whole range of uint64", () => {

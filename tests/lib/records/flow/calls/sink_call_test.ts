@@ -53,7 +53,6 @@ Deno.test("SinkCall distinguishes written, failed and missing records", () => {
   const answer = writeResponseMessage.encode({ results });
   assertEquals(call.decode(answer), {
     kind: "written",
-    unknown: 0,
     pendingIn: undefined,
     spent: answer,
   });

@@ -64,7 +64,7 @@ Deno.test("TransformCall replaces each record by its output", () => {
 
 Deno.test("TransformCall distinguishes split, filtered, failed and missing records", () => {
   const { call, batch } = planned();
-  const { outputs, split, filtered, unknown } = read(call, [
+  const { outputs, split, filtered } = read(call, [
     resultOf(2, TransformStatus.Filtered, 0),
     resultOf(0, TransformStatus.Split, 3),
     { ...resultOf(1, TransformStatus.Error, 0), errorMessage: "no field a" },
@@ -76,7 +76,6 @@ Deno.test("TransformCall distinguishes split, filtered, failed and missing recor
   assertEquals([...outputs!.slots], [1, 1, 1, 0]);
   assertEquals(split, [{ slot: 1, more: 2 }]);
   assertEquals([...filtered], [2]);
-  assertEquals(unknown, 1);
   const { Done, Failed } = RecordStatus;
   assertEquals([...batch.statuses.subarray(0, 4)], [
     Done,
