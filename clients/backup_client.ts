@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
 import { backupPieceBytes } from "../lib/metadata/limits.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { onlyItem } from "../lib/net/only_item.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import {
@@ -16,7 +17,6 @@ import {
 import { backupService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import { backupTimeoutMs } from "./limits.ts";
-import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = backupService;

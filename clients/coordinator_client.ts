@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
@@ -17,7 +18,6 @@ import {
 } from "../proto/messages/sidecar.ts";
 import { sidecarService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = sidecarService;

@@ -1,6 +1,7 @@
 /** Lists, replays and discards dead letters. */
 import { requiredString } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
@@ -14,7 +15,6 @@ import type {
 } from "../proto/messages/dead_letters.ts";
 import { lettersService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import { onlyItem } from "./only_item.ts";
 
 const { methods } = lettersService;
 

@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString, timeOption } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
+import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
@@ -23,7 +24,6 @@ import type {
 import { registryService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import { serviceDrainMs } from "./limits.ts";
-import { onlyItem } from "./only_item.ts";
 import { Resent } from "./resent.ts";
 import { RouterChannel } from "./router_channel.ts";
 import { ServiceWatch } from "./service_watch.ts";

@@ -1,5 +1,6 @@
 /** Compares the mirrors of a pipeline with their sources, and cuts over to one. */
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { onlyItem } from "../lib/net/only_item.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   CutoverRequest,
@@ -9,7 +10,6 @@ import type {
 } from "../proto/messages/router.ts";
 import { sourceAdminService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import { onlyItem } from "./only_item.ts";
 import { RouterChannel } from "./router_channel.ts";
 
 const { methods } = sourceAdminService;

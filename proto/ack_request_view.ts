@@ -3,24 +3,11 @@
 import { ResultView } from "./result_view.ts";
 import { cachedText } from "./text_cache.ts";
 
-/** The acks of a consumer: RecordAck messages. */
-export class AckRequestView extends ResultView {
-  /** Id of the consumer. */
-  consumerId = "";
+/** RecordAck messages. Those of consumers and of sidecars have the same fields. */
+export abstract class AckView extends ResultView {
   /** Numbers of AckStatus, unknown ones included. */
   readonly statuses: number[] = [];
   protected override readonly resultsTag: number = 0x1a;
-
-  /** The source of the pull. */
-  get sourceId(): string {
-    // Other answers have their batch in this field.
-    return this.batchId;
-  }
-
-  override reset(bytes: Uint8Array): this {
-    this.consumerId = "";
-    return super.reset(bytes);
-  }
 
   protected override ownOutcome(i: number): string {
     return `${this.statuses[i]}`;
@@ -35,6 +22,23 @@ export class AckRequestView extends ResultView {
     if (tag === 0x10) this.statuses[i] = reader.int32();
     else if (tag === 0x1a) this.readError(i);
     else reader.skipUnknown(tag, 3, start);
+  }
+}
+
+/** The acks of a consumer. */
+export class AckRequestView extends AckView {
+  /** Id of the consumer. */
+  consumerId = "";
+
+  /** The source of the pull. */
+  get sourceId(): string {
+    // Other answers have their batch in this field.
+    return this.batchId;
+  }
+
+  override reset(bytes: Uint8Array): this {
+    this.consumerId = "";
+    return super.reset(bytes);
   }
 
   protected override readResponseField(tag: number, start: number): void {

@@ -29,9 +29,8 @@ import type {
 import { schema } from "../../proto/schema.ts";
 import { configCodec } from "../../proto/shared_codecs.ts";
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
-import { optionsText } from "../../clients/forms/short_forms.ts";
+import { optionsText, writtenPath } from "../../clients/forms/short_forms.ts";
 import { writeForm } from "../../clients/forms/write_form.ts";
-import { writtenPath } from "../../clients/forms/short_forms.ts";
 import { FormNodes } from "./form_nodes.ts";
 import { readForm } from "./read_form.ts";
 import type { RequireGrant } from "./setting_references.ts";

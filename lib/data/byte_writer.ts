@@ -204,3 +204,12 @@ function copyShort(
     target.setUint8(to + i, source.getUint8(start + i));
   }
 }
+
+/** The bytes of a text that is written often. */
+export function constant(text: string): DataView {
+  return viewOf(new TextEncoder().encode(text));
+}
+
+export function append(out: ByteWriter, bytes: DataView): ByteWriter {
+  return out.range(bytes, 0, bytes.byteLength);
+}

@@ -4,7 +4,7 @@ import type { ByteWriter } from "./byte_writer.ts";
 const quote = 34;
 
 /** The escape of `JSON.stringify` for each byte that has one. */
-const escapes = Array.from({ length: 256 }, (_, byte) => {
+export const escapes = Array.from({ length: 256 }, (_, byte) => {
   const text = JSON.stringify(String.fromCharCode(byte)).slice(1, -1);
   return text.length > 1 ? text : undefined;
 });

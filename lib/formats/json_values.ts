@@ -2,16 +2,11 @@
 import { isUtf8 } from "node:buffer";
 import type { ByteWriter } from "../data/byte_writer.ts";
 import type { JsonSource } from "../data/json_scan.ts";
+import { escapes } from "../data/json_string.ts";
 import { decimalDigitsMax } from "./limits.ts";
 import { Misfit } from "./misfit.ts";
 
 const quote = 0x22;
-
-/** The escape of `JSON.stringify` for each byte that has one. */
-const escapes = Array.from({ length: 128 }, (_, byte) => {
-  const text = JSON.stringify(String.fromCharCode(byte)).slice(1, -1);
-  return text.length > 1 ? text : undefined;
-});
 
 /** Throws a Misfit unless the bytes are UTF-8. */
 export function writeString(

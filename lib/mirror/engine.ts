@@ -6,6 +6,7 @@
  * is behind the table's records, so the engine then skips them until the new copy is announced. It does the same
  * for a table that waits.
  */
+import { nameKey } from "../connector/names/table_patterns.ts";
 import { isLevelOpen } from "../connector/sink/router_level.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import {
@@ -15,7 +16,7 @@ import {
   tableText,
 } from "../data/table_change.ts";
 import { ChangeCursor } from "./cursor.ts";
-import { idOf, nameKey } from "./migrations/descriptions.ts";
+import { idOf } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
 import {
   keepsUnnamedRows,

@@ -9,6 +9,7 @@ import {
   type ConnectOptions,
   quickPings,
 } from "./channel_options.ts";
+import { onlyItem } from "./only_item.ts";
 import { optionsFor } from "./options_for.ts";
 import type { Method } from "../../proto/service.ts";
 import type { Endpoint } from "../../proto/messages/common.ts";
@@ -110,7 +111,7 @@ export class ChannelPool implements AsyncDisposable {
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, void, void> {
     const channel = await abortable(this.#channel(url, method), signal);
-    yield* channel.stream(method, once(request), { signal });
+    yield* channel.stream(method, onlyItem(request), { signal });
   }
 
   /**
@@ -207,10 +208,6 @@ function unreachable(url: string, reason: unknown): ConveyorError {
   return new UnansweredError("unsent", Code.Unavailable, text, {
     cause: error,
   });
-}
-
-async function* once<T>(item: T): AsyncGenerator<T, void, void> {
-  yield await Promise.resolve(item);
 }
 
 /** The URL of an endpoint. */

@@ -3,7 +3,6 @@
  * for services that pipelines can use. A service has the name that it reports, or else a name made
  * of its kind and port. Sources that push have no port and must be configured.
  */
-import { onlyItem } from "../../clients/only_item.ts";
 import { ServiceType } from "../../proto/messages/sidecar.ts";
 import {
   lookupService,
@@ -15,6 +14,7 @@ import { hostInUrl } from "../base/address_forms.ts";
 import { asConveyorError, Code, messageOf } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { Channel } from "../net/channel.ts";
+import { onlyItem } from "../net/only_item.ts";
 import { reflectionServices } from "../net/rpc/reflection.ts";
 import type { KnownService } from "./known_service.ts";
 import { discoveryTimeoutMs, probesAtOnce } from "./limits.ts";

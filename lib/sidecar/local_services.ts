@@ -145,7 +145,9 @@ export class LocalServices {
       }
       const incarnation = restarted.get(port);
       if (incarnation !== undefined) this.#incarnations.set(port, incarnation);
-      if (isSame(this.#found.get(port), services)) continue;
+      if (JSON.stringify(this.#found.get(port)) === JSON.stringify(services)) {
+        continue;
+      }
       this.#useless.delete(port);
       this.#found.set(port, services);
       const names = services.map(({ serviceName }) => serviceName).join();
@@ -194,11 +196,4 @@ export class LocalServices {
     );
     this.#useless.set(port, { pause, left: pause });
   }
-}
-
-function isSame(
-  known: readonly KnownService[] | undefined,
-  found: readonly KnownService[],
-): boolean {
-  return JSON.stringify(known) === JSON.stringify(found);
 }

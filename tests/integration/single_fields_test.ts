@@ -11,8 +11,8 @@ import {
   ServiceType,
   WriteStatus,
 } from "@conveyor/grpc";
-import { onlyItem } from "../../clients/only_item.ts";
 import { Channel } from "../../lib/net/channel.ts";
+import { onlyItem } from "../../lib/net/only_item.ts";
 import { RpcServer } from "../../lib/net/rpc/server.ts";
 import { descriptorSetBase64 } from "../../proto/descriptor_set.ts";
 import { FieldReader } from "../../proto/field_reader.ts";

@@ -291,7 +291,8 @@ const reads: readonly Mutant[] = [{
   job: "lib/metadata/consensus/reads",
   edits: [{
     file: "lib/metadata/consensus/reads.ts",
-    from: "if (asked === undefined || !equal(context, asked.context)) return;",
+    from:
+      "if (asked === undefined || !sameBytes(context, asked.context)) return;",
     to: "if (asked === undefined) return;",
   }],
 }, {

@@ -4,6 +4,7 @@
  * Python. A parameter that is not known is refused, because it may ask for TLS or change values.
  */
 import { quote } from "../../base/errors.ts";
+import { decoded, UrlFault } from "../../connector/login/url_fault.ts";
 import { mysqlConnectTimeoutMs } from "./limits.ts";
 
 export interface LoginPlan {
@@ -29,9 +30,6 @@ const modes = [
   ...["verify_ca", "verify_identity"],
 ] as const;
 type Mode = typeof modes[number];
-
-/** Its message continues the name of the option, and never has the password. */
-export class UrlFault extends Error {}
 
 /** `tls` is the option of that name. Throws `UrlFault`. */
 export function loginPlanOf(url: string, tls?: object): LoginPlan {
@@ -182,14 +180,4 @@ function parameterOf(pair: string): Parameters {
         pair.includes("@") ? "a parameter" : `the parameter ${quote(name!)}`
       }, which is not supported`,
   );
-}
-
-/** A text with a "%" that begins no escape stands for itself. */
-function decoded(text: string): string {
-  if (/%00|\0/.test(text)) throw new UrlFault("must not have a zero byte");
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

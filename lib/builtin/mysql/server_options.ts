@@ -2,6 +2,7 @@
 import { poolConnectionsMax } from "../../connector/connection/limits.ts";
 import type { Facts } from "../../connector/facts.ts";
 import { tls } from "../../connector/login/tls_option.ts";
+import { faultOf } from "../../connector/login/url_fault.ts";
 import {
   checked,
   integer,
@@ -12,17 +13,12 @@ import {
 } from "../../connector/option.ts";
 import { serverAt } from "../../connector/place.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
-import {
-  addressOf,
-  type LoginPlan,
-  loginPlanOf,
-  UrlFault,
-} from "./login_plan.ts";
+import { addressOf, type LoginPlan, loginPlanOf } from "./login_plan.ts";
 
 export const serverFields = {
   url: required(
     checked(text(), (url, path, faults) => {
-      const fault = !hasReference(url) && faultOf(url);
+      const fault = !hasReference(url) && faultOf(loginPlanOf, url);
       if (fault) faults.addDescription(path, fault);
     }),
     '`mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`.',
@@ -64,14 +60,5 @@ export function placeOf(url: string): string {
 
 /** Undefined for a text that becomes a URL only with its secrets. */
 export function planOf(url: string): LoginPlan | undefined {
-  return faultOf(url) ? undefined : loginPlanOf(url);
-}
-
-function faultOf(url: string): string | undefined {
-  try {
-    loginPlanOf(url);
-  } catch (error) {
-    if (error instanceof UrlFault) return error.message;
-    throw error;
-  }
+  return faultOf(loginPlanOf, url) ? undefined : loginPlanOf(url);
 }

@@ -1,5 +1,6 @@
 /** Defines `postgres`. */
 import { crc32c } from "../../base/crc32c.ts";
+import { faultOf } from "../../connector/login/url_fault.ts";
 import { mirrorFields } from "../../mirror/options.ts";
 import { poolConnectionsMax } from "../../connector/connection/limits.ts";
 import type { StageName } from "../../connector/contract.ts";
@@ -49,7 +50,6 @@ import {
 } from "../../sql/replace/options.ts";
 import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
-import { UrlFault } from "./login/url.ts";
 import { fittingFacts } from "./mirror/fitting.ts";
 import { targetFields } from "./mirror/options.ts";
 
@@ -58,7 +58,7 @@ const urlOfLevel4 =
   /^\w+:\/\/([^/]*@)?([^@/?]*[,%][^@/?]*|:\d*)?([/?]|$)|[?&](host|hostaddr|port|passfile|ssl(rootcert|cert|key|password|sni|certmode|accept)|keepalives\w*|gssencmode|load_balance_hosts|schema|pgbouncer|supa|connection_limit)=/;
 
 const url = checked(text(), (url, path, faults) => {
-  const fault = !hasReference(url) && faultOf(url);
+  const fault = !hasReference(url) && faultOf(loginPlanOf, url);
   if (fault) faults.addDescription(path, fault);
 });
 
@@ -320,18 +320,9 @@ export function unusedSlotAdvice(slot: string): string {
   return `It keeps all WAL. If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
 }
 
-function faultOf(url: string): string | undefined {
-  try {
-    loginPlanOf(url);
-  } catch (error) {
-    if (error instanceof UrlFault) return error.message;
-    throw error;
-  }
-}
-
 /** Undefined for a text that becomes a URL only with its secrets. */
 function planOf(url: string): LoginPlan | undefined {
-  return faultOf(url) ? undefined : loginPlanOf(url);
+  return faultOf(loginPlanOf, url) ? undefined : loginPlanOf(url);
 }
 
 function serverFacts({ url, max_connections }: ServerOptions): Facts {

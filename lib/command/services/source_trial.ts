@@ -8,7 +8,7 @@ import {
 } from "../../../proto/messages/source.ts";
 import { sourceService } from "../../../proto/services.ts";
 import { checkPullWaitMs, checkSamplesMax } from "../../../clients/limits.ts";
-import { onlyItem } from "../../../clients/only_item.ts";
+import { onlyItem } from "../../net/only_item.ts";
 import { failedCall, type Finding, isWrong, ok, unchecked } from "./finding.ts";
 import { judgePull, judgeStart, middleOf } from "./pull_verdicts.ts";
 import { ask, checkerName, isMissing, stated, type Trial } from "./trial.ts";

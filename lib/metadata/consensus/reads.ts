@@ -3,6 +3,7 @@
  * a round waits for the next one, because the answer may be older than the read. A lost round is
  * repeated.
  */
+import { sameBytes } from "../../base/same_bytes.ts";
 import type { ReadState } from "../raft/types.ts";
 
 /** A waiting read. */
@@ -76,7 +77,7 @@ export class Reads {
   /** Processes an answer. Answers to a cancelled round are ignored, because they may be too old. */
   confirmed({ index, context }: ReadState): void {
     const asked = this.#asked;
-    if (asked === undefined || !equal(context, asked.context)) return;
+    if (asked === undefined || !sameBytes(context, asked.context)) return;
     this.#asked = undefined;
     this.#confirmed.push({ index, readers: asked.readers });
   }
@@ -114,8 +115,4 @@ export class Reads {
     view.setFloat64(4, ++this.#number);
     return new Uint8Array(view.buffer);
   }
-}
-
-function equal(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

@@ -180,7 +180,7 @@ export class Assignments implements Aggregate, AssignmentsView {
   }
 
   freeze(): SnapshotEntries {
-    return entriesOf(this.#table.fork());
+    return this.#table.fork().map((assignment) => ({ assignment }));
   }
 
   load({ assignment }: SnapshotEntry): boolean {
@@ -229,10 +229,6 @@ export class Assignments implements Aggregate, AssignmentsView {
     this.#table.delete(pairKey(sidecarId, pipelineId));
     return before;
   }
-}
-
-function* entriesOf(table: OrderedTable<HeldAssignment>): SnapshotEntries {
-  for (const assignment of table.values()) yield { assignment };
 }
 
 /** Caches the lookup of each service, because many pipelines can use the same one. */

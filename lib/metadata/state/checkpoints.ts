@@ -105,7 +105,7 @@ export class Checkpoints implements Aggregate, CheckpointsView {
   }
 
   freeze(): SnapshotEntries {
-    return entriesOf(this.#table.fork());
+    return this.#table.fork().map((checkpoint) => ({ checkpoint }));
   }
 
   load({ checkpoint }: SnapshotEntry): boolean {
@@ -126,12 +126,6 @@ export class Checkpoints implements Aggregate, CheckpointsView {
 
 function bytesOf(checkpoint: Readonly<Checkpoint> | undefined): number {
   return checkpoint?.data.length ?? 0;
-}
-
-function* entriesOf(
-  table: OrderedTable<Readonly<Checkpoint>>,
-): SnapshotEntries {
-  for (const checkpoint of table.values()) yield { checkpoint };
 }
 
 /** Sorts positions by source and partition. */

@@ -212,7 +212,7 @@ export class Groups implements Aggregate, GroupsView {
   }
 
   freeze(): SnapshotEntries {
-    return entriesOf(this.#table.fork());
+    return this.#table.fork().map((group) => ({ group }));
   }
 
   load({ group }: SnapshotEntry): boolean {
@@ -315,10 +315,6 @@ export class Groups implements Aggregate, GroupsView {
       ? noRoomFor("service_id", "members of a group", groupMembersMax)
       : undefined;
   }
-}
-
-function* entriesOf(table: OrderedTable<Readonly<Group>>): SnapshotEntries {
-  for (const group of table.values()) yield { group };
 }
 
 function memberOf(

@@ -45,6 +45,11 @@ export class OrderedTable<V> {
     return this.#tree.values();
   }
 
+  /** Converts each value when the caller asks for it. */
+  *map<T>(convert: (value: V) => T): Iterable<T> {
+    for (const value of this.values()) yield convert(value);
+  }
+
   /** In order of the keys. To change the map during iteration, iterate over a copy. */
   entries(): Iterable<[string, V]> {
     return this.#tree.entries();

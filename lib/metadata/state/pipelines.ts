@@ -166,7 +166,7 @@ export class Pipelines implements Aggregate, PipelinesView {
   }
 
   freeze(): SnapshotEntries {
-    return entriesOf(this.#table.fork());
+    return this.#table.fork().map((pipeline) => ({ pipeline }));
   }
 
   load({ pipeline }: SnapshotEntry): boolean {
@@ -195,10 +195,6 @@ export class Pipelines implements Aggregate, PipelinesView {
       this.#byService.remove(service, pipeline.pipelineId);
     }
   }
-}
-
-function* entriesOf(table: OrderedTable<Readonly<Pipeline>>): SnapshotEntries {
-  for (const pipeline of table.values()) yield { pipeline };
 }
 
 function changed(

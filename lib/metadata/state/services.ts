@@ -173,7 +173,7 @@ export class Services implements Aggregate, ServicesView {
   }
 
   freeze(): SnapshotEntries {
-    return entriesOf(this.#table.fork());
+    return this.#table.fork().map((service) => ({ service }));
   }
 
   load({ service }: SnapshotEntry): boolean {
@@ -246,10 +246,6 @@ export class Services implements Aggregate, ServicesView {
     this.#byName.remove(identity.name, identity.serviceId);
     this.#byGroup.remove(identity.groupId, identity.serviceId);
   }
-}
-
-function* entriesOf(table: OrderedTable<RegisteredService>): SnapshotEntries {
-  for (const service of table.values()) yield { service };
 }
 
 function leaseOf(service: RegisteredService): LeaseRef {

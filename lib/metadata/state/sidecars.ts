@@ -147,7 +147,7 @@ export class Sidecars implements Aggregate, SidecarsView {
   }
 
   freeze(): SnapshotEntries {
-    return entriesOf(this.#table.fork());
+    return this.#table.fork().map((sidecar) => ({ sidecar }));
   }
 
   load({ sidecar }: SnapshotEntry): boolean {
@@ -213,10 +213,6 @@ export class Sidecars implements Aggregate, SidecarsView {
       this.#byService.remove(serviceName, sidecarId);
     }
   }
-}
-
-function* entriesOf(table: OrderedTable<Readonly<Sidecar>>): SnapshotEntries {
-  for (const sidecar of table.values()) yield { sidecar };
 }
 
 /** A cache, because the placement of every pipeline needs the same sidecars. */

@@ -3,7 +3,7 @@
 import { textIn } from "../../../proto/text_cache.ts";
 import { isText, sameRange } from "../../base/same_bytes.ts";
 import type { BatchView, EntryVisitor } from "../../data/batch_view.ts";
-import { viewOf } from "../../data/byte_writer.ts";
+import { constant } from "../../data/byte_writer.ts";
 import {
   type CascadeNotice,
   changeEntry,
@@ -129,13 +129,9 @@ interface KnownTable {
 
 const positionDigits = 24;
 const names = {
-  position: bytesOf(changeEntry.position),
-  table: bytesOf(changeEntry.table),
-  copied: bytesOf(changeEntry.copied),
-  notice: bytesOf(changeEntry.notice),
-  open: bytesOf(changeEntry.open),
+  position: constant(changeEntry.position),
+  table: constant(changeEntry.table),
+  copied: constant(changeEntry.copied),
+  notice: constant(changeEntry.notice),
+  open: constant(changeEntry.open),
 };
-
-function bytesOf(text: string): DataView {
-  return viewOf(new TextEncoder().encode(text));
-}

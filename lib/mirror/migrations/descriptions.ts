@@ -1,6 +1,7 @@
 /** What the copy of each table has, as the cluster remembers it. Each table has its own text. */
 import type { StageMemory, TableName } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
+import { nameKey } from "../../connector/names/table_patterns.ts";
 import type { SourceTable, TableNotice } from "../../data/table_change.ts";
 import { mirrorTablesAtOnce } from "../limits.ts";
 import type { Description, MigrationStep } from "./steps.ts";
@@ -121,10 +122,6 @@ export class Descriptions {
 /** Stays as long as the table is the same. */
 export function idOf(table: TableName & Pick<SourceTable, "id">): string {
   return table.id ?? nameKey(table);
-}
-
-export function nameKey({ schema, name }: TableName): string {
-  return `${schema}\0${name}`;
 }
 
 async function inGroups<T>(

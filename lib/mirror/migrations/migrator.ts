@@ -3,6 +3,7 @@
  * begins, and hears of each that is done. So after a crash only the last step comes again.
  */
 import { digest } from "../../connector/digest.ts";
+import { nameKey } from "../../connector/names/table_patterns.ts";
 import {
   announcesCopy,
   type SourceTable,
@@ -12,7 +13,7 @@ import type { ChangeCursor } from "../cursor.ts";
 import type { MirrorSession } from "../session.ts";
 import { tableLabel } from "../stops.ts";
 import type { MirrorTarget } from "../target.ts";
-import { Descriptions, type Entry, idOf, nameKey } from "./descriptions.ts";
+import { Descriptions, type Entry, idOf } from "./descriptions.ts";
 import {
   type MigrationStep,
   planMigration,

@@ -6,6 +6,7 @@
  * if the transaction has changed the table in an earlier form. Such a transaction is cut in two.
  */
 import { digest } from "../../connector/digest.ts";
+import { nameKey } from "../../connector/names/table_patterns.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import {
@@ -15,7 +16,7 @@ import {
   tableText,
 } from "../../data/table_change.ts";
 import { ChangeReader } from "../changes/change_reader.ts";
-import { idOf, nameKey } from "../migrations/descriptions.ts";
+import { idOf } from "../migrations/descriptions.ts";
 
 /** A transaction whose end has not arrived. This form is stored. */
 export interface OpenTransaction {

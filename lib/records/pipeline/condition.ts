@@ -118,7 +118,7 @@ export class ConditionCompiler {
       case "and":
         return allOf(this.#each(condition.and!.conditions, path, depth));
       case "or":
-        return anyOf(this.#each(condition.or!.conditions, path, depth));
+        return joined(this.#each(condition.or!.conditions, path, depth), true);
       case "not": {
         const inner = condition.not!.condition;
         if (inner !== undefined) {
@@ -244,33 +244,23 @@ function namesOf(kinds: readonly ConditionKind[]): string {
 }
 
 export function allOf(conditions: readonly Condition[]): Condition {
-  if (conditions.includes(never)) return never;
-  const remaining = conditions.filter((condition) => condition !== always);
-  if (remaining.length < 2) return remaining[0] ?? always;
-  const tests = remaining.map(({ holds }) => holds);
-  return {
-    reads: union(remaining),
-    holds: (record) => {
-      for (let i = 0; i < tests.length; i++) {
-        if (!tests[i]!(record)) return false;
-      }
-      return true;
-    },
-  };
+  return joined(conditions, false);
 }
 
-function anyOf(conditions: readonly Condition[]): Condition {
-  if (conditions.includes(always)) return always;
-  const remaining = conditions.filter((condition) => condition !== never);
-  if (remaining.length < 2) return remaining[0] ?? never;
+/** The first test whose result equals `isAny` decides. */
+function joined(conditions: readonly Condition[], isAny: boolean): Condition {
+  const [decisive, neutral] = isAny ? [always, never] : [never, always];
+  if (conditions.includes(decisive)) return decisive;
+  const remaining = conditions.filter((condition) => condition !== neutral);
+  if (remaining.length < 2) return remaining[0] ?? neutral;
   const tests = remaining.map(({ holds }) => holds);
   return {
     reads: union(remaining),
     holds: (record) => {
       for (let i = 0; i < tests.length; i++) {
-        if (tests[i]!(record)) return true;
+        if (tests[i]!(record) ? isAny : !isAny) return isAny;
       }
-      return false;
+      return !isAny;
     },
   };
 }

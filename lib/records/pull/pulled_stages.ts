@@ -4,6 +4,7 @@
  * records are settled.
  */
 import { type Clock, systemClock } from "../../base/clock.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { PulledIdentity } from "./pulled_identity.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { CompiledPipeline } from "../pipeline/types.ts";
@@ -47,7 +48,7 @@ export class PulledStages {
   set(pipeline: CompiledPipeline): void {
     const sources = pipeline.stages
       .filter((stage) => stage.kind === "sink" && stage.delivery === "pull")
-      .map(({ id }) => sourceOf(pipeline.id, id));
+      .map(({ id }) => hostedName(pipeline.id, id));
     this.remove(pipeline.id);
     this.#running.set(pipeline.id, sources);
     for (const source of sources) {
@@ -72,7 +73,7 @@ export class PulledStages {
 
   /** The outlet of a stage. */
   of(pipelineId: string, stageId: string): StageOutlet {
-    const source = sourceOf(pipelineId, stageId);
+    const source = hostedName(pipelineId, stageId);
     const outlet = this.#outlet(source);
     if (!this.#running.get(pipelineId)?.includes(source)) {
       // For records of a replaced version that were at an earlier stage when it ended.
@@ -128,8 +129,4 @@ export class PulledStages {
       { details: [{ field: "source_id", description: rule }] },
     );
   }
-}
-
-function sourceOf(pipelineId: string, stageId: string): string {
-  return `${pipelineId}/${stageId}`;
 }

@@ -1,7 +1,12 @@
 /** Makes the keys and values for the changes of one table in one batch, in the envelope of the stage. */
 import { textIn } from "../../../../proto/text_cache.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
-import { type ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import {
+  append,
+  type ByteWriter,
+  constant,
+  viewOf,
+} from "../../../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../data/json_scan.ts";
 import type { RowSet, SourceTable } from "../../../data/table_change.ts";
 import {
@@ -61,11 +66,7 @@ export class TableMessages {
     table: SourceTable,
     { envelope, pipelineId, topic, avro }: MessageSettings,
   ) {
-    const { key } = this.reader = new RowReader(
-      batch,
-      table,
-    );
-    const constant = (text: string) => viewOf(encoder.encode(text));
+    const { key } = this.reader = new RowReader(batch, table);
     this.#batch = batch;
     this.#table = table;
     this.#labels = table.columns.map(([name]) =>
@@ -227,10 +228,6 @@ export class TableMessages {
   }
 
   readonly #loses = (): void => void (this.#hasLost = true);
-}
-
-function append(out: ByteWriter, bytes: DataView): ByteWriter {
-  return out.range(bytes, 0, bytes.byteLength);
 }
 
 /** No other JSON value starts with `n`. */

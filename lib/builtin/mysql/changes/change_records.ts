@@ -4,7 +4,12 @@ import {
   metadataName,
   sharedFields,
 } from "../../../data/batch_builder.ts";
-import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import {
+  append,
+  ByteWriter,
+  constant,
+  viewOf,
+} from "../../../data/byte_writer.ts";
 import { changeEntry, noticePayload } from "../../../data/table_change.ts";
 import type {
   ReadRecords,
@@ -25,7 +30,6 @@ import { mysqlEventBytes, mysqlEventRecords } from "../limits.ts";
 import { typeNames } from "../type_names.ts";
 import type { ChangeObserver } from "./observer.ts";
 import {
-  constant,
   headOf,
   type RecordHead,
   type StreamColumn,
@@ -235,8 +239,4 @@ export class ChangeRecords {
     }
     out.text("}");
   }
-}
-
-function append(out: ByteWriter, bytes: DataView): ByteWriter {
-  return out.range(bytes, 0, bytes.byteLength);
 }

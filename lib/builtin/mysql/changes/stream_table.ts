@@ -1,6 +1,6 @@
 /** A table of the binlog, with the bytes that its records repeat and a writer for each column. */
 import { sharedFields } from "../../../data/batch_builder.ts";
-import { viewOf } from "../../../data/byte_writer.ts";
+import { constant, viewOf } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { joined } from "../../../table/widening.ts";
@@ -46,10 +46,6 @@ export interface RecordHead {
 
 /** The columns that a server adds for an index on an expression, or on a long text. */
 const hiddenColumn = /^(!hidden!|DB_ROW_HASH_\d+$)/;
-
-export function constant(text: string): DataView {
-  return viewOf(new TextEncoder().encode(text));
-}
 
 export function headOf(
   { schema, name }: TableName,

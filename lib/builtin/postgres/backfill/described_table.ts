@@ -1,13 +1,8 @@
 /** A table with the bytes that each of its records repeats, for changes and copied rows alike. */
-import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { type ByteWriter, constant } from "../../../data/byte_writer.ts";
 import { tableText } from "../../../data/table_change.ts";
 import type { CopiedRows } from "../../../mirror/backfill/records.ts";
-import {
-  type Column,
-  columnOf,
-  constant,
-  type Tuple,
-} from "../wire/pgoutput.ts";
+import { type Column, columnOf, type Tuple } from "../wire/pgoutput.ts";
 import { writeRow } from "../changes/row_json.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Chunk, Layout } from "./chunk.ts";

@@ -3,7 +3,12 @@
  * its own position, and after a restart the changes up to the cursor are skipped.
  */
 import { BatchBuilder, metadataName } from "../../../data/batch_builder.ts";
-import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
+import {
+  append,
+  ByteWriter,
+  constant,
+  viewOf,
+} from "../../../data/byte_writer.ts";
 import type {
   ReadEvent,
   ReadRecords,
@@ -18,7 +23,6 @@ import { postgresEventBytes, postgresEventRecords } from "../limits.ts";
 import { hasValues, PartitionIdentities } from "./partition_identities.ts";
 import {
   type Column,
-  constant,
   epochMicros,
   hasChanged,
   notSent,
@@ -367,8 +371,4 @@ function writeRows(
     out.text("]");
   }
   out.text("}");
-}
-
-function append(out: ByteWriter, bytes: DataView): ByteWriter {
-  return out.range(bytes, 0, bytes.byteLength);
 }

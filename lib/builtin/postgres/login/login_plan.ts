@@ -2,9 +2,10 @@
 /** Decides from the options of a stage which servers it dials, and how it secures each connection. */
 import { quote } from "../../../base/errors.ts";
 import { connectionIdleMs } from "../../../connector/connection/limits.ts";
+import { UrlFault } from "../../../connector/login/url_fault.ts";
 import { postgresConnectTimeoutMs, postgresKeepAliveMs } from "../limits.ts";
 import { type Parameters, sorted } from "./parameters.ts";
-import { parametersOf, UrlFault, withSpacedLogin } from "./url.ts";
+import { parametersOf, withSpacedLogin } from "./url.ts";
 
 export interface LoginPlan {
   readonly known: Parameters["known"];

@@ -1,7 +1,7 @@
 // Pure
 /** The parameters that a URL can have: libpq's own, and the additions of providers and other clients. */
 import { quote } from "../../../base/errors.ts";
-import { UrlFault } from "./url.ts";
+import { UrlFault } from "../../../connector/login/url_fault.ts";
 
 const any = /^/;
 const number = /^\s*-?\d{1,9}\s*$/;

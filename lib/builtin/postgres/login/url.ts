@@ -3,6 +3,7 @@
  * Splits a connection URI into its parameters, as libpq does ("Connection URIs" in PostgreSQL's manual).
  * `URL` cannot: it takes only one host, and it ends a password at "#" or "?".
  */
+import { decoded, UrlFault } from "../../../connector/login/url_fault.ts";
 
 /** The parts of the URL have the names `user`, `password`, `host`, `port` and `dbname`. The query wins. */
 export function parametersOf(url: string): Map<string, string> {
@@ -48,9 +49,6 @@ export function withSpacedLogin(url: string): string {
   );
 }
 
-/** Its message continues the name of the option, and never has the password. */
-export class UrlFault extends Error {}
-
 function addressOf(text: string): [host: string, port: string] {
   const [, inBrackets, host, port = ""] =
     /^(?:\[([^\]]+)\]|([^:[\]]*))(?::(\d*))?$/.exec(text) ?? [];
@@ -67,14 +65,4 @@ function withSpaces(name: string, value: string): string {
     : !/^(user|password|dbname|host|passfile|ssl\w+|\w*application_name)$/
       .test(name);
   return isForm ? value.replaceAll("+", " ") : value;
-}
-
-/** A text with a "%" that begins no escape stands for itself. */
-function decoded(text: string): string {
-  if (/%00|\0/.test(text)) throw new UrlFault("must not have a zero byte");
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { sameRange } from "../../../base/same_bytes.ts";
 import { sharedFields } from "../../../data/batch_builder.ts";
-import { viewOf } from "../../../data/byte_writer.ts";
+import { constant, viewOf } from "../../../data/byte_writer.ts";
 
 export type Operation = "insert" | "update" | "delete" | "truncate";
 
@@ -51,10 +51,6 @@ export const sqlNull = -1;
 export const epochMicros = 946_684_800_000_000;
 
 const letter = { fullIdentity: 102, text: 116, null: 110 };
-
-export function constant(text: string): DataView {
-  return viewOf(new TextEncoder().encode(text));
-}
 
 /** Reads the description of a table, which starts with its id. */
 export function readRelation(

@@ -2,11 +2,12 @@
  * Finds the rows that would break a constraint at the target. It asks the source, because the target can lack a
  * parent while the mirror copies a table again.
  */
+import { isDate } from "../../../builtin/mysql/changed_values.ts";
 import type { Obstacle } from "../../move.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { type Connection, quoted } from "../../../builtin/mysql/connection.ts";
 import { mysqlBrokenRowsMax } from "../../../builtin/mysql/limits.ts";
-import { hasDates, isRequired } from "./defaults.ts";
+import { isRequired } from "./defaults.ts";
 import { columnsOf } from "./key_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
@@ -61,7 +62,7 @@ function queryOf({ table, columns, clauses }: Search): string {
 function zeroDates(table: TablePair): Search[] {
   const { isAdopted } = table.target;
   return [...table.columns.values()].filter(({ source, target }) =>
-    hasDates(source) &&
+    isDate(source) &&
     (isAdopted ? target.isRequired : isRequired(source) && !target.isRequired)
   ).map(({ source: { name } }) => {
     const date = `c.${quoted(name)}`;

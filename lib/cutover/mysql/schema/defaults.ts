@@ -2,18 +2,14 @@
 import { isNumeric } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
-import { zeroSign } from "../../../builtin/mysql/changed_values.ts";
+import { isDate, zeroSign } from "../../../builtin/mysql/changed_values.ts";
 import type { Column } from "./definition.ts";
 import type { ColumnPair } from "./types.ts";
-
-export function hasDates({ type }: Column): boolean {
-  return /^(date|timestamp)/.test(type);
-}
 
 /** The mirror writes NULL for a zero date, so NULL also takes its place as a default. */
 export function hasZeroDefault(column: Column): boolean {
   const given = column.default;
-  return hasDates(column) && typeof given === "object" && "text" in given &&
+  return isDate(column) && typeof given === "object" && "text" in given &&
     /^0000|-00/.test(given.text);
 }
 
@@ -36,7 +32,7 @@ export function defaultSql(
 ): string | undefined {
   const given = source.default, type = typeNamed(target.type);
   if (!given || given === "unknown" || hasZeroDefault(source)) return undefined;
-  if (given === "now") return hasDates(source) ? nowSql(source) : undefined;
+  if (given === "now") return isDate(source) ? nowSql(source) : undefined;
   const bytes = "text" in given ? new TextEncoder().encode(given.text) : given;
   if (type.kind === "bytes") return literal(`\\x${bytes.toHex()}`);
   const text = new TextDecoder().decode(bytes).replaceAll("\0", zeroSign);

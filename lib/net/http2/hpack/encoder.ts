@@ -78,10 +78,6 @@ export class HpackEncoder {
   #at = 0;
 
   /** The size of the table that the peer permits. The encoder may use a smaller table. */
-  get tableSizeMax(): number {
-    return this.#tableSizeMax;
-  }
-
   set tableSizeMax(bytes: number) {
     const size = Math.min(bytes, headerTableBytes);
     if (size !== Math.min(this.#tableSizeMax, headerTableBytes)) {

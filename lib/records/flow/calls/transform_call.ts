@@ -115,7 +115,7 @@ export class TransformCall implements StageCall {
     ) {
       batch.setOneOutputEach();
       const slots = batch.slots.slice(0, batch.count);
-      return this.#result(view, 0, slots, this.#lineageOfOneForEach(view));
+      return this.#result(view, slots, this.#lineageOfOneForEach(view));
     }
     view.reset(answer).addResponse();
     match.match(view, batch, positions, this.#isTagged);
@@ -184,7 +184,7 @@ export class TransformCall implements StageCall {
         start = end;
       }
     }
-    return this.#result(view, 0, slots, lineage);
+    return this.#result(view, slots, lineage);
   }
 
   #result(

@@ -3,19 +3,11 @@
  * The queue of a lane, first in, first out. A batch is due when enough records or bytes are queued, or when the first
  * record has waited long enough.
  */
+import type { BatchSettings } from "../../pipeline/types.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
-
-/** The limits of a batch. The first one that is reached ends it. */
-export interface BatchBounds {
-  readonly recordsMax: number;
-  /** Number of queued records at which a batch is due. The batch also contains later records, up to `recordsMax`. */
-  readonly recordsDue: number;
-  readonly bytesMax: number;
-  readonly lingerMs: number;
-}
 
 interface Piece {
   readonly buffer: RecordBuffer;
@@ -26,14 +18,14 @@ interface Piece {
 }
 
 export class LaneQueue {
-  readonly #bounds: BatchBounds;
+  readonly #bounds: BatchSettings;
   /** The queued records start at `#first`. */
   #pieces: Piece[] = [];
   #first = 0;
   #count = 0;
   #bytes = 0;
 
-  constructor(bounds: BatchBounds) {
+  constructor(bounds: BatchSettings) {
     this.#bounds = bounds;
   }
 

@@ -2,8 +2,8 @@ import { assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
 import {
   addressOf,
   loginPlanOf,
-  UrlFault,
 } from "../../../../lib/builtin/mysql/login_plan.ts";
+import { UrlFault } from "../../../../lib/connector/login/url_fault.ts";
 
 Deno.test("loginPlanOf() reads the login and the address", () => {
   const cases = {

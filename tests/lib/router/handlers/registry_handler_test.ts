@@ -1,5 +1,4 @@
 import { assert, assertEquals } from "@std/assert";
-import { onlyItem } from "../../../../clients/only_item.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
 import {
@@ -7,6 +6,7 @@ import {
   leaseSweepMs,
   serviceLabelsMax,
 } from "../../../../lib/metadata/limits.ts";
+import { onlyItem } from "../../../../lib/net/only_item.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   HealthStatus,

@@ -3,7 +3,7 @@ import {
   addressOf,
   loginPlanOf,
 } from "../../../../../lib/builtin/postgres/login/login_plan.ts";
-import { UrlFault } from "../../../../../lib/builtin/postgres/login/url.ts";
+import { UrlFault } from "../../../../../lib/connector/login/url_fault.ts";
 
 const planOf = (rest: string, tls?: { ca?: string }) =>
   loginPlanOf(`postgres://${rest}`, tls);

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { sorted } from "../../../../../lib/builtin/postgres/login/parameters.ts";
-import { UrlFault } from "../../../../../lib/builtin/postgres/login/url.ts";
+import { UrlFault } from "../../../../../lib/connector/login/url_fault.ts";
 
 const of = (query: string) => sorted(new Map(new URLSearchParams(query)));
 

@@ -1,8 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import {
-  parametersOf,
-  UrlFault,
-} from "../../../../../lib/builtin/postgres/login/url.ts";
+import { parametersOf } from "../../../../../lib/builtin/postgres/login/url.ts";
+import { UrlFault } from "../../../../../lib/connector/login/url_fault.ts";
 
 Deno.test("parametersOf() splits a URL as libpq does", () => {
   const cases = {

@@ -69,7 +69,6 @@ Deno.test("tableSizeMax sends every size change that the peer must know", () => 
   encoder.tableSizeMax = 100;
   encoder.tableSizeMax = 4_096;
   assertEquals(sent("a", "1").slice(0, 4), [0x20, 0x3f, 0xe1, 0x1f]);
-  assertEquals(encoder.tableSizeMax, 4_096);
 });
 
 Deno.test("HpackDecoder reads the output of HpackEncoder", () => {

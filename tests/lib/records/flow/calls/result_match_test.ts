@@ -70,8 +70,7 @@ Deno.test("ResultMatch gives alike results to the records with their id", () => 
 Deno.test("ResultMatch compares ids over the whole range of uint64", () => {
   const batch = batchOf(2n ** 32n + 1n, 1n, 2n ** 64n - 1n);
   assertEquals(
-    matched(batch, firstPositions(3), 1n, 2n ** 64n - 1n, 2n ** 32n + 1n)
-      .positions,
+    matched(batch, firstPositions(3), 1n, 2n ** 64n - 1n, 2n ** 32n + 1n),
     [1, 2, 0],
   );
 });
