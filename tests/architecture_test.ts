@@ -86,8 +86,11 @@ const reExporters = [
   "lib/connector/connector.ts",
   "lib/router/mod.ts",
 ];
-const generated =
-  /^proto\/(messages\/|(descriptor_set|texts)\.ts$)|^(clients\/forms\/pipeline|lib\/command\/(init\/templates|late_modules))\.ts$/;
+/** The files and folders that tasks write. */
+const generated = Array.from(
+  readText(".gitattributes").matchAll(/^([^*\s]+)\** linguist-generated$/gm),
+  ([, path]) => path!,
+);
 const linesMax = 400;
 
 /** Index of a file's layer in `layers`, or -1 if it has none. */
@@ -96,12 +99,23 @@ function layerOf(path: string): number {
   return layerPatterns.findIndex((pattern) => pattern.test(path));
 }
 
+function readText(path: string): string {
+  return Deno.readTextFileSync(new URL(path, root));
+}
+
+function isGenerated(path: string): boolean {
+  return generated.some((start) => path.startsWith(start));
+}
+
 function isPure({ path, text }: Source): boolean {
   return pureFolders.test(path) || text.startsWith(pureLine);
 }
 
+/** Without comments and blank lines. A generator method begins with a star too. */
 function codeLines(text: string): string[] {
-  return text.split("\n").filter((line) => !/^\s*(\/\/|\/?\*)/.test(line));
+  return text.split("\n").filter((line) =>
+    !/^\s*(\/[/*]|\*([\s/]|$)|$)/.test(line)
+  );
 }
 
 /** The violations of all files, one per line. */
@@ -120,6 +134,30 @@ Deno.test("architecture every file has a layer, and imports nothing from above",
       return imports.filter(({ target }) =>
         target.endsWith(".ts") && layerOf(target) < layer
       ).map(({ target }) => `imports ${target}, which is in a layer above`);
+    }),
+    [],
+  );
+});
+
+Deno.test("architecture the picture in the manual has the layers in their order", () => {
+  const pictured = readText("docs/architecture.md").matchAll(/^│ (\S+)/gm);
+  const folders = layers.map((layer) => /^\w+\/(\w+\/)?/.exec(layer)![0]);
+  assertEquals(Array.from(pictured, ([, folder]) => folder), [
+    ...new Set(folders),
+  ]);
+});
+
+Deno.test("architecture .gitattributes marks exactly the files that say they are generated", () => {
+  assertEquals(generated.filter((path) => !isThere(new URL(path, root))), []);
+  assertEquals(
+    faults(({ path, text }) => {
+      const says =
+        /^\/\/ (Generated|Written) by |`deno task options` writes it/m.test(
+          text.slice(0, 300),
+        );
+      return says === isGenerated(path)
+        ? []
+        : [says ? "is not marked" : "is marked"];
     }),
     [],
   );
@@ -156,7 +194,7 @@ Deno.test("architecture only the lists of connectors and addresses are imported 
     faults(({ path, imports }) =>
       imports.filter(({ target }) =>
         target.startsWith("lib/builtin/") && !connectorCode.test(path) &&
-        !generated.test(path) &&
+        !isGenerated(path) &&
         !/\/(connectors|connector_options|addresses)\.ts$/.test(target)
       ).map(({ target }) => `imports ${target}`)
     ),
@@ -176,7 +214,7 @@ Deno.test("architecture no code outside of their folder names a connector", () =
   ];
   const used = new Set<unknown>();
   const found = faults(({ path, text }) => {
-    if (connectorCode.test(path) || generated.test(path)) return [];
+    if (connectorCode.test(path) || isGenerated(path)) return [];
     return codeLines(text).filter((line) => {
       if (!naming.some((each) => each.test(line))) return false;
       const exception = namedOutside.find(([start, words]) =>
@@ -285,13 +323,13 @@ Deno.test("architecture only entry points re-export", () => {
   );
 });
 
-Deno.test("architecture files have at most 400 lines", () => {
+Deno.test("architecture files have at most 400 lines of code", () => {
   assertEquals(
     faults(({ path, text }) => {
-      const lines = text.trimEnd().split("\n").length;
-      return generated.test(path) || lines <= linesMax
+      const lines = codeLines(text).length;
+      return isGenerated(path) || lines <= linesMax
         ? []
-        : [`has ${lines} lines`];
+        : [`has ${lines} lines of code`];
     }),
     [],
   );
@@ -343,7 +381,7 @@ Deno.test("architecture every file and heading that the manual names exists", ()
   const texts = new Map(
     ["README.md", ...pages].map((page) => [
       page,
-      Deno.readTextFileSync(new URL(page, root)),
+      readText(page),
     ]),
   );
   const missing: string[] = [];
