@@ -38,6 +38,11 @@ Deno.test("the manual names the libraries of deno.json, its tarball, and the Den
   assert(named.isSupersetOf(new Set(["deno", "vega-datasets"])));
 });
 
+Deno.test("the workflows install the Deno of the gate", () => {
+  const texts = [".ci/run", ...filesAt(".github")].map(readSource).join();
+  assertEquals(new Set(texts.match(/deno@[\d.]+/g)).size, 1);
+});
+
 function wordsIn(...paths: string[]): number {
   return paths.map(readSource).join("\n").match(/\S+/g)!.length;
 }

@@ -1,0 +1,121 @@
+# A tag such as v0.1.0 makes a release. Nothing is uploaded until the checks and all trials have passed.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+env:
+  TAG: ${{ github.ref_name }}
+
+jobs:
+  checks:
+    uses: ./.github/workflows/checks.yaml
+
+  trials:
+    strategy:
+      matrix:
+        system: [ubuntu-latest]
+        part: [jsr, npm, image, chart, binary]
+        include:
+          - { system: ubuntu-24.04-arm, part: binary }
+          - { system: macos-latest, part: binary }
+          - { system: windows-latest, part: binary }
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: npm install -g deno@2.9.6
+      - run: .ci/release make ${{ matrix.part }}
+      # JSR takes the sources.
+      - if: matrix.part != 'jsr'
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.part }}-${{ matrix.system }}
+          path: release/
+          if-no-files-found: error
+
+  jsr:
+    needs: [checks, trials]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: npm install -g deno@2.9.6
+      - run: .ci/release upload jsr
+
+  npm:
+    needs: [checks, trials]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: npm-*
+          path: release
+          merge-multiple: true
+      - run: .ci/release upload npm
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+
+  registry:
+    needs: [checks, trials]
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [image, chart]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: ${{ matrix.part }}-*
+          path: release
+          merge-multiple: true
+      - run: .ci/release upload ${{ matrix.part }}
+        env:
+          REGISTRY: ghcr.io/${{ github.repository_owner }}
+          REGISTRY_USER: ${{ github.actor }}
+          REGISTRY_TOKEN: ${{ github.token }}
+
+  binaries:
+    needs: [checks, trials]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: binary-*
+          path: release
+          merge-multiple: true
+      - run: .ci/release upload binary
+        env:
+          GH_TOKEN: ${{ github.token }}
