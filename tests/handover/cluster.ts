@@ -1,6 +1,6 @@
 /**
  * Routers with the product's flow, leases, tenures and cursors. One partition goes to two sinks: `store` replaces
- * by key, and `log` appends.
+ * by key, and `log` appends, unless the setup says otherwise.
  */
 import { type Random, seededRandom } from "../../lib/base/random.ts";
 import { encodeCommand } from "../../lib/metadata/state/command.ts";
@@ -33,6 +33,8 @@ export interface Setup {
   /** With "slot", the source cannot go back. */
   readonly source: "topic" | "slot";
   readonly logLingerMs?: number;
+  /** @default "nothing" */
+  readonly logReplacesBy?: "nothing" | "key";
   /** @default 3 */
   readonly size?: 1 | 3;
 }
@@ -98,16 +100,22 @@ export class Cluster {
     return this.share!.doubts.every(({ waitMs }) => waitMs === undefined);
   }
 
-  /** The keys whose last value at the store is not the newest that it has got. */
+  /** The keys whose last value at a sink that replaces is not the newest that it has got. */
   get staleKeys(): string[] {
-    const { store: { applied }, topic: { keyOf } } = this;
+    const { store, log } = this;
+    return (this.#setup.logReplacesBy === "key" ? [store, log] : [store])
+      .flatMap((target) => this.#staleKeysAt(target));
+  }
+
+  #staleKeysAt({ applied }: Target): string[] {
+    const { keyOf } = this.topic;
     const last = new Map(applied.map((n) => [keyOf(n), n]));
     const stale = applied.filter((n) => n > last.get(keyOf(n))!);
     return [...new Set(stale.map(keyOf))].filter((key) => key !== "");
   }
 
   planOf(names: Names): ReturnType<typeof planFrom> {
-    const { source, logLingerMs = 0 } = this.#setup;
+    const { source, logLingerMs = 0, logReplacesBy = "nothing" } = this.#setup;
     const retry =
       `retry: { attempt_timeout: ${timeoutMs}ms, initial_backoff: 100ms, max_backoff: 500ms }`;
     return planFrom({
@@ -117,7 +125,7 @@ export class Cluster {
       [names.store]:
         `sink: store, replaces_by: key, batch: { linger: 0s }, ${retry}`,
       log:
-        `sink: log, replaces_by: nothing, batch: { linger: ${logLingerMs}ms }, ${retry}`,
+        `sink: log, replaces_by: ${logReplacesBy}, batch: { linger: ${logLingerMs}ms }, ${retry}`,
     }, `${names.source} -> ${names.store}, ${names.source} -> log`);
   }
 

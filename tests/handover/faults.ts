@@ -3,6 +3,7 @@ import { assert } from "@std/assert";
 import type { Chance } from "../simulation/chance.ts";
 import { type Cluster, type Router, timeoutMs } from "./cluster.ts";
 import { recordMs, sourceId } from "./source.ts";
+import type { Link } from "./target.ts";
 import { tickMs } from "./world.ts";
 
 type Fault = (
@@ -313,11 +314,16 @@ export const rareFaults = {
 export async function holdWrite(
   cluster: Cluster,
   router: Router,
+  link: Link = router.toStore,
 ): Promise<void> {
   await cluster.world.until("a new key", () => cluster.topic.length % 3 === 0);
   await cluster.world.pass(recordMs - tickMs);
-  router.toStore.holdNext();
-  await held(cluster, router);
+  link.holdNext();
+  // The partition can move meanwhile.
+  await cluster.world.until(
+    "a write",
+    () => link.hasHeld || cluster.holder !== router,
+  );
 }
 
 /** The same, and the router gets a 502. */
@@ -327,14 +333,6 @@ export async function failWrite(
 ): Promise<void> {
   await holdWrite(cluster, router);
   router.toStore.failHeld();
-}
-
-/** Also ends if the partition has moved meanwhile. */
-function held(cluster: Cluster, router: Router): Promise<void> {
-  return cluster.world.until(
-    "a write",
-    () => router.toStore.hasHeld || cluster.holder !== router,
-  );
 }
 
 async function movedFrom(cluster: Cluster, victim: Router): Promise<Router> {

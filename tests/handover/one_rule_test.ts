@@ -170,6 +170,28 @@ Deno.test("a stop leaves a gap if a key has changed, if a crash follows, or besi
   assertEquals(await outcomeOf({ size: 1 }, mixed), gap);
 });
 
+Deno.test("a doubt stays until both of two sinks are repaired", async () => {
+  const setup = { size: 1, source: "topic", logReplacesBy: "key" } as const;
+  const outcome = await outcomeOf(setup, async (cluster, victim) => {
+    const { world, store, topic } = cluster, { toLog } = victim;
+    await holdWrite(cluster, victim, toLog);
+    toLog.failHeld();
+    await failWrite(cluster, victim);
+    await arriveLate(cluster, victim);
+    toLog.release();
+    topic.end();
+    await world.pass(1_000);
+    toLog.isCut = true;
+    const { repeats } = store;
+    await world.until("the store's repair", () => store.repeats > repeats);
+    await world.pass(500);
+    assert(cluster.staleKeys.length > 0);
+    await disableAndEnable(cluster);
+    toLog.isCut = false;
+  });
+  assertEquals(outcome, repaired);
+});
+
 Deno.test("no offset is committed before the cluster has a doubt", async () => {
   await outcomeOf({ size: 1 }, async (cluster, victim) => {
     victim.member.delays = '"doubts"';

@@ -254,6 +254,12 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       "",
     ],
     [
+      "are taken for repaired once one of two sinks has written",
+      "lib/records/pull/repairs.ts",
+      "written.every(Boolean)",
+      "written.some(Boolean)",
+    ],
+    [
       "says nothing of a stage that is gone",
       "lib/records/pull/repairs.ts",
       "this.#reportMissing(repair.stages ?? this.#writers);",
