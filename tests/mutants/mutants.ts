@@ -9,10 +9,12 @@ import { leakMutants } from "./leaks.ts";
 import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
+import { mysqlCutoverMutants } from "./mysql_cutover.ts";
 import { raftMutants } from "./raft.ts";
 import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
+import { wholeMutants } from "./whole.ts";
 
 export const mutants: readonly Mutant[] = [
   ...raftMutants,
@@ -25,4 +27,6 @@ export const mutants: readonly Mutant[] = [
   ...leakMutants,
   ...connectorMutants,
   ...mirrorMutants,
+  ...wholeMutants,
+  ...mysqlCutoverMutants,
 ];

@@ -180,7 +180,7 @@ async function endEarly(moving: MySqlMoving): Promise<void> {
   assertStringIncludes(stdout + stderr, "counters: public.items_id_seq");
 }
 
-/** Only the target has the first key. */
+/** Only the target has the first key. The switch also freezes the source. */
 async function liftKeys(moving: MySqlMoving): Promise<void> {
   const { router, target } = moving;
   await moving.source(
@@ -200,7 +200,23 @@ async function liftKeys(moving: MySqlMoving): Promise<void> {
   assertStringIncludes(await advice(...flags), "Make it at the target");
   await target`alter table items add constraint items_a_fkey foreign key (kind) references kinds`;
   await moving.source("insert into items (id) values (2)");
-  const { warnings } = await moving.cutover(0, ...flags);
+  if (moving.from.flavor === "mariadb") {
+    await moving.source("set global log_bin_trust_function_creators = 1");
+  }
+  const { warnings } = await moving.cutover(0, "--freeze", ...flags);
+  for (
+    const write of [
+      "insert into kinds values (1)",
+      "update items set b = null",
+      "delete from items",
+    ]
+  ) {
+    await assertRejects(
+      () => moving.source(write),
+      Error,
+      moving.from.flavor === "mysql" ? "read only" : "frozen",
+    );
+  }
   assertStringIncludes(warnings.join(), `do not come back: ${flags[1]}`);
   assertEquals(
     await moving.texts(

@@ -86,6 +86,25 @@ testOrSkip(postgresMissing, "whole transactions in PostgreSQL", async (t) => {
     assertEquals(await rows(), "1, 2,");
   });
 
+  await t.step("a batch that was kept only in part is kept again", async () => {
+    const { c, open, rows, puts } = await begin(subject, "half_kept");
+    const big = "x".repeat(2 * mirrorKeptPartBytes);
+    const all = c.transaction(c.put({ id: 1, email: "", big }), ...puts(2));
+    const alter = (how: string) =>
+      subject.query(`alter table ${subject.shelf} ${how}`);
+    await using failing = await open();
+    await alter("add constraint one_part check (number = 0) not valid");
+    await assertRejects(
+      () => failing.write(all.slice(0, 1)),
+      Error,
+      "one_part",
+    );
+    await alter("drop constraint one_part");
+    await using next = await open();
+    for (const record of all) await next.write([record]);
+    assertEquals(await rows(), "1, 2,");
+  });
+
   await t.step("a router that was overtaken needs its lease", async () => {
     const { open, rows, puts } = await begin(subject, "frozen");
     await using frozen = await open();
