@@ -5,6 +5,7 @@
  * @module
  */
 export { Code, ConveyorError } from "../lib/base/errors.ts";
+export type { Advice, Problem } from "../lib/base/problem.ts";
 export type {
   CallMetadata,
   ConveyorErrorOptions,

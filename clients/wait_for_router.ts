@@ -7,17 +7,17 @@ import { pause } from "../lib/base/pause.ts";
 import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
 import { asConveyorError, Code } from "../lib/base/errors.ts";
 import { connectTimeoutMs } from "../lib/net/limits.ts";
-import { tlsFailed } from "../lib/net/tls/refusal_reasons.ts";
 import { routerNoticeMs } from "./limits.ts";
 import { systemRandom } from "../lib/base/random.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { says, tlsWords } from "../lib/base/released_texts.ts";
 
 /** Reports once that a router does not answer, and once that it answers again. */
 export class RouterNotice {
   readonly #onFailure: (reason: unknown) => void;
   readonly #onAnswer: () => void;
   /** The reported failure; undefined while the router answers. */
-  #said: Code | typeof tlsFailed | undefined;
+  #said: Code | "tls" | undefined;
 
   /**
    * `onFailure` is called with the first reason, and again if the kind of failure changes.
@@ -73,9 +73,9 @@ export async function waitForRouter<T>(
 }
 
 /** A failure of TLS is its own kind, because it needs an operator. */
-function kindOf(error: unknown): Code | typeof tlsFailed {
+function kindOf(error: unknown): Code | "tls" {
   const { code, message } = asConveyorError(error);
-  if (message.includes(tlsFailed)) return tlsFailed;
+  if (says({ message }, tlsWords.failed)) return "tls";
   return isAway(error) ? Code.Unavailable : code;
 }
 

@@ -3,6 +3,7 @@
  * cause. Handlers, clients and option checks all throw it, so callers need one `instanceof` and one
  * switch over `Code`.
  */
+import type { Problem } from "./problem.ts";
 
 /** The status codes of gRPC, with their numbers on the wire. OK is absent: it is not an error. */
 export enum Code {
@@ -47,6 +48,8 @@ export interface ConveyorErrorOptions {
   readonly metadata?: CallMetadata;
   /** Time to wait before a retry, in ms. @default undefined */
   readonly retryDelayMs?: number | undefined;
+  /** The kind, the stage and the advice. @default undefined */
+  readonly problem?: Problem | undefined;
 }
 
 /**
@@ -75,6 +78,8 @@ export class ConveyorError extends Error {
   readonly metadata: CallMetadata;
   /** Time to wait before a retry, in ms. Sent as `google.rpc.RetryInfo` with the status. */
   readonly retryDelayMs: number | undefined;
+  /** The kind, the stage and the advice, as far as this process knows them. */
+  readonly problem?: Problem | undefined;
 
   /** Creates an error with a code and a message that says what failed and why. */
   constructor(code: Code, message: string, options: ConveyorErrorOptions = {}) {
@@ -86,6 +91,7 @@ export class ConveyorError extends Error {
     this.details = options.details ?? [];
     this.metadata = options.metadata ?? {};
     this.retryDelayMs = options.retryDelayMs;
+    this.problem = options.problem;
   }
 }
 
@@ -121,6 +127,11 @@ export class UnansweredError extends ConveyorError {
 /** True if a proxy has refused a request for its size. */
 export function isTooLargeForProxy(error: unknown): error is UnansweredError {
   return error instanceof UnansweredError && error.httpStatus === 413;
+}
+
+/** The message of a failed call, without the name of its method. */
+export function reasonIn({ problem, message }: ConveyorError): string {
+  return problem?.text ?? message;
 }
 
 /** An InvalidArgument with the field, its rule, and the value found. */

@@ -5,6 +5,7 @@
 import { BaseHandler, Logger, type LogRecord } from "@std/log";
 import { invalidArgument } from "./errors.ts";
 import { inspect, print } from "./platform.ts";
+import { advised, type Problem } from "./problem.ts";
 
 /** The level of a log line. */
 export type LogLevel = "DEBUG" | "INFO" | "WARN" | "ERROR" | "CRITICAL";
@@ -81,37 +82,65 @@ export function configureLog(options: LogOptions = {}): void {
   logger = new Logger("conveyor", level, { handlers });
 }
 
-/** Writes log lines. Variable data goes into fields, so the message stays searchable. */
-export const log: Log = {
-  debug: (message, fields = {}) => void logger.debug(message, fields),
-  info: (message, fields = {}) => void logger.info(message, fields),
-  warn: (message, fields = {}) => write("warn", message, fields),
-  error: (message, fields = {}) => write("error", message, fields),
-};
+/** Writes log lines. Variable data goes into fields, so the message stays searchable. The advice follows the message. */
+export const log: Log = logTo((line) => {
+  const { level, message, fields, problem } = line;
+  logger[level](advised(message, problem?.advice), fields);
+  for (const listener of listeners) listener(line);
+});
 
-const listeners = new Set<(text: string) => void>();
+export type Warn = (text: string, problem?: Problem) => void;
 
-/** Calls `listener` with the text of each later warning and error. Returns the function that stops that. */
-export function onWarning(listener: (text: string) => void): () => void {
-  listeners.add(listener);
-  return () => void listeners.delete(listener);
-}
-
-function write(
-  level: "warn" | "error",
-  message: string,
-  fields: LogFields,
-): void {
-  logger[level](message, fields);
-  for (const listener of listeners) listener(message + fieldsText(fields));
+export interface LogLine {
+  readonly level: keyof Log;
+  readonly message: string;
+  readonly fields: LogFields;
+  readonly problem?: Problem | undefined;
 }
 
 export type Log = {
   readonly [level in "debug" | "info" | "warn" | "error"]: (
     message: string,
     fields?: LogFields,
+    problem?: Problem,
   ) => void;
 };
+
+export function logTo(write: (line: LogLine) => void): Log {
+  const at =
+    (level: keyof Log): Log["warn"] => (message, fields = {}, problem) =>
+      write({ level, message, fields, problem });
+  return {
+    debug: at("debug"),
+    info: at("info"),
+    warn: at("warn"),
+    error: at("error"),
+  };
+}
+
+export function withFields(
+  line: LogLine,
+  change: (value: unknown) => unknown,
+): LogLine {
+  const all = Object.entries(line.fields).map(([key, it]) => [key, change(it)]);
+  return { ...line, fields: Object.fromEntries(all) };
+}
+
+const listeners = new Set<(line: LogLine) => void>();
+
+/** Calls `listener` with each later line of any level. Returns the function that stops that. */
+export function onLine(listener: (line: LogLine) => void): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+/** As `onLine`, for the texts of warnings and errors. */
+export function onWarning(listener: Warn): () => void {
+  return onLine(({ level, message, fields, problem }) => {
+    if (level !== "warn" && level !== "error") return;
+    listener(advised(message, problem?.advice) + fieldsText(fields), problem);
+  });
+}
 
 function fieldsOf(record: LogRecord): LogFields {
   return (record.args[0] ?? {}) as LogFields;
@@ -124,7 +153,7 @@ function textLine(record: LogRecord): string {
   }`;
 }
 
-function fieldsText(fields: LogFields): string {
+export function fieldsText(fields: LogFields): string {
   return Object.entries(fields).map(([key, value]) =>
     ` ${key}=${typeof value === "string" ? inLine(value) : shown(value)}`
   ).join("");

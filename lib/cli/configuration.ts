@@ -4,6 +4,7 @@
  */
 import { ConveyorError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
+import { answers } from "../base/released_texts.ts";
 import type { Setting, SettingValue } from "./setting.ts";
 
 /** A value with the name of its flag, variable or key. */
@@ -79,7 +80,7 @@ export class Configuration {
     if (detail === undefined) return thrown;
     // The value found may contain the name of an option, so it is not changed.
     const found = thrown.message.lastIndexOf(
-      /, found .*$/s.exec(detail.description)?.[0] ?? "",
+      answers.found.exec(detail.description)?.[0] ?? "",
     );
     const renamed = (text: string): string =>
       text.replaceAll(/"([\w.[\]]+)"/g, (quoted, option) => {

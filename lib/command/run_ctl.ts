@@ -3,6 +3,7 @@ import manifest from "../../deno.json" with { type: "json" };
 import { ConveyorError, messageOf } from "../base/errors.ts";
 import { exitCodeFor, OutputClosed } from "../base/exit_codes.ts";
 import { denoVersion, type StandardStream } from "../base/platform.ts";
+import { answers } from "../base/released_texts.ts";
 import { subcommandHelp } from "../cli/help_text.ts";
 import { readCommandLine } from "../cli/subcommands.ts";
 import type { Call, Command } from "./command.ts";
@@ -87,5 +88,5 @@ async function rendererOf(
 
 /** The message of an error. The name of the call is left out if the router sent a full sentence. */
 function sentenceOf(error: unknown): string {
-  return messageOf(error).replace(/^Cannot call "\/[^"]+": (?=Cannot )/, "");
+  return messageOf(error).replace(answers.beforeSentence, "");
 }

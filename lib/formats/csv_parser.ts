@@ -7,6 +7,8 @@
  * quotes of a TSV line make no row, they are ordinary characters.
  */
 import { quote } from "../base/errors.ts";
+import { guess, set } from "../base/problem.ts";
+import type { Log } from "../base/log.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { CsvDoubts } from "./csv_doubts.ts";
@@ -137,8 +139,9 @@ export class CsvParser implements LineParser {
     if (!/".*\\\\/.test(line.toString())) return;
     this.#doubtsBackslashes = false;
     this.#warnOnce(
-      'A cell keeps its doubled backslashes. If Spark has doubled them, set "quote_escape: backslash"',
+      "A cell keeps its doubled backslashes",
       { line: line.line },
+      guess(set("If Spark has doubled them, set", "quote_escape", "backslash")),
     );
   }
 
@@ -224,8 +227,9 @@ export class CsvParser implements LineParser {
     if (fault !== undefined) return this.#fail(row, fault, last);
     if (this.#tries === 1) {
       this.#warnOnce(
-        'A row has the quotes of Spark, so other rows may keep doubled backslashes: set "quote_escape: backslash"',
+        "A row has the quotes of Spark, so other rows may keep doubled backslashes",
         { line: row.first.line },
+        guess(set("Set", "quote_escape", "backslash")),
       );
     }
     this.#row = undefined;
@@ -238,8 +242,8 @@ export class CsvParser implements LineParser {
     }
   }
 
-  #warnOnce(message: string, details: Record<string, number>): void {
-    if (!this.#warnings.has(message)) this.#out.warn?.(message, details);
+  #warnOnce(...[message, ...rest]: Parameters<Log["warn"]>): void {
+    if (!this.#warnings.has(message)) this.#out.warn?.(message, ...rest);
     this.#warnings.add(message);
   }
 

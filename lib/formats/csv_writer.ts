@@ -2,6 +2,7 @@
 import { cachedText } from "../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { Log } from "../base/log.ts";
+import { changed, set } from "../base/problem.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
 import { isNullCell } from "../data/cell_marks.ts";
@@ -137,8 +138,11 @@ export class CsvWriter {
   reportGuarded(): void {
     if (this.#guarded === this.#reported) return;
     this.#log?.warn(
-      `Cells that a spreadsheet would run as formulas got a ' in front. If no spreadsheet opens them, set "escape_formulas: false"`,
+      "Cells that a spreadsheet would run as formulas got a ' in front",
       { cells: this.#reported = this.#guarded },
+      changed(
+        set("If no spreadsheet opens them, set", "escape_formulas", false),
+      ),
     );
   }
 
@@ -160,8 +164,9 @@ export class CsvWriter {
     this.#unseen = undefined;
     for (const column of unseen) {
       this.#log?.warn(
-        'No record has this column, so its cells are empty. Check "columns"',
+        "No record has this column, so its cells are empty",
         { column, records: batch.count },
+        changed(set("Check", "columns")),
       );
     }
   }

@@ -4,6 +4,7 @@
  */
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
+import type { Log } from "../base/log.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
 export interface Position {
@@ -54,7 +55,7 @@ export interface RowOutput {
   header?(text: string): void;
   /** Gets the names of the columns of CSV or a sheet, before the first row. */
   columns?(names: readonly string[]): void;
-  warn?(message: string, details: Record<string, string | number>): void;
+  readonly warn?: Log["warn"];
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;
   /** The type that the sources of the pipeline have described so far. */
@@ -79,7 +80,7 @@ export interface PartOutput extends RowOutput {
   enter(part: Part): void;
   /** Says that data of the file is in no record, so the file must not be deleted. */
   keepFile(): void;
-  warn(message: string, details: Record<string, string | number>): void;
+  readonly warn: Log["warn"];
 }
 
 /** A row of CSV whose quote is still open at the end of a line. */

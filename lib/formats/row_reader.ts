@@ -26,6 +26,7 @@ import {
   type RowOutput,
   type Start,
 } from "./row.ts";
+import { guess, set } from "../base/problem.ts";
 
 export class RowReader {
   #rows: FormatReader;
@@ -156,8 +157,12 @@ function readerOf(
       if (!hasUnicodeTable(start, options)) return lines("text");
       // Releases differ in this guess, so a pipeline may expect either form.
       out.warn?.(
-        'Text file read as a table, so its records are JSON objects. Set "format: text" for its lines, or "format: tsv" for the table',
+        "Text file read as a table, so its records are JSON objects",
         {},
+        guess(
+          set("For its lines, set", "format", "text"),
+          set("For the table, set", "format", "tsv"),
+        ),
       );
       return lines("tsv");
     case "tsv or csv":
@@ -180,8 +185,9 @@ function withEncoding(
   const example = options.encoding ? undefined : westernWord(start);
   if (example === undefined) return options;
   out.warn?.(
-    'The file is not UTF-8, and is read as windows-1252. If the example looks wrong, set "encoding"',
+    "The file is not UTF-8, and is read as windows-1252",
     { example },
+    guess(set("If the example looks wrong, set", "encoding")),
   );
   return { ...options, encoding: "windows-1252" };
 }
@@ -198,8 +204,12 @@ function csvOptions(
   if (given.quote_escape || !hasBackslashes(start, options)) return options;
   if (!hasBackslashes(start, { ...options, isOfSpark: false })) {
     out.warn?.(
-      'Doubled backslashes read as one, because the name of the file suggests the format of Spark. Set "quote_escape: quote" to keep both, or "quote_escape: backslash"',
+      "Doubled backslashes read as one, because the name of the file suggests the format of Spark",
       {},
+      guess(
+        set("To keep both, set", "quote_escape", "quote"),
+        set("Otherwise set", "quote_escape", "backslash"),
+      ),
     );
   }
   return { ...options, quote_escape: "backslash" };

@@ -6,13 +6,12 @@
 import { arePeriods } from "./header_names.ts";
 import { summedRowsMax } from "./limits.ts";
 import type { RowOutput } from "./row.ts";
+import { type Advice, guess, set } from "../base/problem.ts";
 
 const dropIt = "is read as data: delete it, or drop it with a function";
 const messages = {
-  data:
-    'The header looks like a row of data. If the table has no header, set "columns"',
-  second:
-    'The first row looks like a part of the header, and is read as data. If it is none, set "skip_lines" and "columns"',
+  data: "The header looks like a row of data",
+  second: "The first row looks like a part of the header, and is read as data",
   repeated: `A row that repeats the header ${dropIt}`,
   below:
     "A row looks like the header of a second table, which is joined to the first. Save each table by itself",
@@ -24,6 +23,10 @@ const messages = {
     "A column of dates has a spreadsheet's numbers of days. Format it as dates, and save the file again",
   total: `A row that looks like a total ${dropIt}`,
   note: `A row that looks like a note ${dropIt}`,
+};
+const advice: Partial<Record<keyof typeof messages, Advice[]>> = {
+  data: [set("If the table has no header, set", "columns")],
+  second: [set("If it is none, set", "skip_lines"), set("Also set", "columns")],
 };
 
 /** In lower case. */
@@ -234,7 +237,7 @@ export class TableDoubts {
     this.#out.warn?.(messages[kind], {
       row: cells.filter(Boolean).join(", ").slice(0, 80).toWellFormed(),
       line,
-    });
+    }, guess(...advice[kind] ?? []));
   }
 }
 

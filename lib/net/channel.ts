@@ -287,7 +287,7 @@ function decodeAnswer<O>(
     throw new ConveyorError(
       Code.Internal,
       `Cannot read the answer of "${method.path}": ${(cause as Error).message}`,
-      { cause },
+      { cause, problem: { kind: "unreadable" } },
     );
   }
 }

@@ -92,9 +92,8 @@ export class Connection {
   async failure(): Promise<string> {
     const state = this.client.getChannel().getConnectivityState(false);
     if (state !== grpc.connectivityState.TRANSIENT_FAILURE) return "";
-    const text = (await this.#ask(100))?.message ?? "";
-    const unresolved = /Name resolution failed.*/.exec(text);
-    return unresolved?.[0] ?? /: no connection: (.*)$/s.exec(text)?.[1] ?? "";
+    const { message = "", cause = "" } = await this.#ask(100) ?? {};
+    return /Name resolution failed.*/.exec(message)?.[0] ?? `${cause}`;
   }
 
   /** Closes the connection; its calls fail with `reason`. Idempotent. */

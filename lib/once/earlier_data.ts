@@ -1,5 +1,7 @@
 /** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. */
 import { quote } from "../base/errors.ts";
+import { advised, hasRows } from "../base/problem.ts";
+import type { Warn } from "../base/log.ts";
 import type { StageMemory } from "../connector/contract.ts";
 import { cursorSources, lackWarning } from "../plan/cursor_checks.ts";
 import { hostedStages } from "../plan/hosted_stages.ts";
@@ -18,7 +20,7 @@ export async function checkEarlierData(
   plan: Plan,
   { host, flow }: StartedRecords,
   keepsState: boolean,
-  warn: (text: string) => void,
+  warn: Warn,
 ): Promise<() => Promise<void>> {
   const resumed = await resumedSources(plan, host.cursors);
   const readsAll = (source: PlannedStage): boolean =>
@@ -36,11 +38,10 @@ export async function checkEarlierData(
     const hasData = () => runStep(host, stage, "hasData").catch(() => {});
     const sources = sourcesOf(plan, sink), memory = host.memoryOf(stage);
     if (appends && sources.some(readsAll) && await hasData()) {
-      warn(
-        `Stage ${
-          quote(sink.id)
-        } adds to the rows that its target has already, so records of an earlier run can be there twice. Set replace: true, or require_empty: false if you mean to add`,
-      );
+      const text = `Stage ${
+        quote(sink.id)
+      } adds to the rows that its target has already, so records of an earlier run can be there twice`;
+      warn(advised(text, hasRows.advice), { ...hasRows, stage: sink.id });
     }
     if (
       !keepsState || !cursorSources(plan).some((it) => sources.includes(it))

@@ -98,7 +98,7 @@ export class LocalRouter implements AsyncDisposable {
     try {
       const resolved = {
         ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-        local: { reads, run, workers, instances },
+        local: { reads, run, workers, instances, unchecked: [] },
       };
       const parts = await startParts(resolved, isTemporary, started, failed);
       return new LocalRouter(parts, failed.signal);

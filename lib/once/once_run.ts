@@ -2,6 +2,7 @@
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { inTime, pause } from "../base/pause.ts";
+import { errorWith, set } from "../base/problem.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import type { Failure } from "../records/flow/failure.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
@@ -219,7 +220,7 @@ export class OnceRun {
 const atGap: Failure = {
   code: "FAILED_PRECONDITION",
   message: "It waits at a gap",
-  obstacle: { kind: "gap" },
+  problem: { kind: "gap" },
 };
 
 function isBufferReader(stageId: string): boolean {
@@ -231,7 +232,7 @@ export function interrupted(): ConveyorError {
 }
 
 export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
-  const { stageId, message, obstacle } = trouble,
+  const { stageId, message, problem } = trouble,
     stage = `stage ${quote(stageId)}`;
   if (!isLasting(trouble)) {
     return new ConveyorError(
@@ -239,16 +240,20 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
       `Stopped after ${stage} waited for ${
         waitMs / 1000
       } s (--wait): ${message}`,
+      { problem: { stage: stageId } },
     );
   }
-  if (obstacle?.kind === "full of dead letters") {
-    return new ConveyorError(
-      Code.Aborted,
-      `Stopped at ${stage} before the end of the input. ${obstacle.what}. Correct the cause, or raise "dead_letter.max_records"`,
-    );
+  if (problem?.kind === "dead_letters_full") {
+    return errorWith(Code.Aborted, {
+      ...problem,
+      stage: stageId,
+      text: `Stopped at ${stage} before the end of the input. ${problem.text}`,
+      advice: [set("Correct the cause, or raise", "dead_letter.max_records")],
+    });
   }
   return new ConveyorError(
-    obstacle?.kind === "gap" ? Code.Aborted : Code.FailedPrecondition,
+    problem?.kind === "gap" ? Code.Aborted : Code.FailedPrecondition,
     `Stopped at ${stage}: ${message}`,
+    { problem: { kind: "needs_repair", ...problem, stage: stageId } },
   );
 }

@@ -16,9 +16,10 @@ const lastingCodes: ReadonlySet<string> = new Set([
   "UNIMPLEMENTED",
 ]);
 
-/** A router waits for an operator to remove an obstacle. That is impossible while a run has the data directory. */
-export function isLasting({ code, obstacle }: Failure): boolean {
-  return obstacle !== undefined || lastingCodes.has(code);
+/** A router waits for an operator at a gap, and at the limit of dead letters. That is impossible while a run has the data directory. */
+export function isLasting({ code, problem }: Failure): boolean {
+  return problem?.kind === "gap" || problem?.kind === "dead_letters_full" ||
+    lastingCodes.has(code);
 }
 
 export class Stall {

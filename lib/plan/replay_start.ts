@@ -5,7 +5,7 @@
 import { StageType } from "../../proto/messages/router.ts";
 import { recordCodec } from "../../proto/shared_codecs.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
-import { isUnrouted } from "../records/flow/failure.ts";
+import { isUnrouted } from "../base/released_texts.ts";
 import { hashOfNames, sharesKey } from "../records/flow/lineage.ts";
 import { readerSuffix } from "../records/pipeline/buffer_stages.ts";
 import type { Plan } from "./plan.ts";

@@ -17,7 +17,7 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
-import type { StageRun } from "../connector/contract.ts";
+import type { LocalRun } from "../hosting/stages/remote_driver.ts";
 import {
   type ConsensusOptions,
   type ConsensusSettings,
@@ -191,9 +191,7 @@ export interface ResolvedRouterOptions {
   readonly leaseMs: number;
   readonly onLateWrite: OnLateWrite;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
-  readonly local?: {
-    readonly reads: string | undefined;
-    readonly run: StageRun;
+  readonly local?: LocalRun & {
     /** They have started before the router. */
     readonly workers: ConnectorWorkers;
     /** The services that run in this process, by name. */

@@ -8,11 +8,13 @@ import {
 } from "../connector/sink/value_warnings.ts";
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
+import { changed, set } from "../base/problem.ts";
 
 const computedField = {
   ...unknownField,
   text:
-    "Field has a generated or protected column, so its values are not stored. If that is meant, set unknown_fields: ignore",
+    "Field has a generated or protected column, so its values are not stored",
+  advice: [set("If that is meant, set", "unknown_fields", "ignore")],
 };
 
 export class FieldWarnings {
@@ -49,8 +51,9 @@ export class FieldWarnings {
       if (this.#keptEmpty.has(name)) continue;
       this.#keptEmpty.add(name);
       this.#stage.log.warn(
-        'Column gets the empty text for empty cells without quotes. To store NULL, set "types" on the source',
+        "Column gets the empty text for empty cells without quotes",
         { table, column: name },
+        changed({ ...set("To store NULL, set", "types"), of_source: true }),
       );
     }
     for (const column of columns) {

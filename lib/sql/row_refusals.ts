@@ -84,7 +84,7 @@ export function misfitRefusal(
       quote(name)
     } (${type}) needs the type ${wanted}, but the sink cannot change the column: ${
       reason.replace(/\.$/, "")
-    }. Remove that obstacle, and replay the record`,
+    }. Remove that obstacle, and send the record again`,
   );
 }
 

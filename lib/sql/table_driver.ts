@@ -6,6 +6,7 @@ import {
   messageOf,
   quote,
 } from "../base/errors.ts";
+import { hasRows } from "../base/problem.ts";
 import type { SinkDriver, Writer } from "../connector/contract.ts";
 import { withSnapshot } from "../connector/names/snapshot_writer.ts";
 import {
@@ -50,8 +51,9 @@ export function tableDriver<Options extends ReplaceOptions>(
       await drafts.withRows(tables, stage).catch(() => {});
     if (full) {
       stage.log.warn(
-        "Sink adds to the rows that a table has already, so rows of an earlier run can be there twice. Set replace: true, or require_empty: false if you mean to add",
+        "Sink adds to the rows that a table has already, so rows of an earlier run can be there twice",
         { table: full.table },
+        hasRows,
       );
     }
     const writes = set.writes.map((write, n) =>

@@ -3,6 +3,7 @@
  * that each field has a column that holds its values unchanged.
  */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { errorWith, set } from "../base/problem.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { isTombstone } from "../data/tombstone.ts";
 import { isSameType, unknownType } from "../table/data_type.ts";
@@ -210,10 +211,11 @@ export class TableKeeper<C extends StoredColumn> {
   async #read(): Promise<Catalog<C> | undefined> {
     const catalog = await this.#store.read();
     if (catalog || this.#options.create) return catalog;
-    throw tableMisfit(
-      this.#options,
-      "it does not exist. Create it, or set create: true",
-    );
+    throw errorWith(Code.FailedPrecondition, {
+      kind: "needs_repair",
+      text: tableMisfit(this.#options, "it does not exist").message,
+      advice: [set("Create it, or set", "create", true)],
+    });
   }
 
   #tableOf<S extends StoredColumn>(catalog: Catalog<S>): Table<S> {

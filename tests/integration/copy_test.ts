@@ -102,7 +102,7 @@ Deno.test("a mistyped key leaves no table, and a key that merges rows gets a war
 Deno.test("the advice of copy works as flags: for types, for an option, and for refused rows", async () => {
   using folder = new CopyFolder().write("in.csv", "day,n\n01/02/2024,=1\n");
   const flagIn = ({ stderr }: { stderr: string }, flag: string) =>
-    new RegExp(`As a flag: .*?(--${flag} '.*?')`).exec(stderr)?.[1];
+    new RegExp(`(--${flag} '.*?')`).exec(stderr)?.[1];
   const first = await folder.sh("conveyor copy in.csv - --format csv");
   const { stdout } = await folder.sh(
     `conveyor copy in.csv - --format csv ${flagIn(first, "types")} ${

@@ -1,7 +1,10 @@
 /** `copy`: builds a pipeline from two addresses, and prints it or runs it as `once` does. Only Deno can import this file. */
 import { stringify } from "yaml";
 import { messageOf } from "../../base/errors.ts";
-import { configureLog } from "../../base/log.ts";
+import { configureLog, fieldsText, onLine } from "../../base/log.ts";
+import type { Problem } from "../../base/problem.ts";
+import { tableText } from "../once/outcome.ts";
+import { specOf } from "../../builtin/connectors.ts";
 import { addressOf } from "../../builtin/addresses.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
 import { prepareWorkers } from "../../once/prepare_workers.ts";
@@ -11,24 +14,26 @@ import { load } from "../load.ts";
 import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
 import { copyOf, pipelineOf } from "./copy_pipeline.ts";
-import { withFlagAdvice } from "./flag_advice.ts";
+import { copyError, inFlags, optionsAsFlags } from "./flag_advice.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
 
 export async function copyCommand(
-  given: Call,
+  call: Call,
   workers: ConnectorWorkers,
 ): Promise<void> {
   const around = surroundings(), secrets = new HiddenSecrets(around.variables);
-  const [from, to] = given.words.map((word) => addressOf(word!, around));
-  const { source, sink, ...rest } = copyOf(from!, to!, given.flags);
+  const [from, to] = call.words.map((word) => addressOf(word!, around));
+  const { source, sink, ...rest } = copyOf(from!, to!, call.flags);
   const copy = {
     ...rest,
     source: { ...source, options: secrets.hide(source.options, "FROM") },
     sink: { ...sink, options: secrets.hide(sink.options, "TO") },
   };
-  const call = withFlagAdvice(given, { read: source.name, write: sink.name });
   const { flags, note } = call;
+  const { fields } = specOf({ name: sink.name, role: "sink" })!.options.type;
+  const fail = (error: unknown) =>
+    call.fail(copyError(error, "on_conflict" in fields));
   // JSON leaves out the options without a value.
   const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));
   try {
@@ -44,12 +49,22 @@ export async function copyCommand(
     using _variables = withVariables(secrets);
     using _log = logAsNotes(note);
     const { onceCommand } = await load("./once/once_command");
-    await onceCommand(call, pipeline, workers, {
+    await onceCommand({ ...call, fail }, pipeline, workers, {
       needsServers: flags.text("wait") === undefined,
-      replaySteps: (file) => [
-        `To load them, correct their "payload_text" or the flags, and repeat the command with ${
-          flagWords("replay", file).join(" ")
-        }`,
+      tableText: (it) =>
+        tableText({ ...it, table: withStars(it.table) }, "The"),
+      letterSteps: (file, replaces) => [
+        `${optionsAsFlags}, or goes into --read or --write`,
+        replaces
+          // In place of `--replace`, it would add the rows to the old ones.
+          ? `Correct the input or the flags, and copy again${
+            flags.isSet("replace")
+              ? ""
+              : ". With --append, the other rows are added anyway"
+          }`
+          : `To load them, correct their "payload_text" or the flags, and repeat the command with ${
+            flagWords("replay", file).join(" ")
+          }`,
       ],
       columns: async (written) => {
         const look = await load("./copy/target_columns");
@@ -65,22 +80,30 @@ export async function copyCommand(
       },
     });
   } catch (error) {
-    call.fail(error);
+    fail(error);
   }
 }
 
-/** The end of the run shows the new columns, the refused records, and a failure that lasts. */
-const repeatedLine =
-  /^(Table created|Columns added|Input is unreadable|Record became a dead letter|Stage waiting .*FAILED_PRECONDITION)/;
+function withStars(table: string): string {
+  return table.replace(/(["`]?)\{\{metadata\.(schema|table)\}\}\1/g, "*");
+}
 
-/** A person reads this log, so its lines need no time. */
+/** The end of the run shows these. */
+const repeated: readonly Problem["kind"][] = [
+  "new_columns",
+  "unreadable",
+  "dead_letter",
+  "needs_repair",
+];
+
+/** A person reads this log, so its lines need no time, no pipeline and no stage. */
 function logAsNotes(note: Call["note"]): Disposable {
-  configureLog({
-    write: (line, level) => {
-      const text = line.replace(/^\S+ \w+ /, "");
-      if (repeatedLine.test(text)) return;
-      note(level === "INFO" ? text : `Warning: ${text}`);
-    },
+  configureLog({ write: () => {} });
+  const stop = onLine(({ level, message, fields, problem }) => {
+    if (level === "debug" || repeated.includes(problem?.kind)) return;
+    const { pipeline: _pipeline, stage: _stage, ...rest } = fields;
+    const text = inFlags(message, problem) + fieldsText(rest);
+    note(level === "info" ? text : `Warning: ${text}`);
   });
-  return { [Symbol.dispose]: () => configureLog() };
+  return { [Symbol.dispose]: () => (stop(), configureLog()) };
 }

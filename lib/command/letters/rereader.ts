@@ -2,6 +2,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import { quote } from "../../base/errors.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
+import { letters } from "../../base/released_texts.ts";
 import { withFolders } from "../../connector/files/folder_columns.ts";
 import { cellMark } from "../../data/cell_marks.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
@@ -71,7 +72,7 @@ export class Rereader {
     const reading = this.#reading, { payload, recordType } = record;
     const { error = "", header: kept, folders, ...metadata } = record.metadata;
     // A longer line was cut.
-    const isLine = /\bline \d/.test(error) && payload.length < lineBytesMax;
+    const isLine = letters.ofLine.test(error) && payload.length < lineBytesMax;
     if (!reading || recordType !== unreadableType || !isLine) return record;
     const header = kept ?? headerOf(metadata.file ?? "", error);
     const row = rowOf(
@@ -93,7 +94,7 @@ export class Rereader {
 
 /** An earlier release kept no header. The file has it, if its first line still has the names of the error. */
 function headerOf(file: string, error: string): string | undefined {
-  const [, names] = /in the header "(.+)"; if that/.exec(error) ?? [];
+  const [, names] = letters.header.exec(error) ?? [];
   if (names === undefined || !isRegularFile(file)) return undefined;
   const start = new Uint8Array(keptHeaderCharsMax);
   using opened = Deno.openSync(file);

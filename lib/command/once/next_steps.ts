@@ -3,6 +3,7 @@
 import { referencesOf } from "../../connector/references/secret_references.ts";
 import type { Flags } from "../../cli/flags.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { routerCommand } from "../../base/released_texts.ts";
 
 export interface Run {
   readonly plan: Plan;
@@ -64,7 +65,7 @@ export function onDirectory(
 ): string {
   const place = flagWords("data-dir", dataDir);
   return wayOut.replace(
-    /conveyor (recopy|offsets reset) [^"]+$/,
+    routerCommand,
     (command) => [command, ...place].join(" "),
   );
 }

@@ -1,6 +1,7 @@
 /** The steps of `once` and `runOnce`. Only Deno can import this file. */
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { Warn } from "../../base/log.ts";
 import type { CallOptions } from "../../net/transport.ts";
 import { removalFaults } from "../../plan/once_checks.ts";
 import { cursorFaults, replayFaults } from "../../plan/replace_checks.ts";
@@ -11,7 +12,6 @@ import { checkEarlierData } from "../../once/earlier_data.ts";
 import { LocalRouter } from "../../once/local_router.ts";
 import { type OnceOptions, OnceRun } from "../../once/once_run.ts";
 import { ReplacedTables } from "../../once/replaced_tables.ts";
-import { uncheckedReason } from "../../hosting/placement/stage_checks.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import { AdminClient } from "../../apply/admin_client.ts";
 import type { RunOnceOptions } from "./run_once.ts";
@@ -19,7 +19,7 @@ import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { onDirectory } from "./next_steps.ts";
-import { type Outcome, outcomeOf } from "./outcome.ts";
+import { type Outcome, outcomeOf, tableText } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
 
@@ -36,6 +36,7 @@ export interface Job
   /** For the call that stores the pipeline. */
   readonly storing: CallOptions;
   readonly onWarning: (warning: string) => void;
+  readonly tableText?: typeof tableText | undefined;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
 }
@@ -95,11 +96,15 @@ export async function runJob(
     const places = new BorrowedPlaces(written, router.records.host);
     await places.requireFree(options);
     borrowed.push(...places.names);
-    stack.defer(async () => (await places.remove()).forEach(warnings.add));
+    stack.defer(async () => {
+      for (const text of await places.remove()) warnings.add(text);
+    });
   }
-  const advise = (text: string) => warnings.add(onDirectory(dataDir, text));
+  const advise: Warn = (text, problem) =>
+    warnings.add(onDirectory(dataDir, text), problem);
   const plan = await store(router, { config, refusal }, storing, (text) => {
-    const reason = options.needsServers && uncheckedReason(text);
+    const reason = options.needsServers &&
+      router.records.host.local!.unchecked[0];
     if (reason) throw new ConveyorError(Code.Unavailable, reason);
     advise(text);
   });
@@ -151,6 +156,7 @@ export async function runJob(
     tables: tables.results,
     letters,
     warnings,
+    tableText: options.tableText ?? tableText,
     failure,
   });
 }

@@ -15,11 +15,12 @@ import { type Outcome, tableText } from "./outcome.ts";
 const rerunNote =
   "The run has stopped early. A new run reads all its input again, with these records, and then they need no replay";
 const unreadableNote =
-  "A replay does not read the input file again. If you correct that file, run the pipeline again, which can repeat its other rows";
+  "A replay does not read the input file again. If you correct that file, start a new run, which can repeat its other rows";
 
 export interface Extras {
   /** Replaces the advice for dead letters, which needs the file of a pipeline. */
-  readonly replaySteps?: (file: string) => readonly string[];
+  readonly letterSteps?: (file: string, replaces: boolean) => string[];
+  readonly tableText?: typeof tableText | undefined;
   readonly columns?: readonly TargetColumn[] | undefined;
 }
 
@@ -30,7 +31,7 @@ export interface Extras {
 export function reportRun(
   call: Call,
   outcome: Outcome,
-  { replaySteps, columns }: Extras,
+  { columns, ...own }: Extras,
 ): void {
   const { flags, words: [path], note, show, fail } = call;
   const { plan, result, reasons, mayStartLate, readsAll, failure } = outcome;
@@ -38,7 +39,7 @@ export function reportRun(
   const replaces = tables.length > 0;
   const hasDirectory = outcome.dataDir !== undefined;
   for (const each of tables) {
-    if (each.outcome === "replaced") note(tableText(each));
+    if (each.outcome === "replaced") note((own.tableText ?? tableText)(each));
   }
   const run = { plan, path: path!, flags };
   if ((flags.text("output") ?? "table") === "table") {
@@ -46,7 +47,7 @@ export function reportRun(
     note(`${countsText(result)} in ${result.seconds.toFixed(1)} s`);
     if (columns?.length) note(columnsText(columns));
   } else {show({
-      forms: { ...result, ...columns && { columns } },
+      forms: JSON.parse(JSON.stringify({ ...result, columns })),
       table: () => [],
     });}
   const earlier = hasDirectory ? reasons.count - refused : 0;
@@ -54,10 +55,14 @@ export function reportRun(
     lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
     (earlier > 0 ? `, ${earlier} of earlier runs:` : ":"),
     ...reasons.lines,
-    ...replaces
-      ? ["Correct the input or the pipeline, and run it again"]
-      : replaySteps?.(file!) ??
-        letterSteps(run, file ?? letterFileName(plan.config.id), mayStartLate),
+    ...own.letterSteps?.(file!, replaces) ??
+      (replaces
+        ? ["Correct the input or the pipeline, and run it again"]
+        : letterSteps(
+          run,
+          file ?? letterFileName(plan.config.id),
+          mayStartLate,
+        )),
     ...reasons.hasUnreadableFile && !replaces ? [unreadableNote] : [],
     ...readsAll && failure && !replaces ? [rerunNote] : [],
   ];
@@ -73,7 +78,7 @@ export function reportRun(
   }
   if (gaps.length > 0 && hasDirectory) lines.push(...gapSteps(run));
   if (
-    reasons.count > 0 && !replaces && !replaySteps ||
+    reasons.count > 0 && !replaces && !own.letterSteps ||
     gaps.length > 0 && hasDirectory
   ) {
     lines.push(surroundings(plan, process.cwd()));

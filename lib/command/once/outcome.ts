@@ -1,5 +1,5 @@
 /** Sums up a run, and saves the dead letters that no data directory keeps. */
-import { messageOf, quote } from "../../base/errors.ts";
+import { asConveyorError, messageOf, quote } from "../../base/errors.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hasOneWay } from "../../plan/replay_start.ts";
 import type { StageReport } from "../../records/flow/front/flow_report.ts";
@@ -29,6 +29,7 @@ interface EndedRun {
   readonly tables: readonly ReplacedTable[];
   readonly letters: LocalLetters;
   readonly warnings: RunWarnings;
+  readonly tableText: (table: ReplacedTable) => string;
   /** Why the run stopped before the end. */
   readonly failure: unknown;
 }
@@ -45,12 +46,21 @@ export interface Outcome
 export async function outcomeOf(run: EndedRun): Promise<Outcome> {
   const { plan, counts, dataDir, readsAll, tables, warnings, failure } = run;
   const found = findingsOf(plan, run.stages, counts, readsAll && !failure);
-  found.warnings.forEach(warnings.add);
+  for (const text of found.warnings) warnings.add(text);
   for (const each of tables) {
-    if (each.outcome !== "replaced") warnings.add(tableText(each));
+    if (each.outcome === "replaced") continue;
+    warnings.add(run.tableText(each), { stage: each.stage });
   }
   const { reasons, mayStartLate } = await surveyOf(run);
   const isSaved = reasons.count > 0 && dataDir === undefined;
+  const problems = [...warnings.all].map(([message, it]) => ({
+    message,
+    ...it,
+  }));
+  if (failure !== undefined) {
+    const { message, problem } = asConveyorError(failure);
+    problems.push({ message, ...problem });
+  }
   const result: OnceResult = {
     pipeline_id: plan.config.id,
     finished: failure === undefined,
@@ -60,7 +70,8 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     reasons: reasons.first,
     filters: found.filters,
     condition_failures: found.conditions,
-    warnings: warnings.list,
+    warnings: [...warnings.all.keys()],
+    ...problems.length > 0 && { problems },
     gaps: Object.entries(run.gaps).flatMap(([stage, { latest }]) =>
       latest.map(({ what, wayOut }) => ({
         stage,
@@ -87,10 +98,11 @@ async function surveyOf({ plan, letters }: EndedRun) {
 
 export function tableText(
   { stage, table, kind, is_new, outcome, rows, source }: ReplacedTable,
+  start = `Stage ${quote(stage)}:`,
 ): string {
   const stays = is_new ? "was not written" : "keeps its old rows";
   const name = kind ? table : table.replace(/["`]/g, "");
-  return `Stage ${quote(stage)}: ${kind ?? "table"} ${quote(name)} ${
+  return `${start} ${kind ?? "table"} ${quote(name)} ${
     {
       "replaced": `was ${is_new ? "written" : "replaced"}. Rows: ${rows}`,
       "no input": `${stays}, because no record ${

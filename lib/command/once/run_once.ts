@@ -11,6 +11,7 @@ import {
   requiredString,
 } from "../../base/options.ts";
 import { print, requireDeno } from "../../base/platform.ts";
+import type { Problem } from "../../base/problem.ts";
 import type { SinkContext } from "../../kit/serve_sink.ts";
 import type {
   FunctionRecord,
@@ -100,6 +101,8 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
   }[];
   /** The first warnings, including those that this process has logged during the run. */
   readonly warnings: readonly string[];
+  /** The warnings and then the error, each with its kind, its stage and its advice. Absent if there are none. */
+  readonly problems?: readonly (Problem & { readonly message: string })[];
   /** Input that a server had lost before it was read. */
   readonly gaps: readonly { stage: string; what: string; way_out: string }[];
   /** The tables of the sinks that have `replace`. */

@@ -5,7 +5,7 @@ import { peekRecordsMax } from "../../connector/limits.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { catalogRowsMax, peekLineCharsMax } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
-import { withFlagAdvice } from "../copy/flag_advice.ts";
+import { optionsAsFlags } from "../copy/flag_advice.ts";
 import { HiddenSecrets } from "../copy/hidden_secrets.ts";
 import { surroundings, withVariables } from "../copy/surroundings.ts";
 import { integerFlag } from "../integer_flag.ts";
@@ -14,11 +14,10 @@ import { peekedSource } from "./peeked_source.ts";
 import { Sample } from "./sample.ts";
 
 export async function peek(call: Call): Promise<void> {
-  const { flags, session, say, show } = call;
+  const { flags, session, say, show, note, fail } = call;
   const limit = integerFlag(flags, "limit", 0, peekRecordsMax) ?? 5;
   const around = surroundings(), secrets = new HiddenSecrets(around.variables);
   const { connector, lists } = await peekedSource(call, around, secrets);
-  const { note, fail } = withFlagAdvice(call, { read: connector.name });
   using _variables = withVariables(secrets);
   const sample = await Sample.of(
     connector,
@@ -64,7 +63,7 @@ export async function peek(call: Call): Promise<void> {
       Code.Aborted,
       `A load would refuse ${unreadable.length} of ${read} records. The first: ${
         unreadable[0]!.metadata.error
-      }`,
+      }\n${optionsAsFlags}`,
     ),
   );
 }

@@ -1,9 +1,10 @@
 /** Reads the first records of a source with its driver. No cursor is stored, so the server forgets nothing. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
-import type { Log } from "../../base/log.ts";
+import { fieldsText, type Log, logTo } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
+import { inFlags } from "../copy/flag_advice.ts";
 import { specOf } from "../../builtin/connectors.ts";
 import { resolvedOptions } from "../../builtin/connector_options.ts";
 import type { PipelineTypes, Reader } from "../../connector/contract.ts";
@@ -43,7 +44,12 @@ export class Sample implements PipelineTypes {
     const options = resolvedOptions(stage, secrets),
       hide = secretHider(secrets);
     const sample = new Sample(recordsMax), ending = new AbortController();
-    const log = logTo((text) => note(hide(text)));
+    const log = logTo(({ level, message, fields, problem }) => {
+      const text = hide(inFlags(message, problem) + fieldsText(fields));
+      if (level !== "debug") {
+        note(`${level === "info" ? "Note" : "Warning"}: ${text}`);
+      }
+    });
     const read = async (): Promise<Sample> => {
       const driver = await loadDriver(specOf(stage)!, {
         ...stage,
@@ -74,8 +80,9 @@ export class Sample implements PipelineTypes {
       );
     } catch (error) {
       ending.abort();
-      const { code, message } = asConveyorError(error);
-      throw new ConveyorError(code, `Cannot peek: ${hide(message)}`);
+      const { code, message, problem } = asConveyorError(error);
+      const text = inFlags(problem?.text ?? message, problem);
+      throw new ConveyorError(code, `Cannot peek: ${hide(text)}`);
     }
   }
 
@@ -145,16 +152,4 @@ function viewOf(batch: BatchBuilder): BatchView {
   return new BatchView(
     batch.serialize({ sourceId: "peek", partition: 0, sequenceNumber: 1n }),
   );
-}
-
-function logTo(write: (text: string) => void): Log {
-  const as = (kind: string): Log["warn"] => (message, fields = {}) =>
-    write(
-      [kind, message, ...Object.entries(fields).map((each) => each.join("="))]
-        .join(
-          " ",
-        ),
-    );
-  const warn = as("Warning:");
-  return { debug: () => {}, info: as("Note:"), warn, error: warn };
 }

@@ -1,5 +1,6 @@
 /** The commands for existing pipelines. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { answers, says } from "../../base/released_texts.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type {
   AdminClient,
@@ -29,10 +30,9 @@ export async function remove(call: Call): Promise<void> {
     id,
     admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
   ).catch((error) => {
-    const { code, message } = asConveyorError(error);
-    if (!message.includes("must name a disabled pipeline")) throw error;
+    if (!says(error, answers.isEnabled)) throw error;
     throw new ConveyorError(
-      code,
+      error.code,
       `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${id} --drain", or add --force`,
     );
   });

@@ -12,6 +12,8 @@ import {
   standardInput,
 } from "../../base/platform.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
+import { formatFlags } from "../commands/shared_flags.ts";
+import { inFlags, optionsAsFlags } from "../copy/flag_advice.ts";
 import type { Flags } from "../../cli/flags.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -140,8 +142,10 @@ async function* recordsOf(
       for (const row of rows) {
         const { end: { line }, payload } = row;
         if (row.fault !== undefined) {
-          const fault = partWords(row.part ?? {}) + withFlagNames(row.fault);
-          if (file === undefined) throw new Error(fault);
+          const fault = partWords(row.part ?? {}) + row.fault;
+          if (file === undefined) {
+            throw new Error(`${fault}\n${optionsAsFlags}`);
+          }
           const error = `Cannot read ${name}: ${fault}`;
           const metadata = { file, line: `${line}`, error };
           const record = {
@@ -169,14 +173,6 @@ async function* recordsOf(
   }
 }
 
-/** Errors of the readers name the options of a connector, but `ctl` has flags. */
-function withFlagNames(fault: string): string {
-  return fault.replaceAll(
-    /"(encoding|delimiter|skip_lines|columns|records_at|sheet)"/g,
-    (_, name: string) => `--${name.replace("_", "-")}`,
-  ).replaceAll(/"format: (\w+)"/g, "--format $1");
-}
-
 /** Without the flag `--format`, the first bytes show a binary format. */
 async function* rowsOf(
   path: string,
@@ -192,8 +188,12 @@ async function* rowsOf(
   const first = await next(), unread = [first];
   const rows = new RowList(
     options.types && new RowTyping(options.types),
-    (message, details) =>
-      note(`Warning: ${withFlagNames(message)} ${JSON.stringify(details)}`),
+    (message, details, problem) =>
+      note(
+        `Warning: ${inFlags(message, problem, formatFlags)} ${
+          JSON.stringify(details)
+        }`,
+      ),
   );
   const binary = binaryNameOf(first, path, { format: flag });
   if (binary) {

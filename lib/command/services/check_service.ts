@@ -1,8 +1,8 @@
 /** `check-service`: tries a service against the contract, and says what it does wrong. */
 import { dialUrl } from "../../base/address_forms.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { says, tlsWords } from "../../base/released_texts.ts";
 import { Channel } from "../../net/channel.ts";
-import { tlsFailed } from "../../net/tls/refusal_reasons.ts";
 import { HealthCheckResponseServingStatus as Serving } from "../../../proto/messages/health.ts";
 import {
   adminService,
@@ -131,8 +131,7 @@ async function whyUnreachable(
     { connectTimeoutMs: operatorConnectTimeoutMs },
   ).then(
     (channel) => channel.close().then(() => true),
-    (error) =>
-      error.message.includes(tlsFailed) && !/plaintext/.test(error.message),
+    (error) => says(error, tlsWords.failed) && !says(error, tlsWords.isAbsent),
   );
   return `${message}. ${
     hasTls

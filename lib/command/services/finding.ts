@@ -3,6 +3,7 @@
 import {
   Code,
   type ConveyorError,
+  reasonIn,
   UnansweredError,
 } from "../../base/errors.ts";
 
@@ -43,9 +44,9 @@ export function verdicts(
 }
 
 /** The status and the text of a failed call, as a sentence. */
-export function failureText({ code, message }: ConveyorError): string {
-  const status = Code[code]!.replace(/\B[A-Z]/g, "_$&").toUpperCase();
-  const text = message.replace(/^Cannot call "[^"]+": /, "").slice(0, 300);
+export function failureText(error: ConveyorError): string {
+  const status = Code[error.code]!.replace(/\B[A-Z]/g, "_$&").toUpperCase();
+  const text = reasonIn(error).slice(0, 300);
   return `The call failed with ${status}: ${text.replace(/\.?\s*$/, ".")}`;
 }
 
@@ -68,7 +69,8 @@ export function failedCall(
       return unchecked(check, `${text} Try again when it has room.`);
   }
   const isMalformed = error instanceof UnansweredError ||
-    /^Cannot read the answer|serialize response/.test(error.message);
+    error.problem?.kind === "unreadable" ||
+    error.message.includes("serialize response");
   return advice === undefined || isMalformed
     ? wrong(check, text)
     : unchecked(check, `${text} ${advice}`);

@@ -1,5 +1,7 @@
 /** Makes batches of the rows of one file or object, and logs the rows that are unreadable. */
 import { unreadableType } from "../../base/unreadable_type.ts";
+import type { Problem } from "../../base/problem.ts";
+import type { LogFields } from "../../base/log.ts";
 import {
   BatchBuilder,
   NumberedFields,
@@ -224,8 +226,8 @@ export class FileRecords implements PartOutput {
     this.mustKeepFile = true;
   }
 
-  warn(message: string, details: Record<string, string | number>): void {
-    this.#stage.log.warn(message, { ...this.#place, ...details });
+  warn(message: string, details?: LogFields, problem?: Problem): void {
+    this.#stage.log.warn(message, { ...this.#place, ...details }, problem);
   }
 
   typersFor(names: readonly string[]): readonly CellTyper[] | undefined {
@@ -315,7 +317,7 @@ export class FileRecords implements PartOutput {
       this.#stage.log.warn("Input is unreadable", {
         error,
         count: this.#faults,
-      });
+      }, { kind: "unreadable" });
     }
     return sharedFields({
       recordType: unreadableType,

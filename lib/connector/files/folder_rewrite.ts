@@ -4,6 +4,7 @@
  * exactly one file at all times. Routers can do this at the same time, because a schema only grows.
  */
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
+import { changed, type Problem, set } from "../../base/problem.ts";
 import { DamagedFile } from "../../formats/format.ts";
 import { partsNote } from "../../formats/parquet/file_facts.ts";
 import { joinedFile } from "../../formats/parquet/file_joiner.ts";
@@ -26,9 +27,13 @@ import {
 
 const uneven = "Parquet files of one folder have different columns";
 const byName = "Query the folder with DuckDB's union_by_name";
+const rewrite = set(
+  "To give the sink's earlier files the new columns, set",
+  "rewrite",
+  true,
+);
 const warnings = {
-  kept:
-    `${uneven}. ${byName}, or set "rewrite: true" to give the sink's earlier files the new columns`,
+  kept: `${uneven}. ${byName}`,
   stuck:
     `${uneven}, and the sink cannot rewrite this file. ${byName}, or move the file away`,
 };
@@ -82,7 +87,7 @@ export class FolderRewrite {
     if (hasGrown) return true;
     if (narrow.length === 0) return false;
     if (!rewrites || bytes > rewrittenBytesMax && !isForced) {
-      this.#warn(warnings.kept, [...columns]);
+      this.#warn(warnings.kept, [...columns], {}, changed(rewrite));
       this.#keptAt = schema.type;
       return false;
     }
@@ -129,10 +134,19 @@ export class FolderRewrite {
   }
 
   /** Names each column once. */
-  #warn(warning: string, lacked: readonly string[], more = {}): void {
+  #warn(
+    warning: string,
+    lacked: readonly string[],
+    more = {},
+    problem?: Problem,
+  ): void {
     const columns = lacked.filter((each) => !this.#warned.has(warning + each));
     if (columns.length === 0) return;
     for (const each of columns) this.#warned.add(warning + each);
-    this.#stage.log.warn(warning, { columns: columns.join(", "), ...more });
+    this.#stage.log.warn(
+      warning,
+      { columns: columns.join(", "), ...more },
+      problem,
+    );
   }
 }

@@ -17,6 +17,7 @@ import type { MergeOptions } from "./parquet_options.ts";
 import { foldersOf } from "./partitions.ts";
 import type { BatchFiles, SinkFiles } from "./sink_files.ts";
 import { Upkeep } from "./upkeep.ts";
+import { changed, set } from "../../base/problem.ts";
 
 export interface ParquetSettings extends FolderSettings {
   readonly merge: MergeOptions | undefined;
@@ -135,8 +136,9 @@ export class ParquetFolder implements SinkFiles {
     for (const field of lacked.filter((each) => !this.#warned.has(each))) {
       this.#warned.add(field);
       this.#stage.log.warn(
-        'Field of a folder is not stored, because the earlier files lack it. To store it, set "rewrite: true"',
+        "Field of a folder is not stored, because the earlier files lack it",
         { field },
+        changed(set("To store it, set", "rewrite", true)),
       );
     }
     return lacked.length > 0 ? without(lacked, batch) : batch;

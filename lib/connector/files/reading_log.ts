@@ -1,6 +1,7 @@
 /** Tells the user what `types: auto` has assumed, and which columns need a rule. A stage says each thing once. */
 import { quote } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
+import { type Advice, guess, set, yamlOf } from "../../base/problem.ts";
 import {
   type ColumnRule,
   type GivenTypes,
@@ -59,10 +60,11 @@ export class ReadingLog {
       const both = `${quote(habit)}, but with ${
         quote(first)
       } in an earlier input`;
-      const advice = 'If that is wrong, give it a rule in "types"';
+      const advice = set("If that is wrong, give it a rule in", "types");
       this.#log.warn(
-        `${subject([name])} is read with ${both}. ${advice}`,
+        `${subject([name])} is read with ${both}`,
         place,
+        guess(advice),
       );
     }
   }
@@ -71,7 +73,7 @@ export class ReadingLog {
   unasked(readings: Readings, place: Place): void {
     const assumed = this.#assumed(readings);
     const text = `Numbers or dates are misread: it seems that ${assumed}`;
-    if (assumed) this.#log.warn(`${text}. Set ${this.#line([])}`, place);
+    if (assumed) this.#log.warn(text, place, guess(this.#advice("Set", [])));
     this.#warnOfDoubts(readings, "has no clear type", place);
   }
 
@@ -93,21 +95,27 @@ export class ReadingLog {
     const groups = Map.groupBy(all, (name) => yamlOf(doubtOf(name)!.choices));
     for (const names of groups.values()) {
       const { cause, choices } = doubtOf(names[0]!)!;
-      const set = choices.map((rule) => this.#line(names, rule)).join(" or ");
-      this.#log.warn(`${subject(names)} ${state}: ${cause}. Set ${set}`, place);
+      const all = choices.map((rule, at) =>
+        this.#advice(at ? "or" : "Set", names, rule)
+      );
+      this.#log.warn(
+        `${subject(names)} ${state}: ${cause}`,
+        place,
+        guess(...all),
+      );
     }
   }
 
   /** The whole option, so that it can replace the present one. */
-  #line(names: readonly string[], rule?: object): string {
-    const all = new Map<string, unknown>([[otherColumns, auto.written]]);
+  #advice(intro: string, names: readonly string[], rule?: object): Advice {
+    const all = new Map<string, unknown>([[otherColumns, "auto"]]);
     for (const [name, { written }] of this.#types) {
       const type = written?.type.replace("infer", "auto");
-      all.set(name, { ...written, type });
+      all.set(name, shortRule({ ...written, type }));
     }
-    for (const name of names) all.set(name, rule);
-    const line = `types: ${yamlOf(Object.fromEntries(all))}`;
-    return line.replace('{ "*": auto }', "auto");
+    for (const name of names) all.set(name, shortRule(rule!));
+    const isAuto = all.size === 1 && all.get(otherColumns) === "auto";
+    return set(intro, "types", isAuto ? "auto" : Object.fromEntries(all));
   }
 
   #isNew(...topic: unknown[]): boolean {
@@ -132,14 +140,8 @@ function wordsOf(rule: WrittenRule): string {
   ].filter(Boolean).join(" and ") || `the type ${rule.type}`;
 }
 
-/** On one line. A rule with only a type is that type. */
-function yamlOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(yamlOf).join(", ")}]`;
-  if (typeof value !== "object") {
-    const isWord = /^(?!(true|false|null)$)[a-z_]\w*$/i.test(`${value}`);
-    return isWord ? `${value}` : JSON.stringify(value);
-  }
-  const fields = Object.entries(value!).filter(([, it]) => it !== undefined)
-    .map(([name, each]) => `${yamlOf(name)}: ${yamlOf(each)}`);
-  return `{ ${fields.join(", ")} }`.replace(/: \{ type: (\w+) \}/g, ": $1");
+/** A rule with only a type is that type. */
+function shortRule(rule: { readonly type?: string | undefined }): unknown {
+  const given = Object.values(rule).filter((it) => it !== undefined);
+  return given.length === 1 && rule.type || rule;
 }

@@ -13,6 +13,7 @@ import { sheetColumnsMax } from "../../formats/limits.ts";
 import { type RowWriter, rowWriter } from "../../formats/row_writer.ts";
 import { stringIn } from "../../table/fitting.ts";
 import type { StageContext } from "../contract.ts";
+import { changed, set } from "../../base/problem.ts";
 
 type Layout = Pick<WriteOptions, "columns" | "delimiter">;
 
@@ -56,8 +57,9 @@ export class SinkRows {
       const columns = withFieldsOf(batch, known);
       if (columns.length === known.length) return this.#writer;
       this.#stage.log.warn(
-        'Records have new fields, so later files have more columns than earlier ones. For one header, set "columns"',
+        "Records have new fields, so later files have more columns than earlier ones",
         { fields: columns.slice(known.length).join(", ") },
+        changed(set("For one header, set", "columns")),
       );
       this.#use({ columns });
     }

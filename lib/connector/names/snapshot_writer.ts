@@ -10,6 +10,7 @@ import {
   messageOf,
   quote,
 } from "../../base/errors.ts";
+import { errorWith, set } from "../../base/problem.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { viewOfRecords } from "../../data/record_view.ts";
 import { unknownType } from "../../table/data_type.ts";
@@ -118,14 +119,15 @@ function targetNames<Options>(
     const name = nameOf(batch, n);
     const owner = owners.getOrInsert(identity(name), table);
     if (owner === table) return name;
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      `The tables ${labelOf(owner)} and ${
+    throw errorWith(Code.FailedPrecondition, {
+      kind: "needs_repair",
+      text: `The tables ${labelOf(owner)} and ${
         labelOf(table)
       } would both go to the ${naming.noun} ${
         quote(name)
-      }. Put {{metadata.schema}} and {{metadata.table}} into its name, or leave one out with "exclude"`,
-    );
+      }. Put {{metadata.schema}} and {{metadata.table}} into its name`,
+      advice: [{ ...set("Or leave one out with", "exclude"), of_source: true }],
+    });
   });
 }
 

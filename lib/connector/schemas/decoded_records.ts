@@ -196,7 +196,9 @@ export class DecodedRecords {
   #unreadable(error: string): Uint8Array {
     // A wrong option makes every message unreadable, so only the 1st, 10th, 100th, … is logged.
     if (Number.isInteger(Math.log10(++this.#faults))) {
-      this.#log.warn("Input is unreadable", { error, count: this.#faults });
+      this.#log.warn("Input is unreadable", { error, count: this.#faults }, {
+        kind: "unreadable",
+      });
     }
     return sharedFields({ recordType: unreadableType, metadata: { error } });
   }

@@ -4,22 +4,27 @@
  */
 import type { StageContext, ValueWarningKind } from "../contract.ts";
 import { warnedNameCharsMax, warnedNamesMax } from "../limits.ts";
+import { type Advice, changed, set } from "../../base/problem.ts";
 
 export interface ValueWarning {
   readonly kind: ValueWarningKind;
   readonly text: string;
+  readonly advice?: readonly Advice[];
 }
 
 export const unknownField: ValueWarning = {
   kind: "unknown_field",
-  text:
-    "Field has no column, so its values are not stored. Add the column, or set unknown_fields",
+  text: "Field has no column, so its values are not stored",
+  advice: [set("Add the column, or set", "unknown_fields", "ignore")],
 };
 
 export const emptyColumn: ValueWarning = {
   kind: "empty_column",
-  text:
-    'No record has had a value for a column. Check its path in "columns", or set unknown_fields: ignore',
+  text: "No record has had a value for a column",
+  advice: [
+    set("Check its path in", "columns"),
+    set("If that is meant, set", "unknown_fields", "ignore"),
+  ],
 };
 
 export const rounded: ValueWarning = {
@@ -42,7 +47,7 @@ export class ValueWarnings {
 
   /** Counts further records. `name` is the field or column, and `details` go to the log. */
   add(
-    { kind, text }: ValueWarning,
+    { kind, text, advice = [] }: ValueWarning,
     name: string,
     more: number,
     details: { readonly table: string; readonly path?: string },
@@ -62,7 +67,7 @@ export class ValueWarnings {
       ...details,
       [kind === "unknown_field" ? "field" : "column"]: shown,
       records,
-    });
+    }, changed(...advice));
   }
 
   /** Starts the counts of the log again, as the table has changed. */

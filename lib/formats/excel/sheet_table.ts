@@ -1,5 +1,6 @@
 /** Writes the rows of one sheet as JSON objects, which its header names. */
 import { quote } from "../../base/errors.ts";
+import { guess, set } from "../../base/problem.ts";
 import { DamagedFile, type ReadOptions } from "../format.ts";
 import { uniqueNames } from "../header_names.ts";
 import { csvNameCharsMax, csvTitleLines } from "../limits.ts";
@@ -97,8 +98,9 @@ export class SheetTable {
     const title = titles.flatMap(({ cells }) => cells)[0];
     if (title && this.#skipped === 0) {
       this.#out.warn(
-        'Rows above the header are skipped as a title: "skip_lines" or "columns" overrides that',
+        "Rows above the header are skipped as a title",
         { rows: titles.length, first: quote(cellText(title)) },
+        guess(set("To override that, set", "skip_lines"), set("or", "columns")),
       );
     }
     return end;

@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { quote } from "../../base/errors.ts";
+import { guess, set } from "../../base/problem.ts";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import type { BinaryReading } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
@@ -85,11 +86,12 @@ async function firstSheet(
   if (filled.length > 1) {
     out.keepFile();
     out.warn(
-      'Sheets with data are not read: set "sheet" to a name, or to "*" for all',
+      "Sheets with data are not read",
       {
         read: first!.name,
         unread: namesOf(filled.filter((each) => each !== first)),
       },
+      guess(set("Name one, or read all with", "sheet", "*")),
     );
   }
   return first ? [first] : [];

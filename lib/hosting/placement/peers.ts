@@ -5,6 +5,7 @@ import {
   asConveyorError,
   Code,
   ConveyorError,
+  reasonIn,
   UnansweredError,
 } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
@@ -119,7 +120,6 @@ export class Peers {
 /** Takes the name of the method out of another router's answer. The caller of this router adds its own. */
 function rethrow(cause: unknown): never {
   if (cause instanceof UnansweredError) throw cause;
-  const { code, message, details } = asConveyorError(cause);
-  const reason = message.replace(/^Cannot call "\/[^"]+": /, "");
-  throw new ConveyorError(code, reason, { details, cause });
+  const error = asConveyorError(cause), { code, details } = error;
+  throw new ConveyorError(code, reasonIn(error), { details, cause });
 }

@@ -54,11 +54,6 @@ export function checkStages(
   );
 }
 
-/** Why a server did not answer the check, if a warning says that. */
-export function uncheckedReason(warning: string): string | undefined {
-  return /^Stage "[^"]*": not checked\. (.*)/s.exec(warning)?.[1];
-}
-
 /** The tables of a mirror's source. The check of that source reports why it does not answer. */
 export async function tablesFor(
   plan: Plan,
@@ -110,14 +105,22 @@ async function checkStage(
       : Presence.None;
     return { ...check, warnings: [...warnings], presence };
   } catch (thrown) {
-    const { code, message } = asConveyorError(thrown);
+    const { code, message, problem } = asConveyorError(thrown);
     if (!refusals.has(code)) {
+      host.local?.unchecked.push(message);
       return { ...check, warnings: [`not checked. ${message}`] };
     }
     // A run tells a wrong file from a server that needs a repair, as it does once it has started.
     if (host.local && code !== Code.InvalidArgument) {
       const text = `Stage ${quote(stageId)} cannot work: ${message}`;
-      throw new ConveyorError(Code.FailedPrecondition, text);
+      throw new ConveyorError(Code.FailedPrecondition, text, {
+        problem: {
+          kind: "needs_repair",
+          text: message,
+          ...problem,
+          stage: stageId,
+        },
+      });
     }
     return { ...check, fault: message };
   }

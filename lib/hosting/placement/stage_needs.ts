@@ -9,7 +9,6 @@ import { runStep } from "../stages/hosted_connector.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
-  loadFailure,
   requireAllowed,
 } from "../stages/remote_driver.ts";
 import { functionSecrets, resolveConnector } from "../stages/secrets.ts";
@@ -95,6 +94,6 @@ async function requireLibraries(
   await load.catch((error) => {
     loads.delete(name);
     // A slow start or a crash of the thread is no lack.
-    if (messageOf(error).includes(loadFailure)) throw error;
+    if (error.problem?.kind === "not_loaded") throw error;
   });
 }

@@ -12,6 +12,7 @@ import { inTime } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import type { Problem } from "../../base/problem.ts";
 import { Backlog, sharedCounts } from "../../connector/backlog.ts";
 import type { Spec } from "../../connector/definition.ts";
 import { Link } from "../worker/link.ts";
@@ -37,6 +38,7 @@ export interface Crash {
   readonly group: string;
   /** True if another stage can be the cause. */
   readonly isShared: boolean;
+  readonly problem?: Problem;
 }
 
 /** A stage in a Worker. */

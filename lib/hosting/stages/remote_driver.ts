@@ -1,11 +1,12 @@
 /** The driver of one stage in a Worker, from its start to its end. No secret leaves it in a log line or an error. */
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
-import { log } from "../../base/log.ts";
+import { log, withFields } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import { withoutSecrets } from "../../base/problem.ts";
 import type { Backlog } from "../../connector/backlog.ts";
 import {
   connectorNamed,
@@ -57,9 +58,6 @@ import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { SourceAcks } from "./source_acks.ts";
 import type { ValueCounts } from "./value_counts.ts";
 
-/** Begins the reason of a connector whose import has failed. */
-export const loadFailure = "cannot load it";
-
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly nodeId: number;
@@ -76,11 +74,16 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   /** The other routers. Absent for a router without ports. */
   readonly peers?: Peers | undefined;
   /** Set for a router without ports, which opens only the sources of the pipeline `reads`. */
-  readonly local?:
-    | { readonly reads: string | undefined; readonly run: StageRun }
-    | undefined;
+  readonly local?: LocalRun | undefined;
   /** Set for a run, which calls its functions right after their check. */
   readonly checked?: CheckedFunctions | undefined;
+}
+
+export interface LocalRun {
+  readonly reads: string | undefined;
+  readonly run: StageRun;
+  /** Gets the reason of each stage whose server did not answer its check. */
+  readonly unchecked: string[];
 }
 
 export type ConnectorStage = StageName & ConnectorSettings;
@@ -139,7 +142,7 @@ export class RemoteDriver implements Tenant {
       const who = crash.isShared
         ? `A thread that several ${stage.name} stages share`
         : `Connector ${stage.name}`;
-      onCrash(this.#end(`${who} crashed: ${crash.reason}`), crash);
+      onCrash(this.#end(`${who} crashed: ${crash.reason}`, crash), crash);
     };
     // After a crash `group` splits the stages, which these must not be.
     const { startsProcesses } = stage;
@@ -155,13 +158,12 @@ export class RemoteDriver implements Tenant {
     const memory = memoryOf(stage);
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
       log: (lines) =>
-        lines.forEach(({ level, message, fields }) =>
-          log[level](hide(message), {
-            stage: name,
-            ...Object.fromEntries(
-              fields.map(([key, text]) => [key, hide(text)]),
-            ),
-          })
+        lines.forEach((line) =>
+          log[line.level](
+            hide(line.message),
+            { stage: name, ...withFields(line, (it) => hide(`${it}`)).fields },
+            withoutSecrets({ ...line.problem, stage: stage.stageId }, hide),
+          )
         ),
       countValues: ({ kind, count }) => values.add(stage, kind, count),
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
@@ -229,8 +231,9 @@ export class RemoteDriver implements Tenant {
       .catch((error) => {
         // A Worker remembers a failed import, so only a new one can try again.
         this.#worker.retire();
-        const reason = `${loadFailure}: ${hide(error.message)}`;
-        this.crashed({ reason, group, isShared: false });
+        const reason = `cannot load it: ${hide(error.message)}`;
+        const problem = { kind: "not_loaded" } as const;
+        this.crashed({ reason, group, isShared: false, problem });
       });
   }
 
@@ -297,8 +300,8 @@ export class RemoteDriver implements Tenant {
     this.#end("The connector was stopped");
   }
 
-  #end(reason: string): ConveyorError {
-    this.#endedBy ??= new ConveyorError(Code.Unavailable, reason);
+  #end(reason: string, { problem }: Partial<Crash> = {}): ConveyorError {
+    this.#endedBy ??= new ConveyorError(Code.Unavailable, reason, { problem });
     this.#link.close(this.#endedBy);
     this.#backlog.close();
     this.#acks.release();
@@ -307,9 +310,10 @@ export class RemoteDriver implements Tenant {
   }
 
   #hidden(thrown: unknown): ConveyorError {
-    const { code, message, retryDelayMs } = asConveyorError(thrown);
+    const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
     return new ConveyorError(code, this.#explain(message), {
       retryDelayMs,
+      problem: problem && withoutSecrets(problem, this.#explain),
     });
   }
 }

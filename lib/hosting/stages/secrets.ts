@@ -60,6 +60,7 @@ async function readSecrets(
       throw new ConveyorError(
         Code.FailedPrecondition,
         `Cannot read ${text} on the router: ${messageOf(error)}`,
+        { problem: { text: `Cannot read ${text}: ${messageOf(error)}` } },
       );
     }
   }

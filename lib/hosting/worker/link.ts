@@ -2,6 +2,7 @@
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
+import type { Problem } from "../../base/problem.ts";
 import { movedBytesMin } from "./limits.ts";
 
 // When the first buffer of a thread moves, V8 discards all compiled code that reads bytes. So one moves now.
@@ -26,6 +27,7 @@ export type LinkMessage =
       readonly code: Code;
       readonly message: string;
       readonly retryDelayMs: number | undefined;
+      readonly problem?: Problem | undefined;
     }
   );
 
@@ -137,8 +139,8 @@ export class Link<
       );
       this.#send({ kind: "answer", id, value }, movedOf(value));
     } catch (thrown) {
-      const { code, message, retryDelayMs } = asConveyorError(thrown);
-      this.#send({ kind: "error", id, code, message, retryDelayMs });
+      const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
+      this.#send({ kind: "error", id, code, message, retryDelayMs, problem });
     } finally {
       this.#incoming.delete(id);
     }

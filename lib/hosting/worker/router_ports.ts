@@ -1,10 +1,10 @@
 /** What a driver uses of the router: its memory, its gaps and its log. */
 import { messageOf } from "../../base/errors.ts";
-import type { Log, LogFields } from "../../base/log.ts";
+import { type Log, type LogLine, logTo, withFields } from "../../base/log.ts";
 import type { StageMemory } from "../../connector/contract.ts";
 import type { SourceGaps } from "./gap_gate.ts";
 import type { Link } from "./link.ts";
-import type { DriverCalls, LogLine, RouterCalls } from "./worker_calls.ts";
+import type { DriverCalls, RouterCalls } from "./worker_calls.ts";
 
 export type Router = Link<DriverCalls, RouterCalls>;
 
@@ -25,18 +25,8 @@ export function gapsOf(router: Router): SourceGaps {
 /** Lines that are written together cross in one message. */
 export function logOf(router: Router): Log {
   const lines: LogLine[] = [];
-  const at =
-    (level: keyof Log) => (message: string, values: LogFields = {}) => {
-      const fields = Object.entries(values).map(([name, value]) =>
-        [name, messageOf(value)] as const
-      );
-      if (lines.push({ level, message, fields }) > 1) return;
-      queueMicrotask(() => router.notify("log", lines.splice(0)));
-    };
-  return {
-    debug: at("debug"),
-    info: at("info"),
-    warn: at("warn"),
-    error: at("error"),
-  };
+  return logTo((line) => {
+    if (lines.push(withFields(line, messageOf)) > 1) return;
+    queueMicrotask(() => router.notify("log", lines.splice(0)));
+  });
 }

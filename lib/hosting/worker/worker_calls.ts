@@ -4,7 +4,7 @@
  */
 import type { ConveyorError } from "../../base/errors.ts";
 import type { ConnectorConfig } from "../../../proto/messages/router.ts";
-import type { Log } from "../../base/log.ts";
+import type { LogLine } from "../../base/log.ts";
 import type { LookupSettings } from "../../records/pipeline/types.ts";
 import type {
   ReadRequest,
@@ -178,12 +178,6 @@ export interface DriverCalls {
   /** No further acks come for this read. Resolves when its cursor is stored. */
   endRead(read: number): Promise<void>;
   close(): Promise<void>;
-}
-
-export interface LogLine {
-  readonly level: keyof Log;
-  readonly message: string;
-  readonly fields: readonly (readonly [string, string])[];
 }
 
 /** The methods of the router for a stage. */

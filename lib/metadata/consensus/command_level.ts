@@ -12,6 +12,7 @@
  * then, and routers without it are not admitted.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { answers } from "../../base/released_texts.ts";
 import { knownPeersMax } from "../limits.ts";
 
 /** The levels at which a command can be written. */
@@ -83,7 +84,7 @@ export class MemberLevels {
       unknown!.length > 0 &&
       `${
         nodes(unknown!)
-      } must be started, or removed from the cluster, ${unknownVersion}`,
+      } must be started, or removed from the cluster, ${answers.unknownVersion}`,
     ].filter((reason) => reason !== false);
     return new ConveyorError(
       Code.FailedPrecondition,
@@ -92,13 +93,6 @@ export class MemberLevels {
       }`,
     );
   }
-}
-
-const unknownVersion = "because its version is unknown";
-
-/** True for a refusal that can pass when a member starts. The text decides, as it may come from the leader. */
-export function waitsForMember({ message }: Error): boolean {
-  return message.includes(unknownVersion);
 }
 
 function nodes(ids: readonly number[]): string {

@@ -4,6 +4,7 @@
  * which graph a record entered.
  */
 import { Code } from "../../base/errors.ts";
+import { answers } from "../../base/released_texts.ts";
 import { pipelineBytesMax, pipelinesMax } from "../limits.ts";
 import type {
   CreatePipeline,
@@ -140,7 +141,7 @@ export class Pipelines implements Aggregate, PipelinesView {
       return refuse(
         Code.FailedPrecondition,
         "pipeline_id",
-        "must name a disabled pipeline unless force is set",
+        answers.isEnabled,
         pipelineId,
       );
     }

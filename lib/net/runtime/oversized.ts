@@ -5,13 +5,14 @@
  * HTTP 413 from a proxy.
  */
 import { Code, ConveyorError, isTooLargeForProxy } from "../../base/errors.ts";
+import { answers } from "../../base/released_texts.ts";
 
 /**
  * The texts of this error: first that of this package, then those of grpc-js and the C core, Go,
  * Java and .NET. Rust uses OUT_OF_RANGE, as this package does.
  */
 const texts: readonly RegExp[] = [
-  /must be at most \d+ bytes when encoded/,
+  answers.tooLarge,
   /(received|sent) message larger than max/i,
   /message (that decompresses to|with) a size larger than/i,
   /trying to send message larger than max/i,

@@ -174,6 +174,7 @@ export function errorFromStatus(
     : status.details || "no reason given";
   const message = `Cannot call "${path}": ${text}`;
   const metadata = metadataFromGrpc(status.metadata);
+  const problem = { text };
   if (reason !== undefined) {
     // This process resets a stream too, if the server sends more than it may.
     const isOverLimit = knownCode(status.code) === Code.ResourceExhausted;
@@ -181,7 +182,12 @@ export function errorFromStatus(
       reason === "lost" || isReset && !isOverLimit || isPage || isLate
         ? Code.Unavailable
         : knownCode(status.code);
-    return new UnansweredError(reason, code, message, { metadata, httpStatus });
+    return new UnansweredError(reason, code, message, {
+      metadata,
+      httpStatus,
+      problem,
+      cause: unreachable,
+    });
   }
   const trailer = metadata[detailsKey]?.[0];
   const { violations: details, retryDelayMs } = decodeStatusDetails(
@@ -191,6 +197,7 @@ export function errorFromStatus(
     metadata,
     details,
     retryDelayMs,
+    problem,
   });
 }
 

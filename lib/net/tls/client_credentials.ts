@@ -7,10 +7,11 @@ import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { messageOf, quote } from "../../base/errors.ts";
 import { systemCodeOf } from "../../base/platform.ts";
+import { tlsWords } from "../../base/released_texts.ts";
 import { withoutIpServerName } from "../runtime/address_credentials.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { clientCertificateFault } from "./certificate_fault.ts";
-import { reasonAtClient, tlsFailed } from "./refusal_reasons.ts";
+import { reasonAtClient } from "./refusal_reasons.ts";
 
 /** The checked PEM texts of a client. */
 export interface ClientPem {
@@ -118,7 +119,7 @@ export class ClientCredentials extends grpc.ChannelCredentials {
   }
 
   #refuse(reason: string): Error {
-    this.#refusal = `${tlsFailed}: ${reason}`;
+    this.#refusal = `${tlsWords.failed}: ${reason}`;
     this.onRefusal?.();
     return new Error(this.#refusal);
   }

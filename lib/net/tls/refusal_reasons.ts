@@ -3,9 +3,6 @@
 
 type Reasons = readonly (readonly [RegExp, string])[];
 
-/** Begins the reason in a client's error. */
-export const tlsFailed = "TLS failed";
-
 const foreign =
   /UNABLE_TO_(VERIFY|GET)|SELF_SIGNED|CERT_SIGNATURE|BadSignature/;
 const foreignAlert = /ALERT_(UNKNOWN_CA|CERTIFICATE_UNKNOWN|DECRYPT_ERROR)/;

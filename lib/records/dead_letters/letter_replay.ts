@@ -14,8 +14,9 @@ import {
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
+import { isUnrouted } from "../../base/released_texts.ts";
 import type { Replay, ReplayOutcome } from "../flow/admission/replayer.ts";
-import { codeName, isUnrouted } from "../flow/failure.ts";
+import { codeName } from "../flow/failure.ts";
 import type { Flow } from "../flow/front/flow.ts";
 import { sourceLineage } from "../flow/lineage.ts";
 import {

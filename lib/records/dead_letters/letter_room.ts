@@ -4,8 +4,7 @@
  * the room that the other pipelines have left, so it cannot stop them.
  */
 import type { Clock } from "../../base/clock.ts";
-import { Code, type ConveyorError, quote } from "../../base/errors.ts";
-import { ObstacleError } from "../flow/failure.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { pipelineLetterShare } from "../limits.ts";
 import type { LetterIndex } from "./letter_index.ts";
 import { LetterUsage } from "./letter_usage.ts";
@@ -96,8 +95,7 @@ function noRoom(
   advice = "; replay or discard some",
 ): ConveyorError {
   const what = `Cannot store another dead letter of ${whose}: ${reason}`;
-  return new ObstacleError(Code.ResourceExhausted, what + advice, {
-    kind: "full of dead letters",
-    what,
+  return new ConveyorError(Code.ResourceExhausted, what + advice, {
+    problem: { kind: "dead_letters_full", text: what },
   });
 }

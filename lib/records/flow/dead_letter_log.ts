@@ -33,7 +33,7 @@ export class DeadLetterLog {
       stage: stageId,
       reason,
       ...others > 0 && { othersSinceLastLine: others },
-    });
+    }, { kind: "dead_letter", stage: stageId });
   }
 
   /** Logs why a record is rejected for good. */

@@ -2,28 +2,15 @@
 /** Describes failures for dead letters and reports, with the name of a gRPC status code. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { InvariantViolation } from "../../base/invariant.ts";
+import type { Problem } from "../../base/problem.ts";
+import { letters } from "../../base/released_texts.ts";
 
 /** Why a record or a call failed. */
 export interface Failure {
   /** Name of a gRPC status code, as DeadLetter.error_code has it. */
   readonly code: string;
   readonly message: string;
-  readonly obstacle?: Obstacle;
-}
-
-/** A reason of a failure that only an operator can remove. */
-export type Obstacle =
-  /** `what` is the message without its advice. */
-  | { readonly kind: "full of dead letters"; readonly what: string }
-  | { readonly kind: "gap" };
-
-export class ObstacleError extends ConveyorError {
-  readonly obstacle: Obstacle;
-
-  constructor(code: Code, message: string, obstacle: Obstacle) {
-    super(code, message);
-    this.obstacle = obstacle;
-  }
+  readonly problem?: Problem;
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -53,9 +40,9 @@ export function codeName(code: Code): string {
 /** Describes an error as a failure. */
 export function failureOf(error: ConveyorError): Failure {
   const failure = { code: codeNames[error.code], message: error.message };
-  const { obstacle } =
-    [error, error.cause].find((each) => each instanceof ObstacleError) ?? {};
-  return obstacle ? { ...failure, obstacle } : failure;
+  const problem = [error, error.cause].map((each) => Object(each).problem)
+    .find((each) => each?.kind);
+  return problem ? { ...failure, problem } : failure;
 }
 
 /**
@@ -88,26 +75,12 @@ export function stopping(what: string): ConveyorError {
   );
 }
 
-/** The failure of a record that no stage takes. A replay knows stored dead letters by this text. */
-export const noRoute: Failure = {
-  code: "NOT_FOUND",
-  message: "no edge or rule of the stage matches the record",
-};
-
-const undecided = "no edge takes the record, because the condition ";
+/** The failure of a record that no stage takes. */
+export const noRoute: Failure = { code: "NOT_FOUND", message: letters.noRoute };
 
 /** The failure of such a record if a condition has used a text as another value. */
 export function mismatchFailure(reason: string): Failure {
-  return { code: "INVALID_ARGUMENT", message: undecided + reason };
-}
-
-export function isMismatch(message: string): boolean {
-  return message.startsWith(undecided);
-}
-
-/** True if the record of a dead letter with this message had passed its stage. */
-export function isUnrouted(message: string): boolean {
-  return message === noRoute.message || isMismatch(message);
+  return { code: "INVALID_ARGUMENT", message: letters.undecided + reason };
 }
 
 /** The failure of a miss with `on_miss: error`. A miss is an answer, so it proves that the lookup works. */

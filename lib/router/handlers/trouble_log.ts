@@ -73,7 +73,11 @@ export class TroubleLog {
       const said = before.has(stage);
       if (reason !== "") waiting.add(stage);
       if (reason !== "" && !said) {
-        this.#log.warn("Stage waiting", { pipeline, stage, buffered, reason });
+        const lasts = trouble.code === "FAILED_PRECONDITION";
+        this.#log.warn("Stage waiting", { pipeline, stage, buffered, reason }, {
+          stage,
+          ...lasts && { kind: "needs_repair" },
+        });
       }
       if (reason === "" && said) {
         this.#log.info("Stage resumed", { pipeline, stage });

@@ -4,7 +4,7 @@
  * In the draft, the columns that the sink has made have no type yet. `lib/table/usual_type.ts` gives it.
  */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import type { Log } from "../../base/log.ts";
+import { type Log, logTo, withFields } from "../../base/log.ts";
 import type {
   Draft,
   SinkDriver,
@@ -210,34 +210,24 @@ class TableWords {
   }
 
   log(log: Log): Log {
-    const at = (level: keyof Log): Log["info"] => (message, fields = {}) =>
-      log[level](
-        this.#text(message),
-        Object.fromEntries(
-          Object.entries(fields).map(([name, value]) => [
-            name,
-            typeof value === "string" ? this.#text(value) : value,
-          ]),
-        ),
+    return logTo((line) => {
+      const { fields } = withFields(
+        line,
+        (value) => typeof value === "string" ? this.#text(value) : value,
       );
-    return {
-      debug: at("debug"),
-      info: at("info"),
-      warn: at("warn"),
-      error: at("error"),
-    };
+      log[line.level](this.#text(line.message), fields, line.problem);
+    });
   }
 
   #text(text: string): string {
     const table = (): string => this.#table;
-    // The draft has one view in place of the table's views, and `replace` refuses a replay.
+    // The draft has one view in place of the table's views.
     return text.replaceAll(this.#draft, this.#bareDraft)
       .replaceAll(
         `view ${this.#bareDraft}_views`,
         `a view of ${this.#bareDraft}`,
       )
       .replace(new RegExp(`(\\w+\\.)?${this.#bareDraft}(?!\\w)`, "g"), table)
-      .replaceAll(this.#bareDraft, table)
-      .replace(/replay the record$/, "run the pipeline again");
+      .replaceAll(this.#bareDraft, table);
   }
 }

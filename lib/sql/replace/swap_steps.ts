@@ -5,6 +5,7 @@
  * A table that others refer to is merged by a key, so that the rows that stay keep their references.
  */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { errorWith, hasRows } from "../../base/problem.ts";
 import { identifier } from "../clauses.ts";
 
 export interface DraftedTable {
@@ -93,10 +94,8 @@ export function swapSteps(
 
 /** `table` is quoted. */
 export function notEmpty(table: string): ConveyorError {
-  return new ConveyorError(
-    Code.FailedPrecondition,
-    `The table ${table} has rows already, so nothing was changed. Remove "require_empty" to add to them, or set "replace" in its place`,
-  );
+  const text = `The table ${table} has rows already, so nothing was changed`;
+  return errorWith(Code.FailedPrecondition, { ...hasRows, text });
 }
 
 function isMerged({ name, references, isNew }: DraftedTable): boolean {

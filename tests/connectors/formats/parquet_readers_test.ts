@@ -276,7 +276,7 @@ testOrSkip(
         await night({ folder: old }, [
           '{"id":"1","n":"","day":"2026-01-31","more":"2"}',
         ], { cells: "n" }),
-        /set "rewrite: true".*"more"/s,
+        /set rewrite: true.*"more"/s,
       );
       assertEquals(Deno.readFileSync(`${old}/0.parquet`), first);
       assertEquals(await night({ folder: old, rewrite: true }, []), "");

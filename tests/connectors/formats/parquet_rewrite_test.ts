@@ -149,7 +149,7 @@ Deno.test("a damaged file stays as it is, and the others are rewritten", () =>
 Deno.test("files beyond the limit, and files with rewrite: false, stay until rewrite is true", () =>
   inFolder(async (folder) => {
     await run({ folder }, ['{"a":1}']);
-    const advice = /set "rewrite: true".*"b"/s;
+    const advice = /set rewrite: true.*"b"/s;
     assertMatch(await run({ folder, rewrite: false }, ['{"b":1}']), advice);
     // A hole between the pages and the footer makes the file large.
     const path = `${folder}/${namesIn(folder)[0]}`;

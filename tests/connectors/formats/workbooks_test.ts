@@ -72,7 +72,7 @@ testOrSkip(
       assertMatch(said, /skipped as a title.*Sales in May/);
       assertMatch(said, /formulas.xlsx.*without a stored value in B2/);
       assertMatch(said, /zeros.xlsx.*without a stored value in A2/);
-      assertMatch(said, /If you correct that file, run the pipeline again/);
+      assertMatch(said, /If you correct that file, start a new run/);
     });
 
     await test.step("and names the other files of a spreadsheet program", async () => {

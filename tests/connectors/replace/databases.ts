@@ -1,5 +1,6 @@
 /** The interface of a database whose tables `replace` can replace, and SQLite behind it. */
 import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
+import { advised, type Problem } from "../../../lib/base/problem.ts";
 import { driver as sqliteDriver } from "../../../lib/builtin/sqlite/sink_driver.ts";
 import type { SinkDriver, Writer } from "../../../lib/connector/contract.ts";
 import type { Spec } from "../../../lib/connector/definition.ts";
@@ -63,8 +64,10 @@ export async function open<T>(
   const options = optionsOf(spec, { replace: true, ...given });
   await driver.check!(options, stageOf());
   const stage = stageOf();
-  const warn = (text: string, fields?: object) =>
-    void warnings.push(`${text} ${Deno.inspect(fields)}`);
+  const warn = (text: string, fields?: object, problem?: Problem) =>
+    void warnings.push(
+      `${advised(text, problem?.advice)} ${Deno.inspect(fields)}`,
+    );
   return await driver.open(options, { ...stage, log: { ...stage.log, warn } });
 }
 

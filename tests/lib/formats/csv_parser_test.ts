@@ -195,7 +195,7 @@ Deno.test("CsvParser warns of a late quote of Spark, and its advice works", asyn
   const file = zipOf({ "a.csv": `v\n"\\\\"\n${"x\n".repeat(40_000)}${late}` });
   const guessed = await zipRows(file);
   assertEquals(guessed.warnings.length, 1);
-  assertMatch(guessed.warnings[0]!, /"quote_escape: backslash" 40003$/);
+  assertMatch(guessed.warnings[0]!, /quote_escape: backslash 40003$/);
   const { texts, warnings } = await zipRows(file, {
     quote_escape: "backslash",
   });

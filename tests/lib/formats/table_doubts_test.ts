@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { advised } from "../../../lib/base/problem.ts";
 import { assertEquals, assertMatch } from "@std/assert";
 import { summedRowsMax } from "../../../lib/formats/limits.ts";
 import { RowList } from "../../../lib/formats/row_list.ts";
@@ -9,8 +10,12 @@ function csvRead(text: string, options = {}) {
   const warnings: string[] = [];
   const rows = new RowList(
     undefined,
-    (message, details) =>
-      warnings.push(`${message} ${Object.values(details).join(" ")}`),
+    (message, details = {}, problem) =>
+      warnings.push(
+        `${advised(message, problem?.advice)} ${
+          Object.values(details).join(" ")
+        }`,
+      ),
   );
   const texts = rowsOf("csv", Buffer.from(text), options, { rows }).map(shown);
   return { texts, warnings };

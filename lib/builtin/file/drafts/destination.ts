@@ -1,5 +1,6 @@
 /** The disk or the bucket that gets the drafts of a run, and the rule for what a run may remove there. */
-import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { Code, quote } from "../../../base/errors.ts";
+import { errorWith, hasRows, type Problem } from "../../../base/problem.ts";
 import type { BinaryInput } from "../../../formats/binary_format.ts";
 import { extensionOf } from "../../../formats/format.ts";
 import { tableKindOf } from "../../../formats/lake_names.ts";
@@ -93,17 +94,16 @@ export async function oldParts(
   target: string,
   options: FileSinkOptions,
 ): Promise<readonly string[]> {
-  const refusal = (words: string): Error =>
-    new ConveyorError(
-      Code.FailedPrecondition,
-      `The ${destination.kind} ${quote(target)} ${words}`,
-    );
-  const hasRows =
-    'has rows already, so nothing was changed. Remove "require_empty" to add to them, or set "replace" in its place';
+  const refusal = (words: string, problem?: Problem): Error =>
+    errorWith(Code.FailedPrecondition, {
+      ...problem,
+      text: `The ${destination.kind} ${quote(target)} ${words}`,
+    });
+  const isFull = "has rows already, so nothing was changed";
   if (options.path !== undefined) {
     destination.check?.(target);
     if (options.replace || !await destination.hasBytes(target)) return [];
-    throw refusal(hasRows);
+    throw refusal(isFull, hasRows);
   }
   const parts: string[] = [];
   for await (const file of dataFiles(destination, target, options)) {
@@ -114,7 +114,7 @@ export async function oldParts(
         }, which is no part that a sink has written. Readers would get its rows too. Move it away, or choose another ${destination.kind}`,
       );
     }
-    if (!options.replace) throw refusal(hasRows);
+    if (!options.replace) throw refusal(isFull, hasRows);
     parts.push(target + file.path);
   }
   destination.checkRemoval?.(parts);

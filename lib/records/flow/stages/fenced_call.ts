@@ -5,6 +5,7 @@
 import {
   asConveyorError,
   Code,
+  reasonIn,
   UnansweredError,
 } from "../../../base/errors.ts";
 import { blamesUpstream, isUnsent } from "../../../base/gateway.ts";
@@ -103,7 +104,7 @@ function mayStillRun({ settings }: StageScope, thrown: unknown): boolean {
   if (message.includes("RST_STREAM")) return true;
   // A proxy names itself in a header. Its UNAVAILABLE can come after it has passed the call on.
   const isOfProxy = "server" in metadata || "via" in metadata;
-  const reason = message.replace(/^Cannot call ".*?": /, "");
+  const reason = reasonIn(asConveyorError(thrown));
   return code === Code.Unavailable &&
     (isOfProxy ? !isUnsent(reason) : blamesUpstream(reason));
 }

@@ -1,29 +1,40 @@
 import { assertEquals } from "@std/assert";
-import { inFlags } from "../../../../lib/command/copy/flag_advice.ts";
+import { Code, ConveyorError, messageOf } from "../../../../lib/base/errors.ts";
+import { set } from "../../../../lib/base/problem.ts";
+import {
+  copyError,
+  inFlags,
+} from "../../../../lib/command/copy/flag_advice.ts";
 
-Deno.test("a message shows no placeholder and no name of a stage", () => {
-  assertEquals(
-    inFlags(
-      'Stage "write": table "raw.\\"{{metadata.table}}\\"" was not written',
-      { read: "file" },
-    ),
-    'The table "raw.*" was not written',
-  );
+Deno.test("inFlags() gives an option the flag of its stage", () => {
+  const flagAt = (stage: string, option: string, value?: unknown, more = {}) =>
+    inFlags("A", {
+      stage,
+      advice: [{ ...set("Set", option, value), ...more }],
+    });
+  assertEquals([
+    flagAt("read", "skip_lines", 2),
+    flagAt("read", "types", { "it's": "text" }),
+    flagAt("write", "columns"),
+    flagAt("write", "types", undefined, { of_source: true }),
+    flagAt("write", "dead_letter.max_records"),
+  ], [
+    "A. Set --skip-lines 2",
+    `A. Set --types '{ "it'\\''s": text }'`,
+    "A. Set --write 'columns: …'",
+    "A. Set --types",
+    'A. Set "dead_letter.max_records" in the pipeline of --print',
+  ]);
 });
 
-Deno.test("a message that names an option gets the flag of its stage", () => {
-  const flags = {
-    "Warning: skip_lines: 2 leaves out the title": "--skip-lines 2",
-    'Set "escape_formulas: false"': "--write 'escape_formulas: false'",
-    'Name them in "columns" stage=copy/write': "--write 'columns: …'",
-    'Set types: { a: { format: "%d" } } or types: { a: text } file=a.csv':
-      `--types '{ a: { format: "%d" } }' or --types '{ a: text }'`,
-    'The "path" is wrong': undefined,
-  };
+Deno.test("copyError() calls the stages by their arguments, and leaves the descriptions alone", () => {
+  const details = [
+    { field: "stages[0].connector.file.path", description: 'is "stages[1]"' },
+    { field: "stages[1]", description: "is wrong" },
+  ];
+  const error = new ConveyorError(Code.InvalidArgument, "", { details });
   assertEquals(
-    Object.keys(flags).map((text) =>
-      inFlags(text, { read: "file", write: "file" }).split("As a flag: ")[1]
-    ),
-    Object.values(flags),
+    messageOf(copyError(error, false)),
+    'Cannot copy:\n  FROM: path is "stages[1]"\n  TO: is wrong',
   );
 });

@@ -1,0 +1,45 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * The only matches of this product's own sentences. Released routers send or have stored these texts without any
+ * field beside them, so they must never change. All other code decides by a `Problem`.
+ */
+
+/** In the answers of routers. */
+export const answers = {
+  unknownVersion: "because its version is unknown",
+  isEnabled: "must name a disabled pipeline unless force is set",
+  found: /, found .*$/s,
+  unknownId: "pipeline_id",
+  tooLarge: /must be at most \d+ bytes when encoded/,
+  beforeSentence: /^Cannot call "\/[^"]+": (?=Cannot )/,
+} as const;
+
+/** In the reason of a failed handshake, which grpc-js passes on as text. */
+export const tlsWords = {
+  failed: "TLS failed",
+  isAbsent: "plaintext",
+} as const;
+
+export function says({ message }: { message: string }, words: string): boolean {
+  return message.includes(words);
+}
+
+/** In dead letters. */
+export const letters = {
+  noRoute: "no edge or rule of the stage matches the record",
+  undecided: "no edge takes the record, because the condition ",
+  ofLine: /\bline \d/,
+  header: /in the header "(.+)"; if that/,
+} as const;
+
+export function isMismatch(message: string): boolean {
+  return message.startsWith(letters.undecided);
+}
+
+/** True if the record of a dead letter with this message had passed its stage. */
+export function isUnrouted(message: string): boolean {
+  return message === letters.noRoute || isMismatch(message);
+}
+
+/** Ends the way out of a stored gap, or a warning in the answer to `apply`. */
+export const routerCommand: RegExp = /conveyor (recopy|offsets reset) [^"]+$/;

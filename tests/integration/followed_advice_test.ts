@@ -1,0 +1,245 @@
+/**
+ * Goal: advice that names an option works. Method: provoke a problem, take the option from the report of `once` or
+ * the flag from the text of `copy`, run again, and read the target.
+ */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { parse, stringify } from "yaml";
+import type { OnceResult, Problem } from "../../mod.ts";
+import { ConveyorError, runOnce } from "../../mod.ts";
+import { rowsXml, workbookOf } from "../fixtures/formats/zips.ts";
+import { CopyFolder } from "../fixtures/process/copy_folder.ts";
+import { runInProcess } from "../fixtures/process/in_process.ts";
+
+interface Trial {
+  readonly kind: Problem["kind"];
+  readonly option: string;
+  readonly files?: Record<string, string | Uint8Array>;
+  /** Statements for `a.db`. */
+  readonly sql?: readonly string[];
+  /** A copy that runs first. */
+  readonly before?: string;
+  readonly copy: string;
+  /** The user's value, if the advice has none. */
+  readonly chosen?: string;
+  /** The start of the advised flag. */
+  readonly flag: string;
+  /** The lines of `out.jsonl` or `out.csv`, or the rows of the table `t` in `a.db`. */
+  readonly arrived: readonly unknown[];
+}
+
+const trials: readonly Trial[] = [{
+  kind: "guess",
+  option: "types",
+  files: { "in.csv": "day\n01/02/2024\n" },
+  copy: "in.csv out.jsonl",
+  flag: "--types",
+  arrived: ['{"day":"2024-02-01"}'],
+}, {
+  kind: "guess",
+  option: "format",
+  files: {
+    "in.txt": Uint8Array.from(Buffer.from("\ufeffa\tb\n1\t2\n", "utf16le")),
+  },
+  copy: "in.txt out.jsonl",
+  flag: "--read",
+  arrived: ['"a\\tb"', '"1\\t2"'],
+}, {
+  kind: "guess",
+  option: "quote_escape",
+  files: { "in.csv": 'a,b\n"x\\\\y",1\n' },
+  copy: "in.csv out.jsonl",
+  flag: "--read",
+  arrived: ['{"a":"x\\\\y","b":1}'],
+}, {
+  kind: "guess",
+  option: "sheet",
+  files: {
+    "in.xlsx": workbookOf({
+      a: rowsXml(["n"], ["x"]),
+      b: rowsXml(["n"], ["y"]),
+    }),
+  },
+  copy: "in.xlsx out.jsonl",
+  flag: "--sheet",
+  arrived: ['{"n":"x"}', '{"n":"y"}'],
+}, {
+  kind: "guess",
+  option: "encoding",
+  files: {
+    "in.csv": Uint8Array.from(Buffer.from("town,n\nPlze\xf2,1\n", "latin1")),
+  },
+  copy: "in.csv out.jsonl",
+  chosen: "windows-1250",
+  flag: "--encoding",
+  arrived: ['{"town":"Plzeň","n":1}'],
+}, {
+  kind: "changed_values",
+  option: "escape_formulas",
+  files: { "in.csv": "n\n=1\n" },
+  copy: "in.csv out.csv",
+  flag: "--write",
+  arrived: ["n", "=1"],
+}, {
+  kind: "changed_values",
+  option: "columns",
+  files: { "in.csv": "name\nAda\n" },
+  copy: "in.csv out.csv --write columns:\t[nmae]",
+  chosen: "[name]",
+  flag: "--write",
+  arrived: ["name", "Ada"],
+}, {
+  kind: "has_rows",
+  option: "require_empty",
+  files: { "in.csv": "n\n2\n" },
+  sql: ["create table t (n integer)", "insert into t values (1)"],
+  copy: "in.csv a.db --table t",
+  flag: "--append",
+  arrived: [[1], [2]],
+}, {
+  kind: "has_rows",
+  option: "replace",
+  files: { "in.csv": "n\n2\n", "out.csv": "n\n1\n" },
+  copy: "in.csv out.csv",
+  flag: "--replace",
+  arrived: ["n", "2"],
+}, {
+  kind: "needs_repair",
+  option: "create",
+  files: { "in.csv": "n\n2\n" },
+  sql: ["create table other (n)"],
+  copy: "in.csv a.db --table t --append --write create:\tfalse",
+  flag: "--write",
+  arrived: [[2]],
+}];
+
+function prepared({ files = {}, sql = [] }: Partial<Trial>): CopyFolder {
+  const folder = new CopyFolder();
+  for (const [name, data] of Object.entries(files)) {
+    Deno.writeFileSync(`${folder.path}/${name}`, Buffer.from(data));
+  }
+  for (const each of sql) folder.rows("a.db", each);
+  return folder;
+}
+
+/** A tab in `line` stands for a space inside a word. */
+function copy({ path }: CopyFolder, line: string, ...more: string[]) {
+  const words = line.split(" ").map((word) => word.replaceAll("\t", " "));
+  return runInProcess("conveyor", ["copy", ...words, ...more], { cwd: path });
+}
+
+function arrived(folder: CopyFolder): unknown[] {
+  const file = folder.names().find((name) => name.startsWith("out."));
+  return file ? folder.lines(file) : folder.rows("a.db", "select * from t");
+}
+
+/** The problems of a pipeline's run, or of its refusal. */
+async function problemsOf(
+  { path }: CopyFolder,
+  text: string,
+): Promise<readonly Problem[]> {
+  const home = Deno.cwd();
+  Deno.chdir(path);
+  try {
+    return (await runOnce(text, { onWarning: () => {} })).problems ?? [];
+  } catch (error) {
+    assert(error instanceof ConveyorError && error.problem, `${error}`);
+    return [error.problem];
+  } finally {
+    Deno.chdir(home);
+  }
+}
+
+for (const trial of trials) {
+  Deno.test(`the advice of "${trial.option}" works in a pipeline file`, async () => {
+    using first = prepared(trial), second = prepared(trial);
+    const { stdout } = await copy(first, trial.copy, "--print");
+    const isAdvised = ({ option }: { option: string }) =>
+      option === trial.option;
+    const problems = await problemsOf(first, stdout);
+    const { kind, stage, advice } = problems.find((it) =>
+      it.advice?.some(isAdvised)
+    ) ?? {};
+    assertEquals(kind, trial.kind, Deno.inspect(problems));
+    const pipeline = parse(stdout);
+    const { connector } = pipeline.stages.find(({ id }: { id: string }) =>
+      id === stage
+    );
+    const [options] = Object.values<Record<string, unknown>>(connector);
+    // The advice of "replace" builds on the one before it.
+    for (
+      const { option, value } of advice!.slice(
+        0,
+        advice!.findIndex(isAdvised) + 1,
+      )
+    ) {
+      options![option] = value ?? parse(trial.chosen!);
+    }
+    assertEquals(await problemsOf(second, stringify(pipeline)), []);
+    assertEquals(arrived(second), trial.arrived);
+  });
+
+  Deno.test(`the advice of "${trial.option}" works as a flag`, async () => {
+    using first = prepared(trial), second = prepared(trial);
+    const { stderr } = await copy(first, trial.copy);
+    const [flag, value] =
+      new RegExp(`(${trial.flag})(?: '(.*?)')?`).exec(stderr)?.slice(1) ?? [];
+    assert(flag, stderr);
+    const given = value?.replace("…", trial.chosen!) ?? trial.chosen;
+    const again = await copy(second, trial.copy, flag, ...given ? [given] : []);
+    assert(again.code === 0 && !again.stderr.includes("Warning"), again.stderr);
+    assertEquals(arrived(second), trial.arrived);
+  });
+}
+
+Deno.test("copy shows the placeholders that it advises, and the flag for the source", async () => {
+  using folder = prepared({
+    sql: [
+      "create table a (n)",
+      "create table b (n)",
+      "insert into a values (1)",
+      "insert into b values (2)",
+    ],
+  });
+  const line = "a.db b.db --tables * --write table:\tt";
+  const { stderr } = await copy(folder, line);
+  assertMatch(
+    stderr,
+    /Put \{\{metadata.schema\}\} and \{\{metadata.table\}\} into its name.* --read 'exclude: …'/,
+  );
+  await copy(folder, line, "--read", "exclude: [b]");
+  assertEquals(folder.rows("b.db", "select * from t"), [[1]]);
+});
+
+Deno.test("copy takes no name of a file or a column for advice", async () => {
+  const name = "stages[0]-{{metadata.table}}.csv",
+    column = "skip_lines: 2 stage=write";
+  using folder = prepared({ files: { "in.csv": `${column}\n1\ntwo\n` } });
+  Deno.renameSync(
+    `${folder.path}/in.csv`,
+    `${folder.path}/${name.replace(/[[\]]/g, "")}`,
+  );
+  const types = stringify({ [column]: "integer" });
+  const { stderr } = await copy(folder, "*.csv a.db --table t --types", types);
+  assert(
+    stderr.includes(column) && stderr.includes("{{metadata.table}}.csv"),
+    stderr,
+  );
+  assert(!stderr.includes("--skip-lines 2"), stderr);
+});
+
+Deno.test("once -o json shows the kind, the stage and the advice of a warning", async () => {
+  using folder = prepared({ files: { "in.csv": "n\n=1\n" } });
+  folder.write("p.yaml", (await copy(folder, "in.csv out.csv --print")).stdout);
+  const { problems, warnings } = await folder.once() as unknown as OnceResult;
+  assertEquals(problems, [{
+    message: warnings[0]!,
+    kind: "changed_values",
+    stage: "write",
+    advice: [{
+      intro: "If no spreadsheet opens them, set",
+      option: "escape_formulas",
+      value: false,
+    }],
+  }]);
+  assertMatch(warnings[0]!, /opens them, set escape_formulas: false stage=/);
+});

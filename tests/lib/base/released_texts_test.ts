@@ -1,0 +1,12 @@
+import { assertEquals } from "@std/assert";
+import { isMismatch, isUnrouted } from "../../../lib/base/released_texts.ts";
+
+Deno.test("the reasons that released routers have stored are still known", () => {
+  const reasons = [
+    "no edge or rule of the stage matches the record",
+    "no edge takes the record, because the condition a > 1 failed",
+    "the lookup found nothing for the record",
+  ];
+  assertEquals(reasons.map(isUnrouted), [true, true, false]);
+  assertEquals(reasons.map(isMismatch), [false, true, false]);
+});
