@@ -16,8 +16,6 @@ interface Trial {
   readonly files?: Record<string, string | Uint8Array>;
   /** Statements for `a.db`. */
   readonly sql?: readonly string[];
-  /** A copy that runs first. */
-  readonly before?: string;
   readonly copy: string;
   /** The user's value, if the advice has none. */
   readonly chosen?: string;
@@ -26,6 +24,8 @@ interface Trial {
   /** The lines of `out.jsonl` or `out.csv`, or the rows of the table `t` in `a.db`. */
   readonly arrived: readonly unknown[];
 }
+
+const sparkFile = "part-0-0a1b2c3d-0a1b-0a1b-0a1b-0a1b2c3d4e5f.csv";
 
 const trials: readonly Trial[] = [{
   kind: "guess",
@@ -40,16 +40,16 @@ const trials: readonly Trial[] = [{
   files: {
     "in.txt": Uint8Array.from(Buffer.from("\ufeffa\tb\n1\t2\n", "utf16le")),
   },
-  copy: "in.txt out.jsonl",
+  copy: "in.txt out.jsonl --format text",
   flag: "--read",
   arrived: ['"a\\tb"', '"1\\t2"'],
 }, {
   kind: "guess",
   option: "quote_escape",
-  files: { "in.csv": 'a,b\n"x\\\\y",1\n' },
-  copy: "in.csv out.jsonl",
+  files: { [sparkFile]: 'a,b\n"x\\\\y",1\n' },
+  copy: `${sparkFile} out.jsonl`,
   flag: "--read",
-  arrived: ['{"a":"x\\\\y","b":1}'],
+  arrived: ['{"a":"x\\\\\\\\y","b":1}'],
 }, {
   kind: "guess",
   option: "sheet",
@@ -82,11 +82,11 @@ const trials: readonly Trial[] = [{
 }, {
   kind: "changed_values",
   option: "columns",
-  files: { "in.csv": "name\nAda\n" },
-  copy: "in.csv out.csv --write columns:\t[nmae]",
-  chosen: "[name]",
+  files: { "in.csv": "id,name\n1,Ada\n" },
+  copy: "in.csv out.csv --write columns:\t[id,nmae]",
+  chosen: "[id, name]",
   flag: "--write",
-  arrived: ["name", "Ada"],
+  arrived: ["id,name", "1,Ada"],
 }, {
   kind: "has_rows",
   option: "require_empty",
@@ -149,45 +149,52 @@ async function problemsOf(
   }
 }
 
-for (const trial of trials) {
-  Deno.test(`the advice of "${trial.option}" works in a pipeline file`, async () => {
-    using first = prepared(trial), second = prepared(trial);
-    const { stdout } = await copy(first, trial.copy, "--print");
-    const isAdvised = ({ option }: { option: string }) =>
-      option === trial.option;
-    const problems = await problemsOf(first, stdout);
-    const { kind, stage, advice } = problems.find((it) =>
-      it.advice?.some(isAdvised)
-    ) ?? {};
-    assertEquals(kind, trial.kind, Deno.inspect(problems));
-    const pipeline = parse(stdout);
-    const { connector } = pipeline.stages.find(({ id }: { id: string }) =>
-      id === stage
-    );
-    const [options] = Object.values<Record<string, unknown>>(connector);
-    // The advice of "replace" builds on the one before it.
-    for (
-      const { option, value } of advice!.slice(
-        0,
-        advice!.findIndex(isAdvised) + 1,
-      )
-    ) {
-      options![option] = value ?? parse(trial.chosen!);
-    }
-    assertEquals(await problemsOf(second, stringify(pipeline)), []);
-    assertEquals(arrived(second), trial.arrived);
-  });
+/** The pipeline of `--print`, with the advised values up to that of the trial. */
+function advisedPipeline(
+  printed: string,
+  { stage, advice = [] }: Problem,
+  trial: Trial,
+): string {
+  const pipeline = parse(printed);
+  const { connector } = pipeline.stages.find(({ id }: { id: string }) =>
+    id === stage
+  );
+  const [options] = Object.values<Record<string, unknown>>(connector);
+  for (const { option, value } of advice) {
+    options![option] = value ?? parse(trial.chosen!);
+    if (option === trial.option) break;
+  }
+  return stringify(pipeline);
+}
 
-  Deno.test(`the advice of "${trial.option}" works as a flag`, async () => {
-    using first = prepared(trial), second = prepared(trial);
-    const { stderr } = await copy(first, trial.copy);
-    const [flag, value] =
-      new RegExp(`(${trial.flag})(?: '(.*?)')?`).exec(stderr)?.slice(1) ?? [];
+for (const trial of trials) {
+  Deno.test(`the advice of "${trial.option}" works in a pipeline file and as a flag`, async () => {
+    using first = prepared(trial),
+      ofFile = prepared(trial),
+      ofFlag = prepared(trial);
+    const printed = (await copy(first, trial.copy, "--print")).stdout;
+    const { stdout, stderr } = await copy(first, `${trial.copy} -o json`);
+    // A run that cannot start has no report.
+    const problems: readonly Problem[] = stdout
+      ? JSON.parse(stdout).problems
+      : await problemsOf(first, printed);
+    const problem = problems?.find(({ advice }) =>
+      advice?.some(({ option }) => option === trial.option)
+    );
+    assertEquals(problem?.kind, trial.kind, stderr);
+    assertEquals(
+      await problemsOf(ofFile, advisedPipeline(printed, problem!, trial)),
+      [],
+    );
+    assertEquals(arrived(ofFile), trial.arrived);
+
+    const [, flag, value] =
+      new RegExp(`(${trial.flag})(?: '(.*?)')?`).exec(stderr) ?? [];
     assert(flag, stderr);
     const given = value?.replace("…", trial.chosen!) ?? trial.chosen;
-    const again = await copy(second, trial.copy, flag, ...given ? [given] : []);
+    const again = await copy(ofFlag, trial.copy, flag, ...given ? [given] : []);
     assert(again.code === 0 && !again.stderr.includes("Warning"), again.stderr);
-    assertEquals(arrived(second), trial.arrived);
+    assertEquals(arrived(ofFlag), trial.arrived);
   });
 }
 
@@ -211,13 +218,10 @@ Deno.test("copy shows the placeholders that it advises, and the flag for the sou
 });
 
 Deno.test("copy takes no name of a file or a column for advice", async () => {
-  const name = "stages[0]-{{metadata.table}}.csv",
-    column = "skip_lines: 2 stage=write";
-  using folder = prepared({ files: { "in.csv": `${column}\n1\ntwo\n` } });
-  Deno.renameSync(
-    `${folder.path}/in.csv`,
-    `${folder.path}/${name.replace(/[[\]]/g, "")}`,
-  );
+  const column = "skip_lines: 2 stage=write";
+  using folder = prepared({
+    files: { "{{metadata.table}}.csv": `${column}\n1\ntwo\n` },
+  });
   const types = stringify({ [column]: "integer" });
   const { stderr } = await copy(folder, "*.csv a.db --table t --types", types);
   assert(

@@ -22,10 +22,14 @@ export function inFlags(
     const side = stage === "write" && !of_source ? "write" : "read";
     const flag = option.replace("_", "-");
     const yaml = value === undefined ? "…" : yamlOf(value);
-    const hasFlag = side === "read" && flags.some(({ name }) => name === flag);
-    return hasFlag
-      ? `--${flag}${value === undefined ? "" : ` ${shellWord(yaml)}`}`
-      : `--${side} ${shellWord(`${option}: ${yaml}`)}`;
+    if (side === "write" || !flags.some(({ name }) => name === flag)) {
+      return `--${side} ${shellWord(`${option}: ${yaml}`)}`;
+    }
+    return `--${flag} ${
+      value === undefined
+        ? "…"
+        : shellWord(typeof value === "string" ? value : yaml)
+    }`;
   });
 }
 

@@ -346,7 +346,9 @@ export class DriverHost implements DriverCalls {
       // No record is at fault if the driver cannot open.
       throw hasCode(error, Code.Unavailable)
         ? error
-        : new ConveyorError(Code.FailedPrecondition, messageOf(error));
+        : new ConveyorError(Code.FailedPrecondition, messageOf(error), {
+          problem: error.problem,
+        });
     });
   }
 

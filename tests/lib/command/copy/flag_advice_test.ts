@@ -22,7 +22,7 @@ Deno.test("inFlags() gives an option the flag of its stage", () => {
     "A. Set --skip-lines 2",
     `A. Set --types '{ "it'\\''s": text }'`,
     "A. Set --write 'columns: …'",
-    "A. Set --types",
+    "A. Set --types …",
     'A. Set "dead_letter.max_records" in the pipeline of --print',
   ]);
 });
