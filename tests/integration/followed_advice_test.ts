@@ -36,15 +36,6 @@ const trials: readonly Trial[] = [{
   arrived: ['{"day":"2024-02-01"}'],
 }, {
   kind: "guess",
-  option: "format",
-  files: {
-    "in.txt": Uint8Array.from(Buffer.from("\ufeffa\tb\n1\t2\n", "utf16le")),
-  },
-  copy: "in.txt out.jsonl --format text",
-  flag: "--read",
-  arrived: ['"a\\tb"', '"1\\t2"'],
-}, {
-  kind: "guess",
   option: "quote_escape",
   files: { [sparkFile]: 'a,b\n"x\\\\y",1\n' },
   copy: `${sparkFile} out.jsonl`,
@@ -197,6 +188,28 @@ for (const trial of trials) {
     assertEquals(arrived(ofFlag), trial.arrived);
   });
 }
+
+Deno.test('the advice of "format" works in a pipeline file, and as a flag of peek', async () => {
+  const table = Buffer.from("\ufeffa\tb\n1\t2\n", "utf16le");
+  using folder = prepared({ files: { "in.txt": table } });
+  const load = (more = {}) =>
+    folder.pipeline({
+      read: { connector: { file: { path: "in.txt", ...more } } },
+      write: {
+        connector: { file: { path: "out.txt", format: "text", replace: true } },
+      },
+    });
+  const peek = (...words: string[]) =>
+    runInProcess("conveyor", ["peek", "p.yaml", ...words], {
+      cwd: folder.path,
+    });
+  const { problems } = await load().once() as unknown as OnceResult;
+  const [, given] = /--read '(.*?)'/.exec((await peek()).stderr)!;
+  assertMatch((await peek("--read", given!)).stdout, /^a\sb\n1\s2\n/);
+  const { option, value } = problems![0]!.advice![0]!;
+  await load({ [option]: value }).once();
+  assertEquals(arrived(folder), ["a\tb", "1\t2"]);
+});
 
 Deno.test("copy shows the placeholders that it advises, and the flag for the source", async () => {
   using folder = prepared({

@@ -347,7 +347,7 @@ export class DriverHost implements DriverCalls {
       throw hasCode(error, Code.Unavailable)
         ? error
         : new ConveyorError(Code.FailedPrecondition, messageOf(error), {
-          problem: error.problem,
+          problem: error?.problem,
         });
     });
   }
