@@ -11,7 +11,7 @@ import { type Code, ConveyorError } from "./errors.ts";
 
 /** The fields of an error or a warning. Later versions can add kinds. */
 export interface Problem {
-  /** What has happened. docs/once.md explains each kind. */
+  /** What has happened. The manual of `once` explains the kinds. */
   readonly kind?:
     | "changed_values"
     | "dead_letter"
