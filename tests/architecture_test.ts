@@ -423,3 +423,23 @@ function isThere(file: URL): boolean {
 function anchorOf(heading: string): string {
   return heading.toLowerCase().replace(/[^\w\- ]/g, "").replaceAll(" ", "-");
 }
+
+Deno.test("architecture only released_texts.ts matches the product's own sentences", () => {
+  const all = sources.filter(({ path }) => !/_(bundle|files)\.ts$/.test(path))
+    .flatMap(({ text }) => codeLines(text));
+  const match =
+    /\/\^?(?:Cannot|Stage|Stopped) .*\/|\.(?:includes|startsWith|endsWith)\("([a-z]+(?: [a-z]+){2,})"\)/i;
+  const isOwn = (line: string): boolean => {
+    const [found, words] = match.exec(line) ?? [];
+    return !!found && (!words ||
+      all.some((other) => other.includes(words) && !match.test(other)));
+  };
+  assertEquals(
+    faults(({ path, text }) =>
+      /(released_texts|_bundle|page_files)\.ts$/.test(path)
+        ? []
+        : codeLines(text).filter(isOwn)
+    ),
+    [],
+  );
+});
