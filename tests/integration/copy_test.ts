@@ -81,7 +81,7 @@ Deno.test("copy leaves a target that has data, until a flag says what to do", as
     assertEquals(count(), 3);
   }
   const byKey = "conveyor copy orders.csv shop.db --key id";
-  await folder.sh(byKey, 78, /^Cannot write to .* Create a unique index/);
+  await folder.sh(byKey, 78, /^TO: Cannot write to .* Create a unique index/);
   folder.rows("shop.db", "create unique index ids on orders (id)");
   await folder.sh(byKey);
   assertEquals(counts["shop.db"](), 3);

@@ -49,10 +49,13 @@ export function copyError(error: unknown, hasKeys: boolean): unknown {
   }
   if (!stage || !text) return error;
   const flags = hasKeys ? ", --append or --key COLUMN" : " or --append";
-  return new ConveyorError(
-    code,
-    kind === "has_rows"
-      ? `${text}. Add --replace${flags}`
-      : inFlags(text, problem),
-  );
+  const side = kind !== "needs_repair"
+    ? ""
+    : stage === "read"
+    ? "FROM: "
+    : "TO: ";
+  const words = kind === "has_rows"
+    ? `${text}. Add --replace${flags}`
+    : inFlags(text, problem);
+  return new ConveyorError(code, side + words);
 }
