@@ -26,7 +26,7 @@ Deno.test("Stall does not wait long for a stage that needs a repair", () => {
 
 Deno.test("Stall knows an obstacle by its data, and not by the words of a server", () => {
   const quoted = { ...away, message: "there is a gap" };
-  const missing = { ...away, obstacle: { kind: "gap" } } as const;
+  const missing = { ...away, problem: { kind: "gap" } } as const;
   const observe = (trouble: typeof away) =>
     new Stall(60_000).observe(lastingTroubleMs, 0, [trouble]);
   assertEquals(observe(quoted), undefined);

@@ -33,6 +33,7 @@ Deno.test("failedCall() names the status as gRPC does", () => {
   const error = new ConveyorError(
     Code.InvalidArgument,
     'Cannot call "/a/B": no',
+    { problem: { text: "no" } },
   );
   assertEquals(
     failedCall("acks", error).message,
