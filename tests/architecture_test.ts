@@ -432,7 +432,10 @@ Deno.test("architecture only released_texts.ts matches the product's own sentenc
   const isOwn = (line: string): boolean => {
     const [found, words] = match.exec(line) ?? [];
     return !!found && (!words ||
-      all.some((other) => other.includes(words) && !match.test(other)));
+      all.some((other) =>
+        other.includes(words) &&
+        !/\.(test|includes|startsWith|endsWith)\(/.test(other)
+      ));
   };
   assertEquals(
     faults(({ path, text }) =>
