@@ -75,7 +75,7 @@ for (
       const warnings = await read(input, {}, choices[0][1]);
       assertEquals(warnings.length, 1);
       for (const [value, rows] of choices) {
-        assertStringIncludes(warnings[0]!, `"${option}: ${value}"`);
+        assertStringIncludes(warnings[0]!, `${option}: ${value}`);
         assertEquals(await read(input, { [option]: value }, rows), []);
       }
     });
