@@ -41,8 +41,8 @@ export const leakMutants: readonly Mutant[] = [{
   filter: "warning of a connector",
   edits: [{
     file: "lib/hosting/stages/remote_driver.ts",
-    from: "[key, hide(text)]",
-    to: "[key, text]",
+    from: "(it) => hide(`${it}`)",
+    to: "(it) => `${it}`",
   }],
 }, {
   // Undoes a fix of c1182c24.
