@@ -5,7 +5,6 @@
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import type { Type } from "./declarations.ts";
-import { messageDepthMax } from "./wire.ts";
 import {
   type FieldCodec,
   fieldCodec,
@@ -13,7 +12,7 @@ import {
   type MessageCodec,
 } from "./field_codec.ts";
 import { BadValue } from "./scalar.ts";
-import { WireError, WireReader } from "./wire.ts";
+import { messageDepthMax, WireError, WireReader } from "./wire.ts";
 import { WireWriter } from "./wire_writer.ts";
 
 /** A message from a caller. Fields that are left out have their defaults. */

@@ -9,6 +9,7 @@
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
+import type { SequenceRange } from "./acks/refused_records.ts";
 import type { Failure } from "./failure.ts";
 
 export interface CallLimits {
@@ -217,18 +218,12 @@ export interface KeyPort {
   memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory;
 }
 
-/** A range of sequence numbers, both ends included. It contains refused records that can be sent again. */
-export interface OffsetHold {
-  readonly first: bigint;
-  readonly last: bigint;
-}
-
 /** The committed progress of a partition. Every router knows it, and it survives a restart. */
 export interface PartitionPosition {
   /** All records up to this one are settled. Undefined if there is no offset yet. */
   readonly offset: bigint | undefined;
   /** Refused records that hold the offset back. Undefined if there are none. */
-  readonly hold: OffsetHold | undefined;
+  readonly hold: SequenceRange | undefined;
   /** Increases when an operator resets the partition. Commits with an older epoch are refused. Starts at 0. */
   readonly epoch: number;
 }

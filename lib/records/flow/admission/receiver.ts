@@ -14,11 +14,11 @@ import {
   invalidArgument,
   quote,
 } from "../../../base/errors.ts";
-import { WireError } from "../../../../proto/wire.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { StageEntry } from "./stage_entry.ts";
 import type { Traceparents } from "../tracing/tracer.ts";
+import { malformed } from "./waiting_batches.ts";
 
 /** Records from another sidecar for a stage. */
 export interface Handover {
@@ -74,8 +74,7 @@ export class Receiver {
     try {
       view.reset(bytes).addBatch(start, end);
     } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      throw invalidBatch(error);
+      throw malformed(error);
     }
     if (lineages !== undefined && lineages.length !== view.count) {
       throw invalidArgument(
@@ -109,12 +108,4 @@ export class Receiver {
       },
     });
   }
-}
-
-function invalidBatch(error: WireError): ConveyorError {
-  return new ConveyorError(
-    Code.InvalidArgument,
-    `Cannot take batch: ${error.message}`,
-    { details: [{ field: "batch", description: error.message }], cause: error },
-  );
 }

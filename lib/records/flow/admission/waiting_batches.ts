@@ -204,7 +204,7 @@ export function readBatch(
   return badTexts;
 }
 
-function malformed(error: unknown): unknown {
+export function malformed(error: unknown): unknown {
   if (!(error instanceof WireError)) return error;
   return new ConveyorError(
     Code.InvalidArgument,
