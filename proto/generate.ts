@@ -39,6 +39,8 @@ export async function messageModules(
 ): Promise<Map<string, string>> {
   const objects = allObjects(root);
   const files = new Set(objects.map(fileOf).filter((file) => file !== ""));
+  // Its messages are those of reflection.proto.
+  files.delete("reflection_v1alpha.proto");
   const modules = [...files].map(async (file) =>
     [
       moduleName(file),
