@@ -4,9 +4,7 @@
  */
 import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
 import { PassingMap } from "../../base/passing_map.ts";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc active calls");
+import { markPatched } from "./patch_mark.ts";
 
 /** A call of grpc-js. */
 interface Call {
@@ -29,14 +27,12 @@ interface Transport {
 /** The part of grpc-js that creates connections. */
 interface Connector {
   connect(...args: unknown[]): Promise<Transport>;
-  [installed]?: true;
 }
 
 /** Patches all connections that are created from now on. Idempotent. */
 export function installActiveCalls(): void {
   const connector = Http2SubchannelConnector.prototype as unknown as Connector;
-  if (connector[installed]) return;
-  connector[installed] = true;
+  if (!markPatched(connector, "active calls")) return;
   const connect = connector.connect;
   connector.connect = async function (this: Connector, ...args) {
     const transport = await connect.apply(this, args);

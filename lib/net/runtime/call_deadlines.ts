@@ -14,9 +14,7 @@ import { timeoutMsMax } from "../../base/limits.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { atTurnEnd } from "../../base/scheduler.ts";
 import { deadlineTimerDelayMs } from "../limits.ts";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc call deadlines");
+import { markPatched } from "./patch_mark.ts";
 
 const timeoutForm = /^\d{1,8}[HMSmun]$/;
 const unitMs: Readonly<Record<string, number>> = {
@@ -32,7 +30,6 @@ const unitMs: Readonly<Record<string, number>> = {
 interface ServedCall {
   readonly stream: { on(event: "close", ended: () => void): void };
   deadline: number;
-  [installed]?: true;
   handleTimeoutHeader(timeout: string): void;
   sendStatus(status: { readonly code: Code; readonly details: string }): void;
 }
@@ -45,8 +42,7 @@ let delay: NodeJS.Timeout | undefined;
 /** Patches all calls that servers receive from now on. Idempotent. */
 export function installCallDeadlines(): void {
   const call = BaseServerInterceptingCall.prototype as unknown as ServedCall;
-  if (call[installed]) return;
-  call[installed] = true;
+  if (!markPatched(call, "call deadlines")) return;
   const handleMalformed = call.handleTimeoutHeader;
   call.handleTimeoutHeader = function (this: ServedCall, timeout) {
     if (!timeoutForm.test(timeout)) return handleMalformed.call(this, timeout);

@@ -8,9 +8,7 @@
  */
 import { InternalChannel } from "@grpc/grpc-js/build/src/internal-channel.js";
 import { Subchannel } from "@grpc/grpc-js/build/src/subchannel.js";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc closed channels");
+import { markPatched } from "./patch_mark.ts";
 
 /** A channel of grpc-js. */
 interface ClosingChannel {
@@ -21,7 +19,6 @@ interface ClosingChannel {
     readonly childLoadBalancer: { updateAddressList(): boolean };
   };
   close(): void;
-  [installed]?: true;
 }
 
 /** The connection of grpc-js to one address. Channels can share it. */
@@ -36,8 +33,7 @@ interface SharedSubchannel {
 /** Patches all channels of the process. Idempotent. */
 export function installClosedChannels(): void {
   const channel = InternalChannel.prototype as unknown as ClosingChannel;
-  if (channel[installed]) return;
-  channel[installed] = true;
+  if (!markPatched(channel, "closed channels")) return;
   const close = channel.close;
   channel.close = function (this: ClosingChannel) {
     close.call(this);

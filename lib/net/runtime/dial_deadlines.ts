@@ -10,9 +10,7 @@ import net from "node:net";
 import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
 import { dialTimeoutMs } from "../limits.ts";
 import { isOwnConnection } from "./own_connections.ts";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc dial deadlines");
+import { markPatched } from "./patch_mark.ts";
 
 type Dial = (
   address: net.NetConnectOpts,
@@ -22,15 +20,13 @@ type Dial = (
 /** The part of grpc-js that creates connections. */
 interface Connector {
   tcpConnect: Dial;
-  [installed]?: true;
 }
 
 /** Limits all connection attempts from now on. Idempotent. */
 export function installDialDeadlines(ms: number = dialTimeoutMs): void {
   const connector = Http2SubchannelConnector
     .prototype as unknown as Connector;
-  if (connector[installed]) return;
-  connector[installed] = true;
+  if (!markPatched(connector, "dial deadlines")) return;
   const dial = connector.tcpConnect;
   connector.tcpConnect = function (this: Connector, address, options) {
     // Channels of this package use no HTTP proxy. Other channels of the process may use one.

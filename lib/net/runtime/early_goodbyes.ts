@@ -6,9 +6,7 @@
  * Can be removed when grpc-js listens in time. The test of this file then passes without it.
  */
 import { Http2SubchannelConnector } from "@grpc/grpc-js/build/src/transport.js";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc early goodbyes");
+import { markPatched } from "./patch_mark.ts";
 
 type OnEnd = (hasTooManyPings: boolean) => void;
 
@@ -22,14 +20,12 @@ interface Transport {
 /** The part of grpc-js that creates connections. */
 interface Connector {
   connect(...args: unknown[]): Promise<Transport>;
-  [installed]?: true;
 }
 
 /** Patches all connections that are created from now on. Idempotent. */
 export function installEarlyGoodbyes(): void {
   const connector = Http2SubchannelConnector.prototype as unknown as Connector;
-  if (connector[installed]) return;
-  connector[installed] = true;
+  if (!markPatched(connector, "early goodbyes")) return;
   const connect = connector.connect;
   connector.connect = async function (this: Connector, ...args) {
     const transport = await connect.apply(this, args);

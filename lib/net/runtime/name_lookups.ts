@@ -7,9 +7,7 @@
 import { createResolver } from "@grpc/grpc-js/build/src/resolver.js";
 import { processPermits } from "../../base/permissions.ts";
 import { nameLookupsMax } from "../limits.ts";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc name lookups");
+import { markPatched } from "./patch_mark.ts";
 
 interface Endpoint {
   readonly host: string;
@@ -19,14 +17,12 @@ interface Endpoint {
 /** The part of grpc-js that looks up names. */
 interface Resolver {
   lookup(name: string): Promise<readonly Endpoint[]>;
-  [installed]?: true;
 }
 
 /** Limits all lookups from now on. Idempotent. */
 export function installNameLookups(max: number = nameLookupsMax): void {
   const resolver: Resolver = Object.getPrototypeOf(resolverOf("127.0.0.1:1"));
-  if (resolver[installed]) return;
-  resolver[installed] = true;
+  if (!markPatched(resolver, "name lookups")) return;
   const lookup = resolver.lookup;
   const waiting: (() => void)[] = [];
   let pending = 0;

@@ -20,17 +20,14 @@ import { handshakeDeadlineMs } from "./handshake_deadlines.ts";
 import { trackEnd } from "./http2_session_guard.ts";
 import { isOwnConnection } from "./own_connections.ts";
 import { installWholeMessages } from "./whole_messages.ts";
+import { markPatched } from "./patch_mark.ts";
 
 /** The variable that selects the HTTP/2 of grpc-js. */
 export const http2Variable = "CONVEYOR_HTTP2";
 
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc own http2");
-
 /** The part of grpc-js that calls `connect` of node:http2. */
 interface Connector {
   createSession(secured: unknown, address: unknown, options: object): unknown;
-  [installed]?: true;
 }
 
 /** The part of grpc-js that creates the servers of node:http2. */
@@ -47,8 +44,7 @@ export function isOwnHttp2Chosen(): boolean {
 /** Makes the channels and servers of this package use its HTTP/2 from now on. Idempotent. */
 export function installOwnHttp2(): void {
   const connector = Http2SubchannelConnector.prototype as unknown as Connector;
-  if (connector[installed]) return;
-  connector[installed] = true;
+  if (!markPatched(connector, "own http2")) return;
   watchFrames();
   installWholeMessages();
   const { createSession } = connector;

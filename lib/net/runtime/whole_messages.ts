@@ -5,9 +5,7 @@
 import type { Buffer } from "node:buffer";
 import { StreamDecoder } from "@grpc/grpc-js/build/src/stream-decoder.js";
 import { prefixBytes } from "../../base/byte_pool.ts";
-
-/** Marks grpc-js as patched, for every copy of this package in the process. */
-const installed = Symbol.for("@conveyor/grpc whole messages");
+import { markPatched } from "./patch_mark.ts";
 
 /** The part of grpc-js that splits a stream into messages. */
 interface Decoder {
@@ -16,14 +14,12 @@ interface Decoder {
   /** -1 means no limit. */
   readonly maxReadMessageLength: number;
   write(chunk: Buffer): Buffer[];
-  [installed]?: true;
 }
 
 /** Saves the copies from now on. Idempotent. */
 export function installWholeMessages(): void {
   const decoder = StreamDecoder.prototype as unknown as Decoder;
-  if (decoder[installed]) return;
-  decoder[installed] = true;
+  if (!markPatched(decoder, "whole messages")) return;
   const write = decoder.write;
   decoder.write = function (this: Decoder, chunk) {
     return isWhole(this, chunk) ? [chunk] : write.call(this, chunk);
