@@ -5,7 +5,7 @@
  * tests/bench/raft_core_bench.ts
  */
 import process from "node:process";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
 import { noMembers } from "../../lib/metadata/raft/membership.ts";
 import { waitsForPersist } from "../../lib/metadata/raft/message.ts";

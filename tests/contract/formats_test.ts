@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { zstdFrame } from "../../lib/formats/zstd.ts";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { ByteWriter } from "../../lib/data/byte_writer.ts";
 import {
   DamagedFile,

@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { fileSource } from "../../lib/builtin/file/definition.ts";
 import { eventStartTest } from "../../lib/builtin/file/event_pattern.ts";
 import {

@@ -4,7 +4,8 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { type Random, seededRandom } from "../../lib/base/random.ts";
+import type { Random } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { ByteWriter } from "../../lib/data/byte_writer.ts";
 import {
   binaryFormat,

@@ -6,7 +6,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { InvariantViolation } from "../../lib/base/invariant.ts";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { entriesBytes } from "../../lib/metadata/raft/entry_size.ts";
 import { MemoryStorage } from "../../lib/metadata/raft/memory_storage.ts";
 import type { HardState } from "../../lib/metadata/raft/types.ts";

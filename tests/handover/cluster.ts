@@ -2,7 +2,8 @@
  * Routers with the product's flow, leases, tenures and cursors. One partition goes to two sinks: `store` replaces
  * by key, and `log` appends, unless the setup says otherwise.
  */
-import { type Random, seededRandom } from "../../lib/base/random.ts";
+import type { Random } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { encodeCommand } from "../../lib/metadata/state/command.ts";
 import { runnable } from "../../lib/plan/compile.ts";
 import { Flow } from "../../lib/records/flow/front/flow.ts";

@@ -13,7 +13,8 @@ import {
   Sidecar,
   SourceClient,
 } from "@conveyor/grpc";
-import { type Random, seededRandom } from "../../lib/base/random.ts";
+import type { Random } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { cuts, cuttingProxy } from "../fixtures/net/cutting_proxy.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import {

@@ -9,7 +9,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { ClusterClient } from "@conveyor/grpc";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { ControlClients } from "../fixtures/routers/control_clients.ts";
 import {
   RouterCluster,

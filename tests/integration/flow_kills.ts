@@ -13,7 +13,7 @@ import {
   SourceClient,
   StageType,
 } from "@conveyor/grpc";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { batchRecordsWaiting } from "../../lib/records/limits.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { Killable } from "../fixtures/process/killable.ts";

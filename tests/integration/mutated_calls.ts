@@ -14,7 +14,8 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { type Random, seededRandom } from "../../lib/base/random.ts";
+import type { Random } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { Channel } from "../../lib/net/channel.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { type Method, rawMethod, serviceOf } from "../../proto/service.ts";

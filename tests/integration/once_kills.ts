@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli";
 import { inTime } from "../../lib/base/pause.ts";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
 const args = parseArgs(Deno.args, { string: ["seed", "rounds"] });

@@ -7,7 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConveyorError, type Record } from "@conveyor/grpc";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import {
   line,
   numberOf,

@@ -6,7 +6,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { creditWindowRecords } from "../../lib/records/limits.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { Killable } from "../fixtures/process/killable.ts";

@@ -8,7 +8,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli";
 import { AdminClient, CoordinatorClient, SourceClient } from "@conveyor/grpc";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import {
   leaseSweepMs,
   leaseTtlPerHeartbeat,

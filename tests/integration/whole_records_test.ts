@@ -17,7 +17,7 @@ import {
   SourceClient,
   StageType,
 } from "@conveyor/grpc";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { Consumer } from "../fixtures/services/consumer.ts";
 import {

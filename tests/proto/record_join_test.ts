@@ -1,5 +1,5 @@
 import { assertEquals, assertLess } from "@std/assert";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { codecOf } from "../../proto/codec.ts";
 import type { ReceiveRecordsRequest } from "../../proto/messages/sidecar.ts";
 import { DeliveryGuarantee } from "../../proto/messages/sink.ts";

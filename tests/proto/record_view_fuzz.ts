@@ -7,11 +7,8 @@
 import { parseArgs } from "@std/cli";
 import { assertEquals } from "@std/assert";
 import { systemClock } from "../../lib/base/clock.ts";
-import {
-  type Random,
-  seededRandom,
-  systemRandom,
-} from "../../lib/base/random.ts";
+import { type Random, systemRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { RecordJoin } from "../../proto/record_join.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { TransformResultView } from "../../proto/transform_result_view.ts";

@@ -6,7 +6,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { InvariantViolation } from "../../lib/base/invariant.ts";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { WireError, type WireErrorKind } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";

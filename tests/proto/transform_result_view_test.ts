@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { TransformStatus } from "../../proto/messages/transform.ts";
 import { TransformResultView } from "../../proto/transform_result_view.ts";
 import { randomProcessResponse } from "../fixtures/wire/random_records.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import protobuf from "protobufjs";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { varintSize } from "../../proto/field_reader.ts";
 import { WireError, type WireErrorKind, WireReader } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";

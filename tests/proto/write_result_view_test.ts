@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { WriteResultView } from "../../proto/write_result_view.ts";
 import { randomWriteResponse } from "../fixtures/wire/random_records.ts";

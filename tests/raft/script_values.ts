@@ -1,5 +1,5 @@
 /** Converts the arguments of commands to settings of new nodes, and to membership changes. */
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { emptySnapshot } from "../../lib/metadata/raft/memory_storage.ts";
 import type {
   ConfChange,

@@ -2,7 +2,8 @@
  * Random numbers for one part of a simulation. Each part has its own stream, made from the seed and a name.
  * So the other parts get the same numbers if a fault is removed from a script.
  */
-import { type Random, seededRandom } from "../../lib/base/random.ts";
+import type { Random } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 
 export class Chance {
   /** A number in [0, 1). */

@@ -10,7 +10,7 @@
  * Sources: J. Wing, C. Gong, "Testing and Verifying Concurrent Objects" (1993); G. Lowe, "Testing for
  * Linearizability" (2017).
  */
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import type { Operation } from "./history.ts";
 import type {
   Lookahead,

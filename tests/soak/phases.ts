@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { grpc } from "../../lib/net/runtime/grpc.ts";
-import { seededRandom } from "../../lib/base/random.ts";
+import { seededRandom } from "../fixtures/seeded_random.ts";
 import { attack, attacks } from "./attacks.ts";
 import { Child } from "./child.ts";
 import { call, dial } from "./echo.ts";

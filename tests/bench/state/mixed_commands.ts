@@ -1,5 +1,5 @@
 /** Commands of mixed kinds for the replicated state. Every run has the same ones. */
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
 import { serviceNamed, sidecarNamed } from "../../fixtures/state/machine.ts";

@@ -6,7 +6,7 @@ import { inputFlags } from "../../../lib/command/commands/shared_flags.ts";
 import { readRecords } from "../../../lib/command/records/record_input.ts";
 import { sourceReading } from "../../../lib/command/records/source_reading.ts";
 import { onWarning } from "../../../lib/base/log.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { readFlags } from "../../../lib/cli/flags.ts";
 import { podOf } from "../../../lib/builtin/file/container_line.ts";
 import { fileSource } from "../../../lib/builtin/file/definition.ts";

@@ -4,7 +4,8 @@
  */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
-import { type Random, seededRandom } from "../../../lib/base/random.ts";
+import type { Random } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { offersOf } from "../../fixtures/formats/typed_source.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { until } from "../../fixtures/time/until.ts";

@@ -1,7 +1,7 @@
 /** Parquet in both directions with pyarrow and DuckDB, and in a bucket of MinIO. */
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { s3Sink, s3Source } from "../../../lib/builtin/s3/definition.ts";
 import { driver as s3Writer } from "../../../lib/builtin/s3/sink.ts";
 import { driver as s3Reader } from "../../../lib/builtin/s3/source.ts";

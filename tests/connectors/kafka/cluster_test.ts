@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { pause } from "../../../lib/base/pause.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";

@@ -16,7 +16,8 @@
  */
 import { parseArgs } from "node:util";
 import { assertEquals } from "@std/assert";
-import { type Random, seededRandom } from "../../../lib/base/random.ts";
+import type { Random } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { flavors, mysqlMissing } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";

@@ -1,6 +1,6 @@
 /** Readers see whole transactions of both sources, through a buffer, and through a function that drops and splits rows. */
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";

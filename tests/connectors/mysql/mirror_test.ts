@@ -1,6 +1,6 @@
 /** MySQL and MariaDB as the source of a mirror. `SEED` chooses the random writes, and the argument `long` runs `verify` 20 times. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";

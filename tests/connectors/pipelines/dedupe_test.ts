@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import {
   HostedRouter,
   onLoopback,

@@ -7,7 +7,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type postgres from "postgres";
 import { parse } from "yaml";
-import { type Random, seededRandom } from "../../../lib/base/random.ts";
+import type { Random } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";

@@ -4,7 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { inTime, nextTurn } from "../../../lib/base/pause.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";

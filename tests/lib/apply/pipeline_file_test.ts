@@ -13,7 +13,7 @@ import {
 import { render } from "../../../lib/command/render.ts";
 import { type Form, writeForm } from "../../../clients/forms/write_form.ts";
 import { ConveyorError } from "../../../lib/base/errors.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { codecOf } from "../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import {

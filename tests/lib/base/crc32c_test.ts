@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { crc32c } from "../../../lib/base/crc32c.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 
 const bytes = (length: number, of: (at: number) => number): Uint8Array =>
   Uint8Array.from({ length }, (_, at) => of(at));

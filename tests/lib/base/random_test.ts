@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { seededRandom, systemRandom } from "../../../lib/base/random.ts";
+import { systemRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 
 function drawn(seed: number, count: number): number[] {
   const random = seededRandom(seed);

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { quote } from "../../../lib/base/errors.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { secretHider } from "../../../lib/base/secret_hider.ts";
 
 Deno.test("secretHider() finds a secret in each of its spellings", () => {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { BatchView } from "../../../lib/data/batch_view.ts";
 import { RecordJoin } from "../../../proto/record_join.ts";
 import { RecordView } from "../../../proto/record_view.ts";

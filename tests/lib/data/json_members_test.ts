@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { JsonDocument } from "../../../lib/data/json_document.ts";
 import { layoutMissesMax } from "../../../lib/data/limits.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { ByteWriter, viewOf } from "../../../lib/data/byte_writer.ts";
 import { syntaxFault } from "../../../lib/data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../../lib/data/json_scan.ts";

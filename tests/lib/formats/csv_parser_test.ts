@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { lineBytesMax } from "../../../lib/formats/limits.ts";
 import { type Row, RowList } from "../../../lib/formats/row_list.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";

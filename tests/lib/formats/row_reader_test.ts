@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import type { Format } from "../../../lib/formats/format.ts";
 import { lineBytesMax } from "../../../lib/formats/limits.ts";
 import { rowsOf, shown } from "../../fixtures/formats/rows.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { timeOf, writeTime } from "../../../lib/formats/times.ts";
 

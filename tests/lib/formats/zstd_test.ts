@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { DamagedFile } from "../../../lib/formats/format.ts";
 import { unzstd, zstdFrame } from "../../../lib/formats/zstd.ts";
 

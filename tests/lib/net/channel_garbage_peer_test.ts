@@ -6,7 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 const timeoutMs = 300;

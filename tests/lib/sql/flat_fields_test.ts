@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import type { TableOptions } from "../../../lib/sql/options.ts";
 import { decimals, exact } from "../../../lib/sql/precision.ts";
 import { Rows } from "../../../lib/sql/rows.ts";

@@ -1,5 +1,5 @@
 import { assert } from "@std/assert";
-import { seededRandom } from "../../../lib/base/random.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import { fits } from "../../../lib/table/fitting.ts";
 import { UsualValues } from "../../../lib/table/usual_values.ts";

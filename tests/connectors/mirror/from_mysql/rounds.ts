@@ -4,7 +4,7 @@
  * has a failover. In every second round the replica lacks transactions. Only then may the mirror report a gap.
  */
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { onLoopback } from "../../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../../fixtures/routers/router_cluster.ts";
 import { Chance } from "../../../simulation/chance.ts";

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { createRecordsBatch, type MessageRecord } from "@platformatic/kafka";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { msOf } from "../../../../lib/base/wire_time.ts";
 import { kafkaSource } from "../../../../lib/builtin/kafka/definition.ts";
 import type { AbortedTransaction } from "../../../../lib/builtin/kafka/fetch_request.ts";

@@ -1,7 +1,7 @@
 /** The reader of workbooks, with the forms of XML at which other readers have returned wrong values. */
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { assertValues, cell } from "../../../fixtures/formats/cells.ts";
 import {
   rowsXml,

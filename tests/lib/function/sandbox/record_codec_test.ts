@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { TransformClient } from "@conveyor/grpc";
 import { type RecordFunction, serveTransform } from "@conveyor/grpc/connector";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { BatchView } from "../../../../lib/data/batch_view.ts";
 import { readAnswer } from "../../../../lib/data/function_answer.ts";
 import {

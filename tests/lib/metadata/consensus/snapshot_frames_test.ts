@@ -5,7 +5,7 @@ import {
 } from "../../../../lib/metadata/consensus/snapshot_frames.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { snapshotChunkBytesMax } from "../../../../lib/metadata/limits.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 
 function bytes(...lengths: number[]): Uint8Array[] {
   return lengths.map((length, at) => new Uint8Array(length).fill(at + 1));

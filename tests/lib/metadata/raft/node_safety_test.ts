@@ -5,7 +5,7 @@
  * its SEED.
  */
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import type {
   Config,
   Message,

@@ -3,7 +3,7 @@ import {
   Balancer,
   type Instance,
 } from "../../../../lib/metadata/registry/balancer.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { hashText } from "../../../../lib/metadata/registry/rendezvous.ts";
 import { LoadBalanceStrategy } from "../../../../proto/messages/router.ts";
 

@@ -4,7 +4,7 @@ import {
   partitionMoves,
 } from "../../../../lib/metadata/registry/group.ts";
 import type { GroupMember } from "../../../../proto/messages/state.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 
 function member(

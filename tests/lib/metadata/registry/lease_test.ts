@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { LeaseTable } from "../../../../lib/metadata/registry/lease.ts";
 import { LeaseKind, type LeaseRef } from "../../../../proto/messages/state.ts";
 import { pick } from "../../../fixtures/wire/mutations.ts";

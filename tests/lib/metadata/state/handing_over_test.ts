@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { groupPartitions } from "../../../../lib/metadata/limits.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import { Machine, serviceNamed } from "../../../fixtures/state/machine.ts";

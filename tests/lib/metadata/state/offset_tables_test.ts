@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { snapshotPartitions } from "../../../../lib/metadata/limits.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import {
   offsetEntries,
   OffsetTables,

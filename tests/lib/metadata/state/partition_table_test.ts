@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { PartitionTable } from "../../../../lib/metadata/state/partition_table.ts";
 import { testSeed as seed } from "../../../fixtures/test_seed.ts";
 

@@ -6,7 +6,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { decodeAnswer } from "../../../../lib/metadata/state/answer.ts";
 import { State } from "../../../../lib/metadata/state/state.ts";
 import type { StateEvent } from "../../../../lib/metadata/state/types.ts";

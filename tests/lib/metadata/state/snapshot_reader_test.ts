@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { crc32c } from "../../../../lib/base/crc32c.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { SnapshotReader } from "../../../../lib/metadata/state/snapshot_reader.ts";
 import { snapshotChunks } from "../../../../lib/metadata/state/snapshot_writer.ts";
 import type { SnapshotEntries } from "../../../../lib/metadata/state/types.ts";

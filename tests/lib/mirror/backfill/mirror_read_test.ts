@@ -1,6 +1,6 @@
 /** The loop of a copy, without a server. */
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import type { CursorRecord } from "../../../../lib/connector/cursor/cursor_record.ts";
 import { changeEntry } from "../../../../lib/data/table_change.ts";
 import { recordsOf } from "../../../fixtures/drivers/batches.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import type { StoredRow } from "../../../../lib/mirror/versions/store.ts";
 import {
   keysToRead,

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { KeyTable } from "../../../../lib/records/dedupe/key_table.ts";
 
 /** Only the end differs for most numbers, so the buckets are long. */

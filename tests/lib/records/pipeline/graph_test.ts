@@ -6,7 +6,7 @@ import {
   reversed,
   topologicalOrder,
 } from "../../../../lib/records/pipeline/graph.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 
 const diamond = [[1, 2], [3], [3], []];
 

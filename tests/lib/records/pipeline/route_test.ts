@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import type { Selection } from "../../../../lib/records/pipeline/index_list.ts";
 import { type Routed, Router } from "../../../../lib/records/pipeline/route.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";

@@ -7,7 +7,7 @@ import {
   cachedTextTest,
   textPattern,
 } from "../../../../lib/records/pipeline/text_pattern.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 
 Deno.test("textPattern() matches complete texts, with * for any characters", () => {
   const cases: [pattern: string, text: string, expected: boolean][] = [

@@ -1,5 +1,5 @@
 import { assert } from "@std/assert";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { layoutOf } from "../../../../lib/router/dashboard/graph_layout.ts";
 import type { Position } from "../../../../lib/router/dashboard/types.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { PeerGate } from "../../../../lib/metadata/consensus/peer_gate.ts";
 import {
   messagesFrame,

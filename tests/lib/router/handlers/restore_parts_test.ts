@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
-import { seededRandom } from "../../../../lib/base/random.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { sendParts } from "../../../../lib/router/handlers/restore_parts.ts";
 import { restorePartsInFlightMax } from "../../../../lib/router/limits.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";

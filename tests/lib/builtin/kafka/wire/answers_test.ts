@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { kafkaReadBytes } from "../../../../../lib/builtin/kafka/limits.ts";
 import {
   Answers,

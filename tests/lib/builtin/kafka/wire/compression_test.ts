@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { compressionsAlgorithms } from "@platformatic/kafka";
 import { assert, assertEquals, assertLess, assertThrows } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import {
   codecs,
   compressions,

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { HpackDecoder } from "../../../../../lib/net/http2/hpack/decoder.ts";
 import { HpackEncoder } from "../../../../../lib/net/http2/hpack/encoder.ts";
 import { hexBytes } from "../../../../fixtures/net/hex.ts";

@@ -6,7 +6,8 @@
  * `deno task fuzz headers --inputs 1000000 --seed 1` runs it at length.
  */
 import { parseArgs } from "@std/cli";
-import { seededRandom, systemRandom } from "../../../../../lib/base/random.ts";
+import { systemRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import {
   type DecodedBlock,
   HpackDecoder,

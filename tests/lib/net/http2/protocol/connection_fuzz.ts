@@ -6,11 +6,8 @@
  * `deno task fuzz frames --inputs 1000000 --seed 1` runs it at length.
  */
 import { parseArgs } from "@std/cli";
-import {
-  type Random,
-  seededRandom,
-  systemRandom,
-} from "../../../../../lib/base/random.ts";
+import { type Random, systemRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import {
   ConnectionError,
   errorCodes,

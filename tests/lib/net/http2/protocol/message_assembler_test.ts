@@ -1,6 +1,6 @@
 import type { Buffer } from "node:buffer";
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { MessageAssembler } from "../../../../../lib/net/http2/protocol/message_assembler.ts";
 import { assembledMessageBytesMax } from "../../../../../lib/net/limits.ts";
 import { grpcMessage } from "../../../../fixtures/net/http2_ends.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { AckTracker } from "../../../../../lib/records/flow/acks/ack_tracker.ts";
 import {
   Budget,

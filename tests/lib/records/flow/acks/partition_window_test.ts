@@ -7,7 +7,7 @@ import {
 } from "../../../../../lib/records/flow/acks/partition_window.ts";
 import { refusedRangesMax } from "../../../../../lib/records/limits.ts";
 import type { SequenceRange } from "../../../../../lib/records/flow/acks/refused_records.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 
 /** A window with a simple model of its entries by slot. */
 class Setup {

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { RefusedRecords } from "../../../../../lib/records/flow/acks/refused_records.ts";
 import { refusedRangesMax } from "../../../../../lib/records/limits.ts";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 
 Deno.test("RefusedRecords.span covers the refused records that have not arrived again", () => {
   const refused = new RefusedRecords();

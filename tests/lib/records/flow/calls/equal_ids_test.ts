@@ -1,6 +1,6 @@
 /** The services here do not know tags, like those that were built for earlier versions. */
 import { assert, assertEquals } from "@std/assert";
-import { seededRandom } from "../../../../../lib/base/random.ts";
+import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { callIds } from "../../../../../lib/records/flow/calls/equal_ids.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import { straight, through } from "../../../../fixtures/flow/flow_pipelines.ts";
