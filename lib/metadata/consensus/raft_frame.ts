@@ -30,8 +30,8 @@ export interface RaftBody {
 }
 
 /** Fields of `conveyor.cluster.RaftBody` with their wire types. */
-const helloTag = 1 << 3 | 2;
-const messageTag = 2 << 3 | 2;
+export const helloTag = 1 << 3 | 2;
+export const messageTag = 2 << 3 | 2;
 
 /** Adds the checksum to an outgoing body. */
 export function sealed(body: Uint8Array): SealedFrame {
@@ -80,7 +80,7 @@ export function messagesFrame(messages: readonly Message[]): SealedFrame {
  */
 export function readFrame(frame: SealedFrame): RaftBody {
   const body = opened(frame);
-  return wellFormed(() => readBody(new WireReader(body)));
+  return wellFormed(() => readRaftBody(new WireReader(body)));
 }
 
 /** Returns the result of `read`. Malformed bytes become InvalidArgument. */
@@ -96,7 +96,7 @@ export function wellFormed<T>(read: () => T): T {
   }
 }
 
-function readBody(reader: WireReader): RaftBody {
+export function readRaftBody(reader: WireReader): RaftBody {
   const messages: Message[] = [];
   let hello: Hello | undefined;
   while (reader.pos < reader.end) {

@@ -10,14 +10,17 @@ import { WireWriter } from "../../../proto/wire_writer.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import type { Message } from "../raft/types.ts";
 import { exactNumber } from "./exact_number.ts";
-import { decodeHello, encodeHello } from "./hello_codec.ts";
+import { encodeHello } from "./hello_codec.ts";
+import { messageBytes, writeMessage } from "./message_codec.ts";
 import {
-  messageBytes,
-  readNestedMessage,
-  skipUnknown,
-  writeMessage,
-} from "./message_codec.ts";
-import { opened, sealed, type SealedFrame, wellFormed } from "./raft_frame.ts";
+  helloTag,
+  messageTag,
+  opened,
+  readRaftBody,
+  sealed,
+  type SealedFrame,
+  wellFormed,
+} from "./raft_frame.ts";
 import type { Hello } from "./transport.ts";
 
 /** The first frame of a transfer. */
@@ -41,8 +44,6 @@ const chunkCodec: Codec<ProtoChunk> = codecNamed(
 /** Fields of `SnapshotBody` and `SnapshotHeader` with their wire types. */
 const headerTag = 1 << 3 | 2;
 const chunkTag = 2 << 3 | 2;
-const helloTag = 1 << 3 | 2;
-const messageTag = 2 << 3 | 2;
 
 /** Creates the first frame of a transfer. */
 export function headerFrame(hello: Hello, message: Message): SealedFrame {
@@ -85,21 +86,7 @@ function readBody(reader: WireReader): SnapshotHeader | SnapshotChunk {
 }
 
 function readHeader(reader: WireReader): SnapshotHeader {
-  let hello: Hello | undefined;
-  let message: Message | undefined;
-  while (reader.pos < reader.end) {
-    const tag = reader.tag();
-    switch (tag) {
-      case helloTag:
-        hello = decodeHello(reader.bytes());
-        break;
-      case messageTag:
-        message = readNestedMessage(reader);
-        break;
-      default:
-        skipUnknown(reader, tag, 2);
-    }
-  }
+  const { hello, messages } = readRaftBody(reader), message = messages.at(-1);
   if (!hello || !message) {
     throw invalidArgument(
       hello ? "header.message" : "header.hello",
