@@ -16,10 +16,10 @@ import {
 } from "../runtime/message_stream.ts";
 import { metadataFromGrpc, statusFromError } from "../runtime/status.ts";
 import type { Method } from "../../../proto/service.ts";
-import { WireError } from "../../../proto/wire.ts";
 import type { CallContext } from "./handler.ts";
 import type { OpenCalls } from "./open_calls.ts";
 import { answersPing, type HandledStream, streamOf } from "./served_stream.ts";
+import { asMalformed } from "./malformed.ts";
 
 /** Reports an error that is the fault of the server. */
 export type FaultReport = (path: string, error: unknown) => void;
@@ -143,12 +143,7 @@ function decodeRequest(method: Method, bytes: Uint8Array): unknown {
   try {
     return method.request.decode(bytes);
   } catch (cause) {
-    if (!(cause instanceof WireError)) throw cause;
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `Cannot read the request of "${method.path}": ${cause.message}`,
-      { cause, details: [{ field: "request", description: cause.message }] },
-    );
+    throw asMalformed(cause, `read the request of "${method.path}"`);
   }
 }
 

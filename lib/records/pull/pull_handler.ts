@@ -12,13 +12,13 @@ import type {
 } from "../../../proto/messages/source.ts";
 import { rawCodec, type Service } from "../../../proto/service.ts";
 import { sourceService } from "../../../proto/services.ts";
-import { WireError } from "../../../proto/wire.ts";
 import { type CallMetadata, Code, ConveyorError } from "../../base/errors.ts";
 import { relayedKey } from "../../base/metadata_keys.ts";
 import { requiredString } from "../../base/options.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { watermarksAtOnceMax } from "../limits.ts";
+import { asMalformed } from "../../net/rpc/malformed.ts";
 
 /** A received acknowledgement. */
 export interface ReceivedAcks {
@@ -133,11 +133,6 @@ function readAcks(view: AckRequestView, request: Uint8Array): AckRequestView {
   try {
     return view.reset(request).addResponse();
   } catch (cause) {
-    if (!(cause instanceof WireError)) throw cause;
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `Cannot read an acknowledgement: ${cause.message}`,
-      { cause, details: [{ field: "request", description: cause.message }] },
-    );
+    throw asMalformed(cause, "read an acknowledgement");
   }
 }

@@ -2,9 +2,9 @@
  * Finds the batch in a pushed message without decoding it. The batch is one of several fields of a
  * oneof.
  */
-import { WireError, WireReader } from "../../../proto/wire.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { WireReader } from "../../../proto/wire.ts";
 import type { BatchRange } from "./push_receiver.ts";
+import { asMalformed } from "../../net/rpc/malformed.ts";
 
 /**
  * Position of the field with the tag `batch` in a serialized message. Undefined if it is not set,
@@ -46,13 +46,5 @@ export function readable<T>(read: () => T): T {
 
 /** Converts a WireError to InvalidArgument. Returns other errors unchanged. */
 export function unreadable(error: unknown): unknown {
-  if (!(error instanceof WireError)) return error;
-  return new ConveyorError(
-    Code.InvalidArgument,
-    `Cannot read a pushed message: ${error.message}`,
-    {
-      cause: error,
-      details: [{ field: "request", description: error.message }],
-    },
-  );
+  return asMalformed(error, "read a pushed message");
 }

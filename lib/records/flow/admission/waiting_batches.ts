@@ -4,13 +4,12 @@
  */
 import { claim } from "./partition_claims.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
-import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type BadTexts, isBadText } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
-import { WireError } from "../../../../proto/wire.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
+import { asMalformed } from "../../../net/rpc/malformed.ts";
 
 export interface WaitingBatch {
   readonly view: RecordView;
@@ -205,13 +204,5 @@ export function readBatch(
 }
 
 export function malformed(error: unknown): unknown {
-  if (!(error instanceof WireError)) return error;
-  return new ConveyorError(
-    Code.InvalidArgument,
-    `Cannot take batch: ${error.message}`,
-    {
-      details: [{ field: "batch", description: error.message }],
-      cause: error,
-    },
-  );
+  return asMalformed(error, "take batch", "batch");
 }
