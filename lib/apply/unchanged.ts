@@ -9,7 +9,10 @@ export function isUnchanged(
   stored: PipelineConfig,
   config: PipelineConfig,
 ): boolean {
-  const textOf = (each: PipelineConfig) =>
-    stringify(writeForm(pipelineType, each));
   return textOf(stored) === textOf(withKeysOf(stored, config));
+}
+
+/** As `get` prints it. */
+export function textOf(config: PipelineConfig): string {
+  return stringify(writeForm(pipelineType, config), { lineWidth: 0 });
 }

@@ -9,9 +9,12 @@ import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
 import { applied, plansOnce } from "../../apply/applied.ts";
+import { textOf } from "../../apply/unchanged.ts";
+import { withKeysOf } from "../../plan/key_collisions.ts";
+import { escaped } from "../output.ts";
 import { dryRun } from "./dry_run.ts";
 import { noteMissingServices } from "./missing_services.ts";
-import { pipelineDiff } from "./pipeline_diff.ts";
+import { lineDiff } from "./line_diff.ts";
 import { changeOptions } from "./pipelines.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
 
@@ -54,7 +57,8 @@ async function showDiff(
 ): Promise<void> {
   for (const config of configs) {
     const stored = (await admin.getPipeline(config.id))?.config;
-    const lines = pipelineDiff(stored, config);
+    const before = stored ? escaped(textOf(stored)) : "";
+    const lines = lineDiff(before, escaped(textOf(withKeysOf(stored, config))));
     const outcome = lines.length === 0
       ? "unchanged"
       : `would be ${stored ? "updated" : "created"}`;
