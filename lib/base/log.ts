@@ -84,9 +84,9 @@ export function configureLog(options: LogOptions = {}): void {
 
 /** Writes log lines. Variable data goes into fields, so the message stays searchable. The advice follows the message. */
 export const log: Log = logTo((line) => {
-  const { level, message, fields, problem } = line;
-  logger[level](advised(message, problem?.advice), fields);
-  for (const listener of listeners) listener(line);
+  const message = advised(line.message, line.problem?.advice);
+  logger[line.level](message, line.fields);
+  for (const listener of listeners) listener({ ...line, message });
 });
 
 export type Warn = (text: string, problem?: Problem) => void;
@@ -138,7 +138,7 @@ export function onLine(listener: (line: LogLine) => void): () => void {
 export function onWarning(listener: Warn): () => void {
   return onLine(({ level, message, fields, problem }) => {
     if (level !== "warn" && level !== "error") return;
-    listener(advised(message, problem?.advice) + fieldsText(fields), problem);
+    listener(message + fieldsText(fields), problem);
   });
 }
 

@@ -3,11 +3,11 @@
  * What an error or a warning is about, as data. Code decides by these fields, never by a sentence.
  *
  *   text:   "The table does not exist"
- *   advice: [{ intro: "Create it, or set", option: "create", value: true }]
+ *   advice: [{ intro: "Create it, or set", of: "sink", option: "create", value: true }]
  *   `advised(text, advice)` gives "The table does not exist. Create it, or set create: true".
- *   `copy` passes its own wording, which ends with "Create it, or set --write 'create: true'".
  */
 import { type Code, ConveyorError } from "./errors.ts";
+import { type OptionOwner, optionText, yamlOf } from "./option_words.ts";
 
 /** The fields of an error or a warning. Later versions can add kinds. */
 export interface Problem {
@@ -31,7 +31,7 @@ export interface Problem {
   readonly advice?: readonly Advice[];
 }
 
-/** An option of the stage's connector. A name with a dot is a setting of the pipeline. */
+/** An option with its value. */
 export interface Advice {
   /** The name, as a pipeline file has it. */
   readonly option: string;
@@ -39,13 +39,21 @@ export interface Advice {
   readonly value?: unknown;
   /** The words before the option, such as "To keep both, set", or "or". */
   readonly intro: string;
-  /** True if a sink advises an option of its source. */
-  readonly of_source?: true;
+  /** Who has the option. A sink can advise an option of its source. */
+  readonly of: OptionOwner;
 }
 
 /** `intro` goes before the option. */
-export function set(intro: string, option: string, value?: unknown): Advice {
-  return { intro, option, ...value !== undefined && { value } };
+export function ofSource(
+  intro: string,
+  option: string,
+  value?: unknown,
+): Advice {
+  return { intro, of: "source", option, ...value !== undefined && { value } };
+}
+
+export function ofSink(...advice: Parameters<typeof ofSource>): Advice {
+  return { ...ofSource(...advice), of: "sink" };
 }
 
 /** The input could be read in another way. */
@@ -62,22 +70,19 @@ export function changed(...advice: Advice[]): Problem {
 export const hasRows: Problem = {
   kind: "has_rows",
   advice: [
-    set("To add to them, set", "require_empty", false),
-    set("To replace them, also set", "replace", true),
+    ofSink("To add to them, set", "require_empty", false),
+    ofSink("To replace them, also set", "replace", true),
   ],
 };
 
-/** Joins a text and its advice. Without `words`, the advice is for a pipeline file. */
-export function advised(
-  text: string,
-  advice: readonly Advice[] = [],
-  words: (advice: Advice) => string = inYaml,
-): string {
-  return advice.reduce(
-    (all, each) =>
-      `${all}${each.intro === "or" ? "" : "."} ${each.intro} ${words(each)}`,
-    text,
-  );
+/** Joins a text and its advice. */
+export function advised(text: string, advice: readonly Advice[] = []): string {
+  for (const { intro, of, option, value } of advice) {
+    text += `${intro === "or" ? "" : "."} ${intro} ${
+      optionText(of, option, value)
+    }`;
+  }
+  return text;
 }
 
 /** An error whose message is the text and the advice of its problem. */
@@ -89,30 +94,15 @@ export function errorWith(
   return new ConveyorError(code, message, { problem });
 }
 
-function inYaml({ option, value, of_source }: Advice): string {
-  return (value === undefined ? `"${option}"` : `${option}: ${yamlOf(value)}`) +
-    (of_source ? " on the source" : "");
-}
-
-/** On one line. */
-export function yamlOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(yamlOf).join(", ")}]`;
-  if (typeof value !== "object") {
-    const isWord = /^(?!(true|false|null)$)[a-z_]\w*$/i.test(`${value}`);
-    return isWord ? `${value}` : JSON.stringify(value);
-  }
-  const fields = Object.entries(value!).filter(([, it]) => it !== undefined)
-    .map(([name, each]) => `${yamlOf(name)}: ${yamlOf(each)}`);
-  return `{ ${fields.join(", ")} }`;
-}
-
 /** `hide` takes the secrets out of a text. A value with a secret is left out. */
 export function withoutSecrets(
   { text, advice, ...rest }: Problem,
   hide: (text: string) => string,
 ): Problem {
-  const safe = (each: Advice): Advice =>
-    hide(inYaml(each)) === inYaml(each) ? each : { ...each, value: undefined };
+  const safe = (each: Advice): Advice => {
+    const shown = yamlOf(each.value ?? "");
+    return hide(shown) === shown ? each : { ...each, value: undefined };
+  };
   return {
     ...rest,
     ...text && { text: hide(text) },

@@ -7,8 +7,9 @@
  * quotes of a TSV line make no row, they are ordinary characters.
  */
 import { quote } from "../base/errors.ts";
-import { guess, set } from "../base/problem.ts";
+import { guess, ofSource } from "../base/problem.ts";
 import type { Log } from "../base/log.ts";
+import { optionText } from "../base/option_words.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { CsvDoubts } from "./csv_doubts.ts";
@@ -141,7 +142,9 @@ export class CsvParser implements LineParser {
     this.#warnOnce(
       "A cell keeps its doubled backslashes",
       { line: line.line },
-      guess(set("If Spark has doubled them, set", "quote_escape", "backslash")),
+      guess(
+        ofSource("If Spark has doubled them, set", "quote_escape", "backslash"),
+      ),
     );
   }
 
@@ -176,11 +179,13 @@ export class CsvParser implements LineParser {
     if (delimiter !== undefined) {
       this.#headerFault = `is in a table with the delimiter ${
         quote(delimiter)
-      }, which is not ${headerHint(this.#names!)}, and otherwise "delimiter"`;
+      }, which is not ${headerHint(this.#names!)}, and otherwise ${
+        optionText("source", "delimiter")
+      }`;
     } else if (isTitle(this.#names![0]!, this.#isSetOff, text)) {
       this.#headerFault = `seems to have a title ${
         headerHint(this.#names!)
-      }, and otherwise "delimiter"`;
+      }, and otherwise ${optionText("source", "delimiter")}`;
     }
     if (this.#headerFault !== undefined) this.#form = undefined;
     return line.byte <= this.#fromByte;
@@ -229,7 +234,7 @@ export class CsvParser implements LineParser {
       this.#warnOnce(
         "A row has the quotes of Spark, so other rows may keep doubled backslashes",
         { line: row.first.line },
-        guess(set("Set", "quote_escape", "backslash")),
+        guess(ofSource("Set", "quote_escape", "backslash")),
       );
     }
     this.#row = undefined;
@@ -378,5 +383,7 @@ function startKind(line: string): "empty" | "number" | "text" {
 
 function headerHint(names: readonly string[]): string {
   const header = quote(names.slice(0, 80).join());
-  return `in the header ${header}; if that is not the header, set "skip_lines" or "columns"`;
+  return `in the header ${header}; if that is not the header, set ${
+    optionText("source", "skip_lines")
+  } or ${optionText("source", "columns")}`;
 }

@@ -2,7 +2,8 @@
 import { cachedText } from "../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { Log } from "../base/log.ts";
-import { changed, set } from "../base/problem.ts";
+import { changed, ofSink } from "../base/problem.ts";
+import { optionText } from "../base/option_words.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import type { ByteWriter } from "../data/byte_writer.ts";
 import { isNullCell } from "../data/cell_marks.ts";
@@ -141,7 +142,7 @@ export class CsvWriter {
       "Cells that a spreadsheet would run as formulas got a ' in front",
       { cells: this.#reported = this.#guarded },
       changed(
-        set("If no spreadsheet opens them, set", "escape_formulas", false),
+        ofSink("If no spreadsheet opens them, set", "escape_formulas", false),
       ),
     );
   }
@@ -166,7 +167,7 @@ export class CsvWriter {
       this.#log?.warn(
         "No record has this column, so its cells are empty",
         { column, records: batch.count },
-        changed(set("Check", "columns")),
+        changed(ofSink("Check", "columns")),
       );
     }
   }
@@ -199,7 +200,9 @@ export class CsvWriter {
       Code.InvalidArgument,
       `The field ${quote(name)} is not in the header ${
         quote(this.#options.columns!.join(this.delimiter))
-      }, which cannot change any more. List the fields to write in "columns", or write JSON lines`,
+      }, which cannot change any more. List the fields to write in ${
+        optionText("sink", "columns")
+      }, or write JSON lines`,
     );
   }
 

@@ -2,6 +2,7 @@
  * Reads JSON as a stream of values, and holds one record at a time. A position does not say which
  * brackets are open there. So to continue in the middle, it scans the input from the start.
  */
+import { optionText } from "../base/option_words.ts";
 import { Buffer } from "node:buffer";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { syntaxFault } from "../data/json_reader.ts";
@@ -96,7 +97,9 @@ export class JsonRows implements FormatReader, Pieces {
     raw.end = raw.start + Math.min(size, lineBytesMax);
     fault ??= size > lineBytesMax
       ? `must have at most ${lineBytesMax} bytes, found ${size}; ` +
-        'to read an array inside the value, set "records_at"'
+        `to read an array inside the value, set ${
+          optionText("source", "records_at")
+        }`
       : this.#write(raw);
     if (fault !== undefined) out.payload.range(raw.view, raw.start, raw.end);
     out.endRow(row, fault && `line ${row.line} ${fault}`);
@@ -171,7 +174,9 @@ export class JsonRows implements FormatReader, Pieces {
       try {
         text = this.#decoder!.decode(bytesIn(raw));
       } catch {
-        return `is not valid ${this.#encoding}; set "encoding"`;
+        return `is not valid ${this.#encoding}; set ${
+          optionText("source", "encoding")
+        }`;
       }
       ({ view, length: end } = new ByteWriter().text(text));
       flags = scanJson(view, start = 0, end);

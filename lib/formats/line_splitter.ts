@@ -2,6 +2,7 @@
  * Splits bytes into lines that end with LF, CRLF or CR. It splits before it decodes, so each line
  * has an exact byte position, and invalid bytes cost only their own line. Valid UTF-8 is not decoded.
  */
+import { optionText } from "../base/option_words.ts";
 import { Buffer, isUtf8 } from "node:buffer";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { encodingOf } from "./encoding.ts";
@@ -199,7 +200,9 @@ export class LineSplitter {
       } catch {
         const { encoding } = this.#decoder!;
         decoded.text(new TextDecoder(encoding).decode(bytesIn(line.raw)));
-        line.fault = `is not valid ${encoding}; set "encoding"`;
+        line.fault = `is not valid ${encoding}; set ${
+          optionText("source", "encoding")
+        }`;
       }
     }
     point(line.text, decoded.view, 0, decoded.length);

@@ -26,7 +26,7 @@ import {
   type RowOutput,
   type Start,
 } from "./row.ts";
-import { guess, set } from "../base/problem.ts";
+import { guess, ofSource } from "../base/problem.ts";
 
 export class RowReader {
   #rows: FormatReader;
@@ -160,8 +160,8 @@ function readerOf(
         "Text file read as a table, so its records are JSON objects",
         {},
         guess(
-          set("For its lines, set", "format", "text"),
-          set("For the table, set", "format", "tsv"),
+          ofSource("For its lines, set", "format", "text"),
+          ofSource("For the table, set", "format", "tsv"),
         ),
       );
       return lines("tsv");
@@ -187,7 +187,7 @@ function withEncoding(
   out.warn?.(
     "The file is not UTF-8, and is read as windows-1252",
     { example },
-    guess(set("If the example looks wrong, set", "encoding")),
+    guess(ofSource("If the example looks wrong, set", "encoding")),
   );
   return { ...options, encoding: "windows-1252" };
 }
@@ -207,8 +207,8 @@ function csvOptions(
       "Doubled backslashes read as one, because the name of the file suggests the format of Spark",
       {},
       guess(
-        set("To keep both, set", "quote_escape", "quote"),
-        set("Otherwise set", "quote_escape", "backslash"),
+        ofSource("To keep both, set", "quote_escape", "quote"),
+        ofSource("Otherwise set", "quote_escape", "backslash"),
       ),
     );
   }

@@ -6,7 +6,7 @@
 import { arePeriods } from "./header_names.ts";
 import { summedRowsMax } from "./limits.ts";
 import type { RowOutput } from "./row.ts";
-import { type Advice, guess, set } from "../base/problem.ts";
+import { type Advice, guess, ofSource } from "../base/problem.ts";
 
 const dropIt = "is read as data: delete it, or drop it with a function";
 const messages = {
@@ -25,8 +25,11 @@ const messages = {
   note: `A row that looks like a note ${dropIt}`,
 };
 const advice: Partial<Record<keyof typeof messages, Advice[]>> = {
-  data: [set("If the table has no header, set", "columns")],
-  second: [set("If it is none, set", "skip_lines"), set("Also set", "columns")],
+  data: [ofSource("If the table has no header, set", "columns")],
+  second: [
+    ofSource("If it is none, set", "skip_lines"),
+    ofSource("Also set", "columns"),
+  ],
 };
 
 /** In lower case. */

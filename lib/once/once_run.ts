@@ -2,7 +2,7 @@
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { inTime, pause } from "../base/pause.ts";
-import { errorWith, set } from "../base/problem.ts";
+import { errorWith } from "../base/problem.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import type { Failure } from "../records/flow/failure.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
@@ -248,7 +248,11 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
       ...problem,
       stage: stageId,
       text: `Stopped at ${stage} before the end of the input. ${problem.text}`,
-      advice: [set("Correct the cause, or raise", "dead_letter.max_records")],
+      advice: [{
+        intro: "Correct the cause, or raise",
+        of: "pipeline",
+        option: "dead_letter.max_records",
+      }],
     });
   }
   return new ConveyorError(

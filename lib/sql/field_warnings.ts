@@ -8,13 +8,13 @@ import {
 } from "../connector/sink/value_warnings.ts";
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
-import { changed, set } from "../base/problem.ts";
+import { changed, ofSink, ofSource } from "../base/problem.ts";
 
 const computedField = {
   ...unknownField,
   text:
     "Field has a generated or protected column, so its values are not stored",
-  advice: [set("If that is meant, set", "unknown_fields", "ignore")],
+  advice: [ofSink("If that is meant, set", "unknown_fields", "ignore")],
 };
 
 export class FieldWarnings {
@@ -53,7 +53,7 @@ export class FieldWarnings {
       this.#stage.log.warn(
         "Column gets the empty text for empty cells without quotes",
         { table, column: name },
-        changed({ ...set("To store NULL, set", "types"), of_source: true }),
+        changed(ofSource("To store NULL, give the source", "types")),
       );
     }
     for (const column of columns) {

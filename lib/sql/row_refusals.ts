@@ -1,5 +1,6 @@
 /** The reasons for which a record becomes a dead letter before the server has seen it. */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { optionText } from "../base/option_words.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { notJson } from "../data/field.ts";
 import { scanJson } from "../data/json_scan.ts";
@@ -60,7 +61,7 @@ export function unknownFieldRefusal(
     `The field ${
       quote(field)
     } has no column in ${name} that the sink can write. ` +
-      `${step}, or set unknown_fields: ignore`,
+      `${step}, or set ${optionText("sink", "unknown_fields", "ignore")}`,
   );
 }
 
@@ -70,7 +71,11 @@ export function noColumnRefusal(field: string, { name, names }: Table): Error {
     : "other fields have taken the names that it could get";
   return refusal(
     `The field ${quote(field)} cannot get a column in ${name}: ${reason}. ` +
-      'Choose names in "columns", change the record in a function, or set unknown_fields: ignore',
+      `Choose names in ${
+        optionText("sink", "columns")
+      }, change the record in a function, or set ${
+        optionText("sink", "unknown_fields", "ignore")
+      }`,
   );
 }
 

@@ -3,7 +3,7 @@
  * that each field has a column that holds its values unchanged.
  */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import { errorWith, set } from "../base/problem.ts";
+import { errorWith, ofSink } from "../base/problem.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { isTombstone } from "../data/tombstone.ts";
 import { isSameType, unknownType } from "../table/data_type.ts";
@@ -214,7 +214,7 @@ export class TableKeeper<C extends StoredColumn> {
     throw errorWith(Code.FailedPrecondition, {
       kind: "needs_repair",
       text: tableMisfit(this.#options, "it does not exist").message,
-      advice: [set("Create it, or set", "create", true)],
+      advice: [ofSink("Create it, or set", "create", true)],
     });
   }
 

@@ -17,6 +17,9 @@ interface Trial {
   /** Statements for `a.db`. */
   readonly sql?: readonly string[];
   readonly copy: string;
+  /** Copies that prepare the target, and that read it afterwards. */
+  readonly before?: string;
+  readonly after?: string;
   /** The user's value, if the advice has none. */
   readonly chosen?: string;
   /** The start of the advised flag. */
@@ -63,6 +66,33 @@ const trials: readonly Trial[] = [{
   chosen: "windows-1250",
   flag: "--encoding",
   arrived: ['{"town":"Plzeň","n":1}'],
+}, {
+  kind: "guess",
+  option: "skip_lines",
+  files: {
+    "in.xlsx": workbookOf({ a: rowsXml(["Sales"], ["a", "b"], ["x", "y"]) }),
+  },
+  copy: "in.xlsx out.jsonl",
+  chosen: "1",
+  flag: "--skip-lines",
+  arrived: ['{"a":"x","b":"y"}'],
+}, {
+  kind: "changed_values",
+  option: "unknown_fields",
+  files: { "in.csv": "n,more\n2,x\n" },
+  sql: ["create table t (n integer)"],
+  copy: "in.csv a.db --table t --append --write create:\tfalse",
+  flag: "--write",
+  arrived: [[2]],
+}, {
+  kind: "changed_values",
+  option: "rewrite",
+  files: { "old.csv": "a\n1\n", "in.csv": "a,b\n1,2\n" },
+  before: "old.csv lake/ --format parquet",
+  copy: "in.csv lake/ --format parquet --append --write rewrite:\tfalse",
+  after: "lake/ out.jsonl",
+  flag: "--write",
+  arrived: ['{"a":1,"b":null}', '{"a":1,"b":2}'],
 }, {
   kind: "changed_values",
   option: "escape_formulas",
@@ -163,6 +193,13 @@ for (const trial of trials) {
     using first = prepared(trial),
       ofFile = prepared(trial),
       ofFlag = prepared(trial);
+    for (const each of [first, ofFile, ofFlag]) {
+      if (trial.before) await copy(each, trial.before);
+    }
+    const assertArrived = async (folder: CopyFolder) => {
+      if (trial.after) await copy(folder, trial.after);
+      assertEquals(arrived(folder).toSorted(), trial.arrived.toSorted());
+    };
     const printed = (await copy(first, trial.copy, "--print")).stdout;
     const { stdout, stderr } = await copy(first, `${trial.copy} -o json`);
     // A run that cannot start has no report.
@@ -177,7 +214,7 @@ for (const trial of trials) {
       await problemsOf(ofFile, advisedPipeline(printed, problem!, trial)),
       [],
     );
-    assertEquals(arrived(ofFile), trial.arrived);
+    await assertArrived(ofFile);
 
     const [, flag, value] =
       new RegExp(`(${trial.flag})(?: '(.*?)')?`).exec(stderr) ?? [];
@@ -185,7 +222,7 @@ for (const trial of trials) {
     const given = value?.replace("…", trial.chosen!) ?? trial.chosen;
     const again = await copy(ofFlag, trial.copy, flag, ...given ? [given] : []);
     assert(again.code === 0 && !again.stderr.includes("Warning"), again.stderr);
-    assertEquals(arrived(ofFlag), trial.arrived);
+    await assertArrived(ofFlag);
   });
 }
 
@@ -204,11 +241,51 @@ Deno.test('the advice of "format" works in a pipeline file, and as a flag of pee
       cwd: folder.path,
     });
   const { problems } = await load().once() as unknown as OnceResult;
-  const [, given] = /--read '(.*?)'/.exec((await peek()).stderr)!;
-  assertMatch((await peek("--read", given!)).stdout, /^a\sb\n1\s2\n/);
+  const [, given] = /--format (\w+)/.exec((await peek()).stderr)!;
+  assertMatch((await peek("--format", given!)).stdout, /^a\sb\n1\s2\n/);
   const { option, value } = problems![0]!.advice![0]!;
   await load({ [option]: value }).once();
   assertEquals(arrived(folder), ["a\tb", "1\t2"]);
+});
+
+Deno.test('the advice of "dead_letter.max_records" works in the pipeline of --print', async () => {
+  using folder = prepared({ files: { "in.jsonl": "a\nb\nc\n[1]\n" } });
+  const { stdout } = await copy(folder, "in.jsonl out.jsonl --append --print");
+  const pipeline = { ...parse(stdout), dead_letter: { max_records: 1 } };
+  const { kind, advice } = (await problemsOf(folder, stringify(pipeline))).at(
+    -1,
+  )!;
+  assertEquals([kind, advice![0]!.of], ["dead_letters_full", "pipeline"]);
+  const [group, name] = advice![0]!.option.split(".");
+  pipeline[group!][name!] = 3;
+  const left = await problemsOf(folder, stringify(pipeline));
+  assert(left.every(({ kind }) => kind !== "dead_letters_full"));
+  assertEquals(arrived(folder).at(-1), "[1]");
+});
+
+Deno.test("the reason of a refused record names a flag that works", async () => {
+  using folder = prepared({
+    files: { "in.jsonl": Buffer.from('{"n":"\xe9","more":1}\n', "latin1") },
+    sql: ["create table t (n text)"],
+  });
+  const peek = await runInProcess("conveyor", [
+    "peek",
+    "in.jsonl",
+    "--encoding=utf-8",
+  ], {
+    cwd: folder.path,
+  });
+  assertMatch(peek.stderr, /is not valid utf-8; set --encoding …/);
+  const line =
+    "in.jsonl a.db --table t --append --write create:\tfalse,unknown_fields:\tdead_letter";
+  const wrong = await copy(folder, line, "--encoding=utf-8");
+  assertMatch(wrong.stderr, /; set --encoding …/);
+  const readable = `${line} --encoding windows-1252`;
+  const [, given] = /or set --write '(.*?)'/.exec(
+    (await copy(folder, readable)).stderr,
+  )!;
+  await copy(folder, readable, "--write", given!);
+  assertEquals(arrived(folder), [["é"]]);
 });
 
 Deno.test("copy shows the placeholders that it advises, and the flag for the source", async () => {
@@ -254,6 +331,7 @@ Deno.test("once -o json shows the kind, the stage and the advice of a warning", 
     stage: "write",
     advice: [{
       intro: "If no spreadsheet opens them, set",
+      of: "sink",
       option: "escape_formulas",
       value: false,
     }],

@@ -1,6 +1,7 @@
 /** Decides what happens to each field of a row: it is sent, changed, counted or refused. */
 import { textIn } from "../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { optionText } from "../../base/option_words.ts";
 import type { JsonSource } from "../../data/json_scan.ts";
 import {
   rounded,
@@ -77,7 +78,9 @@ export class Fits {
       Code.InvalidArgument,
       `The field ${
         quote(field)
-      } has no column that the sink can write. Add the column, or set unknown_fields: ignore`,
+      } has no column that the sink can write. Add the column, or set ${
+        optionText("sink", "unknown_fields", "ignore")
+      }`,
     );
   }
 

@@ -1,4 +1,5 @@
 /** Says what the labels of a stream of text make of its format. With `format: auto`, its content can override that. */
+import { optionText } from "../../base/option_words.ts";
 import { encodingOf } from "../../formats/encoding.ts";
 import {
   DamagedFile,
@@ -30,7 +31,9 @@ export function streamFormat(
     mediaType.includes("html") && /^<[^\n]*(<\/|xml)/.test(text);
   if (isPage && options.format !== "text") {
     throw new DamagedFile(
-      'it is a web page (HTML), such as a login page, and no data. Use the address of the file itself, or "format: text" for the lines of the page',
+      `it is a web page (HTML), such as a login page, and no data. Use the address of the file itself, or ${
+        optionText("source", "format", "text")
+      } for the lines of the page`,
     );
   }
   const name = names.find((name) => formatOfName(name) !== "text");

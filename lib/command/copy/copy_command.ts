@@ -3,7 +3,6 @@ import { stringify } from "yaml";
 import { messageOf } from "../../base/errors.ts";
 import { configureLog, fieldsText, onLine } from "../../base/log.ts";
 import type { Problem } from "../../base/problem.ts";
-import { tableText } from "../once/outcome.ts";
 import { specOf } from "../../builtin/connectors.ts";
 import { addressOf } from "../../builtin/addresses.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
@@ -14,7 +13,7 @@ import { load } from "../load.ts";
 import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
 import { copyOf, pipelineOf } from "./copy_pipeline.ts";
-import { copyError, inFlags, optionsAsFlags } from "./flag_advice.ts";
+import { copyError } from "./copy_error.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
 
@@ -51,10 +50,7 @@ export async function copyCommand(
     const { onceCommand } = await load("./once/once_command");
     await onceCommand({ ...call, fail }, pipeline, workers, {
       needsServers: flags.text("wait") === undefined,
-      tableText: (it) =>
-        tableText({ ...it, table: withStars(it.table) }, "The"),
       letterSteps: (file, replaces) => [
-        `${optionsAsFlags}, or goes into --read or --write`,
         replaces
           // In place of `--replace`, it would add the rows to the old ones.
           ? `Correct the input or the flags, and copy again${
@@ -84,10 +80,6 @@ export async function copyCommand(
   }
 }
 
-function withStars(table: string): string {
-  return table.replace(/(["`]?)\{\{metadata\.(schema|table)\}\}\1/g, "*");
-}
-
 /** The end of the run shows these. */
 const repeated: readonly Problem["kind"][] = [
   "new_columns",
@@ -102,7 +94,7 @@ function logAsNotes(note: Call["note"]): Disposable {
   const stop = onLine(({ level, message, fields, problem }) => {
     if (level === "debug" || repeated.includes(problem?.kind)) return;
     const { pipeline: _pipeline, stage: _stage, ...rest } = fields;
-    const text = inFlags(message, problem) + fieldsText(rest);
+    const text = message + fieldsText(rest);
     note(level === "info" ? text : `Warning: ${text}`);
   });
   return { [Symbol.dispose]: () => (stop(), configureLog()) };

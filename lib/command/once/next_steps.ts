@@ -4,6 +4,7 @@ import { referencesOf } from "../../connector/references/secret_references.ts";
 import type { Flags } from "../../cli/flags.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { routerCommand } from "../../base/released_texts.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export interface Run {
   readonly plan: Plan;
@@ -100,10 +101,4 @@ export function flagWords(name: string, value: string | undefined): string[] {
 
 export function pathWord(path: string): string {
   return shellWord(path.replace(/^-(?=.)/, "./-"));
-}
-
-export function shellWord(text: string): string {
-  return /^[\w./:=@+-]+$/.test(text)
-    ? text
-    : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -8,7 +8,7 @@ import { type Extras, ProgressLine, reportRun } from "./once_report.ts";
 
 /** What `copy` does differently. */
 export interface Manner
-  extends Pick<Job, "needsServers" | "tableText">, Pick<Extras, "letterSteps"> {
+  extends Pick<Job, "needsServers">, Pick<Extras, "letterSteps"> {
   /** Reads the columns of the target, after a run that has written it. */
   readonly columns?: (written: number) => Promise<Extras["columns"]>;
 }
@@ -32,7 +32,6 @@ export async function onceCommand(
     workers,
     borrowed,
     needsServers: manner.needsServers,
-    tableText: manner.tableText,
     storing: session.patient,
     signal: endSignal(call, stack, borrowed),
     progress: (...now) => line.show(...now),

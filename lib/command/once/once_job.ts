@@ -19,7 +19,7 @@ import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { onDirectory } from "./next_steps.ts";
-import { type Outcome, outcomeOf, tableText } from "./outcome.ts";
+import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
 
@@ -36,7 +36,6 @@ export interface Job
   /** For the call that stores the pipeline. */
   readonly storing: CallOptions;
   readonly onWarning: (warning: string) => void;
-  readonly tableText?: typeof tableText | undefined;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
 }
@@ -156,7 +155,6 @@ export async function runJob(
     tables: tables.results,
     letters,
     warnings,
-    tableText: options.tableText ?? tableText,
     failure,
   });
 }

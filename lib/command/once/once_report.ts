@@ -20,7 +20,6 @@ const unreadableNote =
 export interface Extras {
   /** Replaces the advice for dead letters, which needs the file of a pipeline. */
   readonly letterSteps?: (file: string, replaces: boolean) => string[];
-  readonly tableText?: typeof tableText | undefined;
   readonly columns?: readonly TargetColumn[] | undefined;
 }
 
@@ -39,7 +38,7 @@ export function reportRun(
   const replaces = tables.length > 0;
   const hasDirectory = outcome.dataDir !== undefined;
   for (const each of tables) {
-    if (each.outcome === "replaced") note((own.tableText ?? tableText)(each));
+    if (each.outcome === "replaced") note(tableText(each));
   }
   const run = { plan, path: path!, flags };
   if ((flags.text("output") ?? "table") === "table") {

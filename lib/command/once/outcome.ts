@@ -1,5 +1,6 @@
 /** Sums up a run, and saves the dead letters that no data directory keeps. */
 import { asConveyorError, messageOf, quote } from "../../base/errors.ts";
+import { optionFlags } from "../../base/option_words.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hasOneWay } from "../../plan/replay_start.ts";
 import type { StageReport } from "../../records/flow/front/flow_report.ts";
@@ -29,7 +30,6 @@ interface EndedRun {
   readonly tables: readonly ReplacedTable[];
   readonly letters: LocalLetters;
   readonly warnings: RunWarnings;
-  readonly tableText: (table: ReplacedTable) => string;
   /** Why the run stopped before the end. */
   readonly failure: unknown;
 }
@@ -49,7 +49,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
   for (const text of found.warnings) warnings.add(text);
   for (const each of tables) {
     if (each.outcome === "replaced") continue;
-    warnings.add(run.tableText(each), { stage: each.stage });
+    warnings.add(tableText(each), { stage: each.stage });
   }
   const { reasons, mayStartLate } = await surveyOf(run);
   const isSaved = reasons.count > 0 && dataDir === undefined;
@@ -98,10 +98,13 @@ async function surveyOf({ plan, letters }: EndedRun) {
 
 export function tableText(
   { stage, table, kind, is_new, outcome, rows, source }: ReplacedTable,
-  start = `Stage ${quote(stage)}:`,
 ): string {
   const stays = is_new ? "was not written" : "keeps its old rows";
-  const name = kind ? table : table.replace(/["`]/g, "");
+  const plain = kind ? table : table.replace(/["`]/g, "");
+  // The user of `copy` has written no stage and no placeholder.
+  const [start, name] = optionFlags
+    ? ["The", plain.replace(/\{\{metadata\.(schema|table)\}\}/g, "*")]
+    : [`Stage ${quote(stage)}:`, plain];
   return `${start} ${kind ?? "table"} ${quote(name)} ${
     {
       "replaced": `was ${is_new ? "written" : "replaced"}. Rows: ${rows}`,

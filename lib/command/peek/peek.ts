@@ -5,7 +5,6 @@ import { peekRecordsMax } from "../../connector/limits.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { catalogRowsMax, peekLineCharsMax } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
-import { optionsAsFlags } from "../copy/flag_advice.ts";
 import { HiddenSecrets } from "../copy/hidden_secrets.ts";
 import { surroundings, withVariables } from "../copy/surroundings.ts";
 import { integerFlag } from "../integer_flag.ts";
@@ -63,7 +62,7 @@ export async function peek(call: Call): Promise<void> {
       Code.Aborted,
       `A load would refuse ${unreadable.length} of ${read} records. The first: ${
         unreadable[0]!.metadata.error
-      }\n${optionsAsFlags}`,
+      }`,
     ),
   );
 }

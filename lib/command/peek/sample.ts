@@ -4,7 +4,7 @@ import { fieldsText, type Log, logTo } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
-import { inFlags } from "../copy/flag_advice.ts";
+import { advised } from "../../base/problem.ts";
 import { specOf } from "../../builtin/connectors.ts";
 import { resolvedOptions } from "../../builtin/connector_options.ts";
 import type { PipelineTypes, Reader } from "../../connector/contract.ts";
@@ -45,7 +45,7 @@ export class Sample implements PipelineTypes {
       hide = secretHider(secrets);
     const sample = new Sample(recordsMax), ending = new AbortController();
     const log = logTo(({ level, message, fields, problem }) => {
-      const text = hide(inFlags(message, problem) + fieldsText(fields));
+      const text = hide(advised(message, problem?.advice) + fieldsText(fields));
       if (level !== "debug") {
         note(`${level === "info" ? "Note" : "Warning"}: ${text}`);
       }
@@ -80,9 +80,8 @@ export class Sample implements PipelineTypes {
       );
     } catch (error) {
       ending.abort();
-      const { code, message, problem } = asConveyorError(error);
-      const text = inFlags(problem?.text ?? message, problem);
-      throw new ConveyorError(code, `Cannot peek: ${hide(text)}`);
+      const { code, message } = asConveyorError(error);
+      throw new ConveyorError(code, `Cannot peek: ${hide(message)}`);
     }
   }
 

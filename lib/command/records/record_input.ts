@@ -12,8 +12,7 @@ import {
   standardInput,
 } from "../../base/platform.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
-import { formatFlags } from "../commands/shared_flags.ts";
-import { inFlags, optionsAsFlags } from "../copy/flag_advice.ts";
+import { advised } from "../../base/problem.ts";
 import type { Flags } from "../../cli/flags.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -143,9 +142,7 @@ async function* recordsOf(
         const { end: { line }, payload } = row;
         if (row.fault !== undefined) {
           const fault = partWords(row.part ?? {}) + row.fault;
-          if (file === undefined) {
-            throw new Error(`${fault}\n${optionsAsFlags}`);
-          }
+          if (file === undefined) throw new Error(fault);
           const error = `Cannot read ${name}: ${fault}`;
           const metadata = { file, line: `${line}`, error };
           const record = {
@@ -190,7 +187,7 @@ async function* rowsOf(
     options.types && new RowTyping(options.types),
     (message, details, problem) =>
       note(
-        `Warning: ${inFlags(message, problem, formatFlags)} ${
+        `Warning: ${advised(message, problem?.advice)} ${
           JSON.stringify(details)
         }`,
       ),

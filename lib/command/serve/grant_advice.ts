@@ -8,7 +8,7 @@ import { addressStages } from "../../plan/address_checks.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { grantForms, type Grants } from "../../hosting/stages/grants.ts";
-import { shellWord } from "../once/next_steps.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 /** Undefined if nothing is missing. It reads no reference, because the log would then show a value that is not granted. */
 export function grantAdvice(

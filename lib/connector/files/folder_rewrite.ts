@@ -4,7 +4,7 @@
  * exactly one file at all times. Routers can do this at the same time, because a schema only grows.
  */
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
-import { changed, type Problem, set } from "../../base/problem.ts";
+import { changed, ofSink, type Problem } from "../../base/problem.ts";
 import { DamagedFile } from "../../formats/format.ts";
 import { partsNote } from "../../formats/parquet/file_facts.ts";
 import { joinedFile } from "../../formats/parquet/file_joiner.ts";
@@ -27,7 +27,7 @@ import {
 
 const uneven = "Parquet files of one folder have different columns";
 const byName = "Query the folder with DuckDB's union_by_name";
-const rewrite = set(
+const rewrite = ofSink(
   "To give the sink's earlier files the new columns, set",
   "rewrite",
   true,

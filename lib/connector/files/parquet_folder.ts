@@ -17,7 +17,7 @@ import type { MergeOptions } from "./parquet_options.ts";
 import { foldersOf } from "./partitions.ts";
 import type { BatchFiles, SinkFiles } from "./sink_files.ts";
 import { Upkeep } from "./upkeep.ts";
-import { changed, set } from "../../base/problem.ts";
+import { changed, ofSink } from "../../base/problem.ts";
 
 export interface ParquetSettings extends FolderSettings {
   readonly merge: MergeOptions | undefined;
@@ -138,7 +138,7 @@ export class ParquetFolder implements SinkFiles {
       this.#stage.log.warn(
         "Field of a folder is not stored, because the earlier files lack it",
         { field },
-        changed(set("To store it, set", "rewrite", true)),
+        changed(ofSink("To store it, set", "rewrite", true)),
       );
     }
     return lacked.length > 0 ? without(lacked, batch) : batch;

@@ -1,7 +1,8 @@
 /** Tells the user what `types: auto` has assumed, and which columns need a rule. A stage says each thing once. */
 import { quote } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
-import { type Advice, guess, set, yamlOf } from "../../base/problem.ts";
+import { type Advice, guess, ofSource } from "../../base/problem.ts";
+import { yamlOf } from "../../base/option_words.ts";
 import {
   type ColumnRule,
   type GivenTypes,
@@ -60,7 +61,7 @@ export class ReadingLog {
       const both = `${quote(habit)}, but with ${
         quote(first)
       } in an earlier input`;
-      const advice = set("If that is wrong, give it a rule in", "types");
+      const advice = ofSource("If that is wrong, give it a rule in", "types");
       this.#log.warn(
         `${subject([name])} is read with ${both}`,
         place,
@@ -115,7 +116,7 @@ export class ReadingLog {
     }
     for (const name of names) all.set(name, shortRule(rule!));
     const isAuto = all.size === 1 && all.get(otherColumns) === "auto";
-    return set(intro, "types", isAuto ? "auto" : Object.fromEntries(all));
+    return ofSource(intro, "types", isAuto ? "auto" : Object.fromEntries(all));
   }
 
   #isNew(...topic: unknown[]): boolean {

@@ -13,7 +13,7 @@ import { sheetColumnsMax } from "../../formats/limits.ts";
 import { type RowWriter, rowWriter } from "../../formats/row_writer.ts";
 import { stringIn } from "../../table/fitting.ts";
 import type { StageContext } from "../contract.ts";
-import { changed, set } from "../../base/problem.ts";
+import { changed, ofSink } from "../../base/problem.ts";
 
 type Layout = Pick<WriteOptions, "columns" | "delimiter">;
 
@@ -59,7 +59,7 @@ export class SinkRows {
       this.#stage.log.warn(
         "Records have new fields, so later files have more columns than earlier ones",
         { fields: columns.slice(known.length).join(", ") },
-        changed(set("For one header, set", "columns")),
+        changed(ofSink("For one header, set", "columns")),
       );
       this.#use({ columns });
     }

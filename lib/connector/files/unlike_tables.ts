@@ -1,5 +1,6 @@
 /** Warns if the files, members or sheets of one source have different columns, because a sink joins them. */
 import { quote } from "../../base/errors.ts";
+import { guess, ofSource } from "../../base/problem.ts";
 import type { StageContext } from "../contract.ts";
 import { unlikeTablesMax } from "./limits.ts";
 
@@ -32,8 +33,12 @@ export function compareTable(
   if (reported.has(key) || reported.size >= unlikeTablesMax) return;
   reported.add(key);
   stage.log.warn(
-    'Inputs with different columns are read as one table. To read them apart, narrow the path, "members" or "sheet"',
+    "Inputs with different columns are read as one table",
     { first: first.place, other: place, added, missing },
+    guess(
+      ofSource("To read them apart, narrow the path,", "members"),
+      ofSource("or", "sheet"),
+    ),
   );
 }
 

@@ -10,7 +10,7 @@ import {
   messageOf,
   quote,
 } from "../../base/errors.ts";
-import { errorWith, set } from "../../base/problem.ts";
+import { errorWith, ofSource } from "../../base/problem.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { viewOfRecords } from "../../data/record_view.ts";
 import { unknownType } from "../../table/data_type.ts";
@@ -126,7 +126,7 @@ function targetNames<Options>(
       } would both go to the ${naming.noun} ${
         quote(name)
       }. Put {{metadata.schema}} and {{metadata.table}} into its name`,
-      advice: [{ ...set("Or leave one out with", "exclude"), of_source: true }],
+      advice: [ofSource("Or give the source", "exclude")],
     });
   });
 }

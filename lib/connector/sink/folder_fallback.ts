@@ -3,6 +3,7 @@
  * can refuse these fields. So the host writes a refused record once more, without them.
  */
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
+import { changed, ofSource } from "../../base/problem.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { Failure, StageContext, WriteCall, Writer } from "../contract.ts";
@@ -90,8 +91,11 @@ export class FolderFallback {
     if (this.#isNeeded) return;
     this.#isNeeded = true;
     this.#stage.log.warn(
-      'The target refuses the columns of the folders, so records are stored without them. Add the columns, or set "folder_columns" on the source',
+      "The target refuses the columns of the folders, so records are stored without them",
       { error: messageOf(written[0]!.error) },
+      changed(
+        ofSource("Add the columns, or give the source", "folder_columns"),
+      ),
     );
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { StageContext, ValueWarningKind } from "../contract.ts";
 import { warnedNameCharsMax, warnedNamesMax } from "../limits.ts";
-import { type Advice, changed, set } from "../../base/problem.ts";
+import { type Advice, changed, ofSink } from "../../base/problem.ts";
 
 export interface ValueWarning {
   readonly kind: ValueWarningKind;
@@ -15,15 +15,15 @@ export interface ValueWarning {
 export const unknownField: ValueWarning = {
   kind: "unknown_field",
   text: "Field has no column, so its values are not stored",
-  advice: [set("Add the column, or set", "unknown_fields", "ignore")],
+  advice: [ofSink("Add the column, or set", "unknown_fields", "ignore")],
 };
 
 export const emptyColumn: ValueWarning = {
   kind: "empty_column",
   text: "No record has had a value for a column",
   advice: [
-    set("Check its path in", "columns"),
-    set("If that is meant, set", "unknown_fields", "ignore"),
+    ofSink("Check its path in", "columns"),
+    ofSink("If that is meant, set", "unknown_fields", "ignore"),
   ],
 };
 

@@ -1,6 +1,7 @@
 /** Writes the rows of one sheet as JSON objects, which its header names. */
 import { quote } from "../../base/errors.ts";
-import { guess, set } from "../../base/problem.ts";
+import { guess, ofSource } from "../../base/problem.ts";
+import { optionText } from "../../base/option_words.ts";
 import { DamagedFile, type ReadOptions } from "../format.ts";
 import { uniqueNames } from "../header_names.ts";
 import { csvNameCharsMax, csvTitleLines } from "../limits.ts";
@@ -100,7 +101,10 @@ export class SheetTable {
       this.#out.warn(
         "Rows above the header are skipped as a title",
         { rows: titles.length, first: quote(cellText(title)) },
-        guess(set("To override that, set", "skip_lines"), set("or", "columns")),
+        guess(
+          ofSource("To override that, set", "skip_lines"),
+          ofSource("or", "columns"),
+        ),
       );
     }
     return end;
@@ -165,6 +169,8 @@ export class SheetTable {
       columnLetters(last)
     } without a name in the header ${
       quote(this.#names.join(""))
-    }; if that is not the header, set "skip_lines" or "columns"`;
+    }; if that is not the header, set ${
+      optionText("source", "skip_lines")
+    } or ${optionText("source", "columns")}`;
   }
 }

@@ -4,7 +4,8 @@
  */
 import { Buffer } from "node:buffer";
 import { quote } from "../../base/errors.ts";
-import { guess, set } from "../../base/problem.ts";
+import { guess, ofSource } from "../../base/problem.ts";
+import { optionText } from "../../base/option_words.ts";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import type { BinaryReading } from "../binary_format.ts";
 import { DamagedFile } from "../format.ts";
@@ -91,7 +92,7 @@ async function firstSheet(
         read: first!.name,
         unread: namesOf(filled.filter((each) => each !== first)),
       },
-      guess(set("Name one, or read all with", "sheet", "*")),
+      guess(ofSource("Name one, or read all with", "sheet", "*")),
     );
   }
   return first ? [first] : [];
@@ -136,9 +137,9 @@ function matchingSheets({ sheets }: Book, pattern: string): readonly Sheet[] {
   const found = sheets.filter(({ name }) => matches(name.toLowerCase()));
   if (found.length > 0) return found;
   throw new DamagedFile(
-    `it has no sheet ${quote(pattern)}; set "sheet" to one of ${
-      namesOf(sheets)
-    }`,
+    `it has no sheet ${quote(pattern)}; set ${
+      optionText("source", "sheet")
+    } to one of ${namesOf(sheets)}`,
   );
 }
 

@@ -1,5 +1,6 @@
 /** Encodes records for Parquet files, with a schema that is given or that grows with the records. */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { optionText } from "../../base/option_words.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
@@ -89,7 +90,9 @@ export class GrowingEncoder implements FileEncoder {
       }
       throw new ConveyorError(
         Code.InvalidArgument,
-        `The payload does not fit the Parquet schema of the earlier records: ${error.sentence}. Convert it in a function, or set "value_schema"`,
+        `The payload does not fit the Parquet schema of the earlier records: ${error.sentence}. Convert it in a function, or set ${
+          optionText("sink", "value_schema")
+        }`,
       );
     }
   }

@@ -8,6 +8,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
+import { setOptionFlags } from "../../base/option_words.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { moves } from "../../cutover/moves.ts";
 import type { ReadRequest } from "../../records/pull/local_source.ts";
@@ -90,6 +91,7 @@ export class DriverHost implements DriverCalls {
 
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId, dirs, runId } = setup;
+    setOptionFlags(setup.optionFlags);
     this.#definition = await loadDefinition(setup.folder);
     const spec = this.#definition[setup.role]!;
     const options = resolveDefined(this.#definition, setup, secrets);

@@ -67,6 +67,7 @@ export interface DriverSetup extends StageName, DriverName {
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
   readonly runId?: string | undefined;
+  readonly optionFlags?: readonly string[] | undefined;
   readonly backlog?: BacklogCounts;
 }
 

@@ -2,23 +2,26 @@ import { assertEquals } from "@std/assert";
 import {
   advised,
   guess,
-  set,
+  ofSource,
   withoutSecrets,
 } from "../../../lib/base/problem.ts";
 
 Deno.test("advised() words alternatives for a pipeline file", () => {
   assertEquals(
     advised("It is unclear", [
-      set("Set", "types", { "*": "auto", a: { nulls: ["null", "NA"] } }),
-      set("or", "columns"),
-      { ...set("Else set", "skip_lines", 2), of_source: true },
+      ofSource("Set", "types", { "*": "auto", a: { nulls: ["null", "NA"] } }),
+      ofSource("or", "columns"),
+      ofSource("Else set", "skip_lines", 2),
     ]),
-    'It is unclear. Set types: { "*": auto, a: { nulls: ["null", NA] } } or "columns". Else set skip_lines: 2 on the source',
+    'It is unclear. Set types: { "*": auto, a: { nulls: ["null", NA] } } or "columns". Else set skip_lines: 2',
   );
 });
 
 Deno.test("withoutSecrets() hides the text, and drops a value that has a secret", () => {
-  const advice = [set("Set", "types", { hunter2: "text" }), set("or", "a", 1)];
+  const advice = [
+    ofSource("Set", "types", { hunter2: "text" }),
+    ofSource("or", "a", 1),
+  ];
   const hidden = withoutSecrets(
     { ...guess(...advice), text: "No hunter2" },
     (text) => text.replaceAll("hunter2", "${env:A}"),
