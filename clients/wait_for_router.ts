@@ -10,14 +10,13 @@ import { connectTimeoutMs } from "../lib/net/limits.ts";
 import { routerNoticeMs } from "./limits.ts";
 import { systemRandom } from "../lib/base/random.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import { says, tlsWords } from "../lib/base/released_texts.ts";
 
 /** Reports once that a router does not answer, and once that it answers again. */
 export class RouterNotice {
   readonly #onFailure: (reason: unknown) => void;
   readonly #onAnswer: () => void;
   /** The reported failure; undefined while the router answers. */
-  #said: Code | "tls" | undefined;
+  #said: Code | string | undefined;
 
   /**
    * `onFailure` is called with the first reason, and again if the kind of failure changes.
@@ -73,10 +72,9 @@ export async function waitForRouter<T>(
 }
 
 /** A failure of TLS is its own kind, because it needs an operator. */
-function kindOf(error: unknown): Code | "tls" {
-  const { code, message } = asConveyorError(error);
-  if (says({ message }, tlsWords.failed)) return "tls";
-  return isAway(error) ? Code.Unavailable : code;
+function kindOf(error: unknown): Code | string {
+  const { code, problem } = asConveyorError(error);
+  return problem?.kind ?? (isAway(error) ? Code.Unavailable : code);
 }
 
 /**

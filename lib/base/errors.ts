@@ -140,15 +140,20 @@ export function invalidArgument(
   rule: string,
   found: unknown,
 ): ConveyorError {
-  return notAccepted(field, `${rule}, found ${quote(found)}`);
+  const shown = quote(found);
+  return notAccepted(field, `${rule}, found ${shown}`, { found: shown });
 }
 
 /** InvalidArgument with the name of the field and what is wrong with it. */
-export function notAccepted(field: string, description: string): ConveyorError {
+export function notAccepted(
+  field: string,
+  description: string,
+  problem?: Problem,
+): ConveyorError {
   return new ConveyorError(
     Code.InvalidArgument,
     `Cannot accept "${field}": ${description}`,
-    { details: [{ field, description }] },
+    { details: [{ field, description }], problem },
   );
 }
 

@@ -13,6 +13,7 @@ import { type OptionOwner, optionText, yamlOf } from "./option_words.ts";
 export interface Problem {
   /** What has happened. The manual of `once` explains the kinds. */
   readonly kind?:
+    | "certificate"
     | "changed_values"
     | "dead_letter"
     | "dead_letters_full"
@@ -22,11 +23,14 @@ export interface Problem {
     | "needs_repair"
     | "new_columns"
     | "not_loaded"
+    | "plaintext"
     | "unreadable";
   /** The id of the stage. */
   readonly stage?: string;
   /** The message without its advice, and without the name of its stage or call. */
   readonly text?: string;
+  /** The wrong value, as the message shows it. */
+  readonly found?: string;
   /** The options that remove the problem. */
   readonly advice?: readonly Advice[];
 }
@@ -96,7 +100,7 @@ export function errorWith(
 
 /** `hide` takes the secrets out of a text. A value with a secret is left out. */
 export function withoutSecrets(
-  { text, advice, ...rest }: Problem,
+  { text, advice, found: _found, ...rest }: Problem,
   hide: (text: string) => string,
 ): Problem {
   const safe = (each: Advice): Advice => {

@@ -8,21 +8,10 @@
 export const answers = {
   unknownVersion: "because its version is unknown",
   isEnabled: "must name a disabled pipeline unless force is set",
-  found: /, found .*$/s,
   unknownId: "pipeline_id",
   tooLarge: /must be at most \d+ bytes when encoded/,
   beforeSentence: /^Cannot call "\/[^"]+": (?=Cannot )/,
 } as const;
-
-/** In the reason of a failed handshake, which grpc-js passes on as text. */
-export const tlsWords = {
-  failed: "TLS failed",
-  isAbsent: "plaintext",
-} as const;
-
-export function says({ message }: { message: string }, words: string): boolean {
-  return message.includes(words);
-}
 
 /** In dead letters. */
 export const letters = {

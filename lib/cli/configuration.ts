@@ -4,7 +4,6 @@
  */
 import { ConveyorError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
-import { answers } from "../base/released_texts.ts";
 import type { Setting, SettingValue } from "./setting.ts";
 
 /** A value with the name of its flag, variable or key. */
@@ -76,12 +75,9 @@ export class Configuration {
   /** Returns `thrown` with the names of options replaced by the names that the operator used. */
   inOperatorsWords(thrown: unknown): unknown {
     if (!(thrown instanceof ConveyorError)) return thrown;
-    const [detail] = thrown.details;
-    if (detail === undefined) return thrown;
+    if (thrown.details.length === 0) return thrown;
     // The value found may contain the name of an option, so it is not changed.
-    const found = thrown.message.lastIndexOf(
-      answers.found.exec(detail.description)?.[0] ?? "",
-    );
+    const found = thrown.message.lastIndexOf(thrown.problem?.found ?? "");
     const renamed = (text: string): string =>
       text.replaceAll(/"([\w.[\]]+)"/g, (quoted, option) => {
         const place = this.#placeOfOption(option);

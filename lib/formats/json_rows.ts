@@ -2,8 +2,8 @@
  * Reads JSON as a stream of values, and holds one record at a time. A position does not say which
  * brackets are open there. So to continue in the middle, it scans the input from the start.
  */
-import { optionText } from "../base/option_words.ts";
 import { Buffer } from "node:buffer";
+import { optionText } from "../base/option_words.ts";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { syntaxFault } from "../data/json_reader.ts";
 import { JsonFlag, scanJson } from "../data/json_scan.ts";

@@ -2,8 +2,8 @@
  * Splits bytes into lines that end with LF, CRLF or CR. It splits before it decodes, so each line
  * has an exact byte position, and invalid bytes cost only their own line. Valid UTF-8 is not decoded.
  */
-import { optionText } from "../base/option_words.ts";
 import { Buffer, isUtf8 } from "node:buffer";
+import { optionText } from "../base/option_words.ts";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { encodingOf } from "./encoding.ts";
 import { lineBytesMax } from "./limits.ts";

@@ -24,6 +24,7 @@ import {
   metadataFromGrpc,
 } from "./runtime/status.ts";
 import { canceled } from "./canceled.ts";
+import type { ClientCredentials } from "./tls/client_credentials.ts";
 import type { Answer } from "./transport.ts";
 
 export interface Attempt {
@@ -35,6 +36,7 @@ export interface Attempt {
    * signal keeps each joined one until it is collected.
    */
   readonly signals: readonly AbortSignal[];
+  readonly credentials?: ClientCredentials;
 }
 
 /**
@@ -160,11 +162,12 @@ function cancelAt(
 }
 
 function errorOf(
-  { path, signals }: Attempt,
+  { path, signals, credentials }: Attempt,
   failed: FailedCall,
 ): ConveyorError {
   const aborted = signals.find((signal) => signal.aborted);
-  return aborted ? canceled(path, aborted) : errorFromStatus(path, failed);
+  if (aborted) return canceled(path, aborted);
+  return errorFromStatus(path, failed, credentials?.refusalIn(failed.details));
 }
 
 async function sendRequests(

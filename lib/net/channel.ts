@@ -8,10 +8,12 @@ import {
   asConveyorError,
   Code,
   ConveyorError,
+  messageOf,
   UnansweredError,
 } from "../base/errors.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemClock } from "../base/clock.ts";
+import type { Problem } from "../base/problem.ts";
 import { clientSessionsEnded } from "./runtime/http2_session_guard.ts";
 import { refusalsMax, sessionEndTimeoutMs } from "./limits.ts";
 import { warnAboutRelease } from "./runtime/deno_release.ts";
@@ -213,21 +215,19 @@ export class Channel implements Transport {
       throw this.#unreachable(reason);
     }
     const { refusal } = this.#options.credentials;
-    if (refusal !== undefined) throw this.#unreachable(refusal);
+    if (refusal) throw this.#unreachable(refusal.text, refusal.kind);
     const reason = await this.#connection.failure();
     throw this.#unreachable(
       `no connection within ${connectTimeoutMs} ms${reason && `: ${reason}`}`,
     );
   }
 
-  #unreachable(reason: unknown): ConveyorError {
+  #unreachable(reason: unknown, kind?: Problem["kind"]): ConveyorError {
     const aborted = this.#options.signal?.aborted ?? false;
     return new ConveyorError(
       aborted ? Code.Canceled : Code.Unavailable,
-      `Cannot connect to "${this.#address.url}": ${
-        reason instanceof Error ? reason.message : String(reason)
-      }`,
-      { cause: reason },
+      `Cannot connect to "${this.#address.url}": ${messageOf(reason)}`,
+      { cause: reason, problem: kind && { kind } },
     );
   }
 
@@ -246,6 +246,7 @@ export class Channel implements Transport {
     return {
       path,
       signals,
+      credentials: this.#options.credentials,
       metadata: metadataToGrpc({
         ...this.#options.metadata,
         ...authorizationOf(this.#options.bearerToken),

@@ -3,7 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { leaveOutFlags } from "../../cutover/leave_out.ts";
 import { msOf } from "../../base/wire_time.ts";
-import { answers, says } from "../../base/released_texts.ts";
+import { answers } from "../../base/released_texts.ts";
 import type {
   CutoverDifference,
   CutoverResult,
@@ -167,7 +167,7 @@ function summaryOf(id: string, next: string, result: CutoverResult): string {
 function explained(error: unknown): unknown {
   const { code, message } = asConveyorError(error);
   // The id was sent as `guardedId`, which this router does not know.
-  if (code === Code.InvalidArgument && says({ message }, answers.unknownId)) {
+  if (code === Code.InvalidArgument && message.includes(answers.unknownId)) {
     return new ConveyorError(
       Code.FailedPrecondition,
       "Cannot cut over: the version of this router would ignore one of these flags; update it",

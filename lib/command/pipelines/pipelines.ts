@@ -1,6 +1,6 @@
 /** The commands for existing pipelines. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
-import { answers, says } from "../../base/released_texts.ts";
+import { answers } from "../../base/released_texts.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type {
   AdminClient,
@@ -30,7 +30,7 @@ export async function remove(call: Call): Promise<void> {
     id,
     admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
   ).catch((error) => {
-    if (!says(error, answers.isEnabled)) throw error;
+    if (!error.message.includes(answers.isEnabled)) throw error;
     throw new ConveyorError(
       error.code,
       `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${id} --drain", or add --force`,

@@ -9,7 +9,7 @@ import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
-import { answers, says } from "../../base/released_texts.ts";
+import { answers } from "../../base/released_texts.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import type { Plan } from "../../plan/plan.ts";
 import {
@@ -95,8 +95,8 @@ export class ServedFiles implements FilesState {
     const { signal } = this.#closed;
     for (let tries = 1;; tries++) {
       const errors = (await this.#pass())!;
-      const reason = errors.find((error) =>
-        error.code === Code.Unavailable || says(error, answers.unknownVersion)
+      const reason = errors.find(({ code, message }) =>
+        code === Code.Unavailable || message.includes(answers.unknownVersion)
       )?.message;
       if (!reason || tries === serveStartTries || signal.aborted) return errors;
       if (tries === 1) {

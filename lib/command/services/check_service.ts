@@ -1,7 +1,6 @@
 /** `check-service`: tries a service against the contract, and says what it does wrong. */
 import { dialUrl } from "../../base/address_forms.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
-import { says, tlsWords } from "../../base/released_texts.ts";
 import { Channel } from "../../net/channel.ts";
 import { HealthCheckResponseServingStatus as Serving } from "../../../proto/messages/health.ts";
 import {
@@ -131,7 +130,7 @@ async function whyUnreachable(
     { connectTimeoutMs: operatorConnectTimeoutMs },
   ).then(
     (channel) => channel.close().then(() => true),
-    (error) => says(error, tlsWords.failed) && !says(error, tlsWords.isAbsent),
+    (error) => error.problem?.kind === "certificate",
   );
   return `${message}. ${
     hasTls

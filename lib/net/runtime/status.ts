@@ -14,6 +14,7 @@ import {
   type NoAnswer,
   UnansweredError,
 } from "../../base/errors.ts";
+import type { Problem } from "../../base/problem.ts";
 import { grpc } from "./grpc.ts";
 import { bytesOf } from "./message_stream.ts";
 import { boundedStatus } from "./status_bounds.ts";
@@ -151,6 +152,7 @@ export interface FailedCall {
 export function errorFromStatus(
   path: string,
   status: FailedCall,
+  ofTls?: Problem,
 ): ConveyorError {
   const reason = noAnswer(status);
   const unreachable = unconnected.exec(status.details)?.[1];
@@ -174,7 +176,7 @@ export function errorFromStatus(
     : status.details || "no reason given";
   const message = `Cannot call "${path}": ${text}`;
   const metadata = metadataFromGrpc(status.metadata);
-  const problem = { text };
+  const problem = { ...ofTls, text };
   if (reason !== undefined) {
     // This process resets a stream too, if the server sends more than it may.
     const isOverLimit = knownCode(status.code) === Code.ResourceExhausted;

@@ -7,11 +7,11 @@ import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { messageOf, quote } from "../../base/errors.ts";
 import { systemCodeOf } from "../../base/platform.ts";
-import { tlsWords } from "../../base/released_texts.ts";
+import type { Problem } from "../../base/problem.ts";
 import { withoutIpServerName } from "../runtime/address_credentials.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { clientCertificateFault } from "./certificate_fault.ts";
-import { reasonAtClient } from "./refusal_reasons.ts";
+import { clientPlain, reasonAtClient, serverPlain } from "./refusal_reasons.ts";
 
 /** The checked PEM texts of a client. */
 export interface ClientPem {
@@ -31,7 +31,8 @@ const alertBytes = 7;
 export class ClientCredentials extends grpc.ChannelCredentials {
   readonly #read: () => Promise<ClientPem | undefined>;
   #pem: ClientPem | undefined;
-  #refusal: string | undefined;
+  #refusal: Problem | undefined;
+  #isRefused = false;
   /** Called each time TLS fails. */
   onRefusal: (() => void) | undefined;
 
@@ -46,8 +47,14 @@ export class ClientCredentials extends grpc.ChannelCredentials {
   }
 
   /** Why TLS failed on the latest connection. Undefined if it did not. */
-  get refusal(): string | undefined {
-    return this.#refusal;
+  get refusal(): Problem | undefined {
+    return this.#isRefused ? this.#refusal : undefined;
+  }
+
+  /** grpc-js repeats the last error of a connection in the status of each call. */
+  refusalIn(details: string): Problem | undefined {
+    const refusal = this.#refusal;
+    return refusal && details.includes(refusal.text!) ? refusal : undefined;
   }
 
   _isSecure(): boolean {
@@ -67,14 +74,11 @@ export class ClientCredentials extends grpc.ChannelCredentials {
         this.#pem &&= await this.#read().catch(() => this.#pem);
       },
       connect: (socket) => {
-        this.#refusal = undefined;
+        this.#isRefused = false;
         if (this.#pem) return this.#encrypt(socket, this.#pem, args);
         this.#explainEnd(
           socket,
-          () =>
-            socket.bytesRead === alertBytes
-              ? "the client sent plaintext to a TLS port; use https://"
-              : undefined,
+          () => socket.bytesRead === alertBytes ? clientPlain : undefined,
         );
         return plain.connect(socket);
       },
@@ -119,9 +123,12 @@ export class ClientCredentials extends grpc.ChannelCredentials {
   }
 
   #refuse(reason: string): Error {
-    this.#refusal = `${tlsWords.failed}: ${reason}`;
+    const text = `TLS failed: ${reason}`;
+    const isPlain = reason === clientPlain || reason === serverPlain;
+    this.#refusal = { kind: isPlain ? "plaintext" : "certificate", text };
+    this.#isRefused = true;
     this.onRefusal?.();
-    return new Error(this.#refusal);
+    return new Error(text);
   }
 }
 

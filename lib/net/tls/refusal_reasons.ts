@@ -10,6 +10,9 @@ const plaintext = /WRONG_VERSION_NUMBER|HTTP_REQUEST|PACKET_LENGTH_TOO_LONG/;
 
 export const clientExpired = "the client's certificate has expired";
 export const clientTooEarly = "the client's certificate is not valid yet";
+export const clientPlain =
+  "the client sent plaintext to a TLS port; use https://";
+export const serverPlain = "the server answered in plaintext; use http://";
 const serverExpired = "the server's certificate has expired";
 const clientMissing = "the client has no certificate, and the server needs one";
 const clientForeign =
@@ -36,7 +39,7 @@ const atClient: Reasons = [
   // Deno 2.9.6 has one code for both, and does not show the refused certificate.
   [/UNABLE_TO_VERIFY/, `${serverExpired}, or ${serverForeign}`],
   [foreign, serverForeign],
-  [plaintext, "the server answered in plaintext; use http://"],
+  [plaintext, serverPlain],
 ];
 
 /** The reason for a server's log. Undefined if the client only left, as TCP probes do. */

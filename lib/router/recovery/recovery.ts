@@ -74,9 +74,9 @@ async function ask(member: Member, own: Survivor): Promise<Asked> {
     memberAnswerMs,
     (signal) => client.status(member, signal),
   ).catch((error) => {
-    const { code, message } = asConveyorError(error);
+    const { code, message, problem } = asConveyorError(error);
     const runs = code === Code.Unauthenticated ||
-      code === Code.PermissionDenied || /certificate/i.test(message);
+      code === Code.PermissionDenied || problem?.kind === "certificate";
     if (!runs) return;
     throw cannotRecover(
       `a router runs at ${address}, and may have a leader. Stop it, or give --bearer-token ` +

@@ -23,11 +23,12 @@ Deno.test("withoutSecrets() hides the text, and drops a value that has a secret"
     ofSource("or", "a", 1),
   ];
   const hidden = withoutSecrets(
-    { ...guess(...advice), text: "No hunter2" },
+    { ...guess(...advice), text: "No hunter2", found: "hunter2" },
     (text) => text.replaceAll("hunter2", "${env:A}"),
   );
   assertEquals(
     advised(hidden.text!, hidden.advice),
     'No ${env:A}. Set "types" or a: 1',
   );
+  assertEquals(JSON.stringify(hidden).includes("hunter2"), false);
 });

@@ -7,6 +7,8 @@ import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
+import { Channel } from "../../../lib/net/channel.ts";
+import { healthService } from "../../../proto/services.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 const timeoutMs = 300;
@@ -112,6 +114,29 @@ for (const { name, says, error, code = Code.Unavailable } of peers) {
     },
   );
 }
+
+Deno.test(
+  "a call that fails in TLS has the kind of that failure",
+  unchecked,
+  async () => {
+    const peer = serve(
+      new TextEncoder().encode("HTTP/1.1 400 Bad Request\r\n\r\n"),
+    );
+    try {
+      const url = `https://localhost:${peer.port}`;
+      const channel = await Channel.open(url);
+      const ofCall = await channel.unary(healthService.methods.check, {})
+        .catch((error) => error);
+      await channel.close();
+      assertEquals(
+        [ofCall, await errorOf(url)].map(({ problem }) => problem?.kind),
+        ["plaintext", "plaintext"],
+      );
+    } finally {
+      peer.close();
+    }
+  },
+);
 
 Deno.test(
   "connect() names the invalid part of an address",

@@ -88,7 +88,8 @@ Deno.test(
       tls: { serverName },
       connectTimeoutMs: 500,
     });
-    await rejection(strange, Code.Unavailable);
+    const { problem } = await rejection(strange, Code.Unavailable);
+    assertEquals(problem?.kind, "certificate");
   },
 );
 
@@ -106,7 +107,8 @@ Deno.test(
         tls: { ca: cert, serverName: "127.0.0.9" },
         connectTimeoutMs: 300,
       });
-      const { message } = await rejection(other, Code.Unavailable);
+      const { message, problem } = await rejection(other, Code.Unavailable);
+      assertEquals(problem?.kind, "certificate");
       assert(message.includes("127.0.0.9 is not in the cert"), message);
     }
   },
