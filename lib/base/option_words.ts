@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * How a message names an option. The user of `copy`, `peek` or `push` has flags, and no pipeline file.
  *
