@@ -9,8 +9,6 @@
  * Like a locale, the choice holds for a whole thread. So it reaches the reason of a dead letter, which is only text.
  */
 
-export type OptionOwner = "source" | "sink" | "pipeline";
-
 /** The flags of the running command, if they stand for options. */
 export let optionFlags: readonly string[] | undefined;
 
@@ -21,7 +19,7 @@ export function setOptionFlags(names: typeof optionFlags): Disposable {
 
 /** Without `value`, the user must choose one. */
 export function optionText(
-  of: OptionOwner,
+  of: keyof typeof sides,
   option: string,
   value?: unknown,
 ): string {

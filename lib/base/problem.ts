@@ -7,7 +7,7 @@
  *   `advised(text, advice)` gives "The table does not exist. Create it, or set create: true".
  */
 import { type Code, ConveyorError } from "./errors.ts";
-import { type OptionOwner, optionText, yamlOf } from "./option_words.ts";
+import { optionText, yamlOf } from "./option_words.ts";
 
 /** The fields of an error or a warning. Later versions can add kinds. */
 export interface Problem {
@@ -44,7 +44,7 @@ export interface Advice {
   /** The words before the option, such as "To keep both, set", or "or". */
   readonly intro: string;
   /** Who has the option. A sink can advise an option of its source. */
-  readonly of: OptionOwner;
+  readonly of: "source" | "sink" | "pipeline";
 }
 
 /** `intro` goes before the option. */
