@@ -259,7 +259,7 @@ testOrSkip(
       const error = await assertRejects(() =>
         replace(db, { c: [{ n: "x" }] }, { create: true })
       );
-      assertMatch(`${error}`, /A dead letter.* a view of c .* pipeline again$/);
+      assertMatch(`${error}`, /A dead letter.* a view of c .* record again$/);
       assertEquals(await db.rows("table c_view"), ["2 7"]);
     });
 
