@@ -12,7 +12,7 @@ export const connectorStepMs = 12_000;
 export const keptWaitMs = 5_000;
 /** Time for each step of a source before and after the commit of `apply`. All must fit into one call. */
 export const applyStepMs = 7_000;
-/** Tables in the stored report of a mirror. Further ones are only counted, first those that are copied. */
+/** The stored report of a mirror lists this many tables, and only counts the others. It leaves out finished tables first. */
 export const copyReportTablesMax = 1_000;
 /** Time after which an unchanged report is stored again, to show that the source runs. */
 export const copyReportAgainMs = 10_000;
