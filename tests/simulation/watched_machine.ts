@@ -1,10 +1,9 @@
 /** A KvMachine that reports everything it does to the invariants. */
 import type {
   Applied,
-  AppliedAt,
   StateMachine,
 } from "../../lib/metadata/consensus/state_machine.ts";
-import type { Restoration } from "../../lib/metadata/state/types.ts";
+import type { AppliedAt, Restoration } from "../../lib/metadata/state/types.ts";
 import { type KvChange, KvMachine } from "../fixtures/consensus/kv_machine.ts";
 import type { Invariants } from "./invariants.ts";
 

@@ -1,4 +1,4 @@
-import type { Restoration } from "../state/types.ts";
+import type { AppliedAt, Restoration } from "../state/types.ts";
 
 /**
  * The replicated state machine. Only commands change its state, so every node that applies the same
@@ -21,21 +21,6 @@ export interface StateMachine<Event = unknown> {
    * Starts to build a new state from the chunks of a snapshot. The present state stays until then.
    */
   restoring(): Restoration;
-}
-
-/** The position and time of a command. */
-export interface AppliedAt {
-  readonly index: number;
-  /**
-   * The leader's clock when it accepted the command, in ms since the epoch. Never decreases along
-   * the log.
-   */
-  readonly atMs: number;
-  /**
-   * The version whose rules apply. The same command at the same level has the same effect on every
-   * node.
-   */
-  readonly level: number;
 }
 
 /** The effect of a command. */

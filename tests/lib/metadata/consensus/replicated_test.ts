@@ -3,13 +3,15 @@ import { encodeEnvelope } from "../../../../lib/metadata/consensus/envelope.ts";
 import { encodeMembershipContext } from "../../../../lib/metadata/consensus/membership_context.ts";
 import { Replicated } from "../../../../lib/metadata/consensus/replicated.ts";
 import type {
-  AppliedAt,
   StateMachine,
 } from "../../../../lib/metadata/consensus/state_machine.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { encodeConfChange } from "../../../../lib/metadata/raft/conf_change.ts";
 import type { Entry } from "../../../../lib/metadata/raft/types.ts";
-import type { Restoration } from "../../../../lib/metadata/state/types.ts";
+import type {
+  AppliedAt,
+  Restoration,
+} from "../../../../lib/metadata/state/types.ts";
 
 /** Counts commands, and records the time of each. */
 class Counter implements StateMachine<string> {
