@@ -427,6 +427,10 @@ export type PipelineConnector = {
       /** The file must not have changed for this time. @default "5s" */
       after?: string | undefined;
     } | undefined;
+    /** For a URL: headers such as `Authorization`. No other origin gets them. */
+    headers?: { [name: string]: string } | undefined;
+    /** For a URL: `all` also reads [its next pages](#pipes-and-downloads). Default: `all`, unless the URL chooses a page. */
+    pages?: "all" | "first" | undefined;
     /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */

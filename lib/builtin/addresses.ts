@@ -1,5 +1,6 @@
 /** Finds the connector and the options for an argument of `copy` or `peek`. Errors never show a login. */
 import { basename } from "node:path";
+import { unescape } from "node:querystring";
 import { notAccepted } from "../base/errors.ts";
 import { formatOfName } from "../formats/format.ts";
 import type { Address, Surroundings } from "../connector/address.ts";
@@ -33,7 +34,7 @@ export function addressOf(text: string, around: Surroundings): Address {
       place: serverOf(text),
       source: { path: text },
       sink: onlySource,
-      name: basename(new URL(text).pathname.replaceAll("%20", " ")),
+      name: unescape(basename(new URL(text).pathname)),
     };
   }
   if (scheme === "kafka" && rest && !text.includes("@")) {

@@ -85,6 +85,11 @@ export function isEncoding(label: string): boolean {
   }
 }
 
+/** The label in a header `Content-Type`. It can be unknown. */
+export function charsetOf(contentType: string): string | undefined {
+  return /charset="?([\w-]+)/i.exec(contentType)?.[1];
+}
+
 export function isMemberPath(path: string): boolean {
   return !path.split(".").includes("");
 }

@@ -73,7 +73,7 @@ export function hasUnicodeTable(
     others.every(({ length }) => length === header.length);
 }
 
-const ofJson = /^\s*(\[\s*)?\{\s*["}]|^\s*\[\s*\]/;
+export const ofJson = /^\s*(\[\s*)?\{\s*["}]|^\s*\[\s*\]/;
 
 /** True if the first lines are no prose: they are JSON, or most have the same fields, the same width or one word. */
 export function hasRecords(start: Uint8Array, options: ReadOptions): boolean {

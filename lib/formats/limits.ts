@@ -36,6 +36,10 @@ export const typedColumnsMax = 4_000;
 export const jsonDepthMax = 100_000;
 /** Code units of a name that are compared with `records_at`. A longer name does not match. */
 export const jsonNameUnitsMax = 1_024;
+/** Members outside of arrays that the outline of a JSON document lists. A larger one is no set of tables. */
+export const outlineMembersMax = 10_000;
+/** Characters of a name or a value in that outline. */
+export const outlineValueCharsMax = 8_192;
 /** Bytes at the start of a file that show whether it is binary. Later bytes cost only their row. */
 export const binarySampleBytes = 1_024;
 

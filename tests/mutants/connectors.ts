@@ -78,8 +78,26 @@ export const connectorMutants: readonly Mutant[] = [{
   filter: "each format and compression",
   edits: [{
     file: "lib/builtin/file/download.ts",
-    from: '"accept-encoding": "identity"',
-    to: '"accept-encoding": "gzip"',
+    from: '"accept-encoding", "identity"',
+    to: '"accept-encoding", "gzip"',
+  }],
+}, {
+  name: "a download takes an error in JSON for its data",
+  job: "lib/builtin/file/stream_source",
+  filter: "does not fit its name",
+  edits: [{
+    file: "lib/builtin/file/download_check.ts",
+    from: "if (!isWrong) return;",
+    to: "if (text) return;",
+  }],
+}, {
+  name: "a download ends after its first page",
+  job: "lib/builtin/file/stream_source",
+  filter: "reads its next pages",
+  edits: [{
+    file: "lib/builtin/file/stream_source.ts",
+    from: "page.next ?? member?.target",
+    to: "member?.target",
   }],
 }, {
   name: "a download sends its login to the server of a redirect",

@@ -41,6 +41,7 @@ import {
   parquetFields,
 } from "../../connector/files/parquet_options.ts";
 import { partitionField } from "../../connector/files/partitions.ts";
+import { headersField } from "../../connector/http/http_options.ts";
 import { nameOption } from "../../connector/names/name_option.ts";
 import { filledIn, hasPlaceholder } from "../../connector/names/template.ts";
 import {
@@ -57,6 +58,7 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../connector/option.ts";
+import { hasReference } from "../../connector/references/secret_references.ts";
 import {
   fileSchemaField,
   withSchemaUses,
@@ -156,6 +158,17 @@ const sourceOptions = group({
     "Removes a file when all its records are settled.",
     { unset: "files stay", since: 3 },
   ),
+  headers: since(
+    6,
+    headersField(
+      "For a URL: headers such as `Authorization`. No other origin gets them.",
+    ),
+  ),
+  pages: optional(
+    choice("all", "first"),
+    "For a URL: `all` also reads [its next pages](#pipes-and-downloads).",
+    { unset: "`all`, unless the URL chooses a page", since: 6 },
+  ),
   ...lakeFields,
   ...readFields,
   format: optional(
@@ -169,7 +182,12 @@ const sourceOptions = group({
     "`container` reads the logs of container runtimes.",
     { unset: readFields.format.unset! },
   ),
-}, ({ multiline, format = "text", records_at, encoding, start, when_done }) => {
+}, (options) => {
+  const { multiline, format = "text", records_at, encoding } = options;
+  const { path, start, when_done, headers, pages } = options;
+  if ((headers.size > 0 || pages) && !isUrl(path) && !hasReference(path)) {
+    return `has "${pages ? "pages" : "headers"}", which needs a URL`;
+  }
   if (when_done && start === "end") {
     return 'has "when_done" and "start: end", which would remove unread files';
   }

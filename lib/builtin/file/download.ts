@@ -3,19 +3,23 @@ import { Buffer } from "node:buffer";
 import { STATUS_CODES } from "node:http";
 import { unescape } from "node:querystring";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
+import { optionText } from "../../base/option_words.ts";
 import { inTime } from "../../base/pause.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { codeOfStatus } from "../../connector/http/http_answer.ts";
 import { hostOf } from "../../connector/option.ts";
+import { CookieJar } from "./cookie_jar.ts";
+import type { FileSourceOptions } from "./definition.ts";
+import { nextLink } from "./download_pages.ts";
 import { downloadRedirectsMax, downloadSilenceMs } from "./limits.ts";
 import type { Stream } from "./stream_bytes.ts";
 import { isUrl, streamName } from "./stream_path.ts";
 
 const redirects = new Set([301, 302, 303, 307, 308]);
 
-/** Rejects with Unavailable if the server asks to come back later. `signal` closes the connection. */
-export async function download(
-  address: string,
+/** Rejects with Unavailable if the server asks to come back later. `signal` closes the connections. */
+export function download(
+  { path, headers: given }: Pick<FileSourceOptions, "path" | "headers">,
   signal: AbortSignal,
   silenceMs = downloadSilenceMs,
 ): Promise<Stream> {
@@ -27,27 +31,29 @@ export async function download(
     if (result) return result;
     throw new Error(`the server has sent nothing for ${silenceMs / 1000} s`);
   };
-  const first = URL.parse(address);
+  const first = URL.parse(path), cookies = new CookieJar();
   if (!first) {
     throw new Error(
       'it is no valid URL. In a password, write "/", "?" and "#" as %2F, %3F and %23',
     );
   }
-  let url = first;
-  for (let hops = 0; hops <= downloadRedirectsMax; hops++) {
+  const own = new Headers(loginOf(first));
+  for (const [name, value] of given) own.set(name, value);
+  const get = async (url: URL, hops = 0): Promise<Stream> => {
+    if (!isUrl(url.href)) throw new Error(`it redirects to ${url.protocol}`);
     const forbidden = forbiddenAddress(hostOf(url.href));
     if (forbidden) throw new Error(forbidden);
-    const name = streamName(url.href);
-    const login = url.origin === first.origin ? loginOf(first) : undefined;
+    const name = streamName(url.href), isOwn = url.origin === first.origin;
+    const sent = new Headers(isOwn ? own : []);
+    // Otherwise the runtime unpacks gzip, and silently ends after its first member.
+    sent.set("accept-encoding", "identity");
+    const pairs = [sent.get("cookie") ?? [], cookies.pairsFor(url)].flat();
+    if (pairs.length > 0) sent.set("cookie", pairs.join("; "));
     const { status, headers, body } = await answered(
-      fetch(name + url.search, {
-        // Otherwise the runtime unpacks gzip, and silently ends after its first member.
-        headers: { "accept-encoding": "identity", ...login },
-        redirect: "manual",
-        signal,
-      }),
+      fetch(name + url.search, { headers: sent, redirect: "manual", signal }),
       `no connection to ${url.origin}`,
     );
+    cookies.keep(url, headers.getSetCookie());
     if (status === 200) {
       const reader = decoded(body!, headers).getReader();
       const attached = /filename\*?=(?:[\w-]+'')?"?([^";]+)/i
@@ -55,6 +61,7 @@ export async function download(
       return {
         names: [attached ?? "", url.pathname, first.pathname],
         mediaType: headers.get("content-type") ?? "",
+        page: { url, next: nextLink(headers.get("link") ?? ""), get },
         read: async () =>
           (await answered(reader.read(), "the download was cut")).value,
       };
@@ -62,24 +69,30 @@ export async function download(
     await body?.cancel().catch(() => {});
     const next = redirects.has(status) && headers.has("location") &&
       URL.parse(headers.get("location")!, url);
-    if (!next) throw refusal(status, hops > 0 ? quote(name) : "the server");
-    if (!isUrl(next.href)) throw new Error(`it redirects to ${next.protocol}`);
-    url = next;
-  }
-  throw new Error(`it redirects more than ${downloadRedirectsMax} times`);
+    if (!next) {
+      throw refusal(status, hops || !isOwn ? quote(name) : "the server", isOwn);
+    }
+    if (hops < downloadRedirectsMax) return await get(next, hops + 1);
+    throw new Error(`it redirects more than ${downloadRedirectsMax} times`);
+  };
+  return get(first);
 }
 
-function loginOf({ username, password }: URL): object | undefined {
-  if (username + password === "") return undefined;
+function loginOf({ username, password }: URL): Record<string, string> {
+  if (username + password === "") return {};
   const login = Buffer.from(unescape(`${username}:${password}`));
   return { authorization: `Basic ${login.toString("base64")}` };
 }
 
-function refusal(status: number, who: string): ConveyorError {
+function refusal(status: number, who: string, isOwn: boolean): ConveyorError {
   const isLater = codeOfStatus(status) === Code.Unavailable;
-  const advice = status === 401 || status === 403
-    ? ". Check the user and the password in the URL, or its signature"
-    : "";
+  const advice = status !== 401 && status !== 403
+    ? ""
+    : isOwn
+    ? `. Check the user and the password in the URL, its signature, or the token in ${
+      optionText("source", "headers")
+    }`
+    : ". It is another origin, which gets no login and no headers";
   return new ConveyorError(
     isLater ? Code.Unavailable : Code.FailedPrecondition,
     `${who} answered ${status} ${STATUS_CODES[status] ?? ""}${advice}`,

@@ -78,6 +78,14 @@ export const listedFilesAtOnce = 1_000;
 export const downloadSilenceMs = 60_000;
 /** Redirects that a download follows. With more, the run fails. */
 export const downloadRedirectsMax = 20;
+/** Pages that a download follows. With more, the run fails. */
+export const downloadPagesMax = 100_000;
+/** Pages in a row with the same content, at which a download fails. */
+export const downloadEqualPagesMax = 10;
+/** Cookies that a download keeps. A further one drops the oldest. */
+export const downloadCookiesMax = 100;
+/** Bytes of ASCII after which the charset of a download counts without a check against its content. */
+export const charsetSampleBytes: number = 16 * 1024 * 1024;
 /** Layers of gzip and zstd that are taken off a stream before its format is found. */
 export const streamPackingsMax = 2;
 /** Time without new bytes after which the rows of a stream go on without a full batch. */

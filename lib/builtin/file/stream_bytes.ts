@@ -1,5 +1,5 @@
 /** The bytes of a stream: from a pipe, unpacked, and in the forms that the readers of formats need. */
-import { Buffer } from "node:buffer";
+import { Buffer, isAscii } from "node:buffer";
 import { nextTurn, pause } from "../../base/pause.ts";
 import type { BinaryInput } from "../../formats/binary_format.ts";
 import {
@@ -7,16 +7,27 @@ import {
   decompressed,
   magicBytes,
 } from "../../formats/compression.ts";
-import { DamagedFile } from "../../formats/format.ts";
+import { encodingOf } from "../../formats/encoding.ts";
+import { charsetOf, DamagedFile, isEncoding } from "../../formats/format.ts";
 import { readChunkBytes } from "../../formats/limits.ts";
 import { readAt, writeAll } from "./disk.ts";
-import { emptyPipePauseMs, streamPackingsMax } from "./limits.ts";
+import {
+  charsetSampleBytes,
+  emptyPipePauseMs,
+  streamPackingsMax,
+} from "./limits.ts";
 import type { Labels } from "./stream_format.ts";
 import { isStandardInput } from "./stream_path.ts";
 
 export interface Stream extends Labels {
   /** Resolves with undefined at the end. */
   read(): Promise<Uint8Array | undefined>;
+  /** For a download. `next` is as its header `Link` has it, and `get` requests another page. */
+  readonly page?: {
+    readonly url: URL;
+    readonly next: string | undefined;
+    get(url: URL): Promise<Stream>;
+  };
 }
 
 /** Waits for the writer of a named pipe. `signal` closes it. */
@@ -44,6 +55,8 @@ export async function openPipe(
 }
 
 export class StreamBytes {
+  /** Sees each chunk that `readAt` returns. */
+  onRead: ((chunk: Uint8Array) => void) | undefined;
   readonly #read: Stream["read"];
   /** What `start` has read ahead. */
   #held: Uint8Array = new Uint8Array(0);
@@ -75,6 +88,25 @@ export class StreamBytes {
     return this.#held = Buffer.concat(chunks);
   }
 
+  /**
+   * The charset of `mediaType`, unless the bytes speak against it. Many servers name one charset for all their
+   * files, so it reads ahead to the first byte beyond ASCII.
+   */
+  async encodingBy(mediaType: string): Promise<string | undefined> {
+    const label = charsetOf(mediaType) ?? "utf-8";
+    const name = isEncoding(label) ? new TextDecoder(label).encoding : "utf-8";
+    if (name === "utf-8") return undefined;
+    let size = readChunkBytes, start = await this.start(size);
+    if (name.startsWith("utf-16")) return start.includes(0) ? name : undefined;
+    if (encodingOf(start, undefined) !== "utf-8") return undefined;
+    while (!this.#hasEnded && isAscii(start.subarray(0, size - 1_024))) {
+      if (size >= charsetSampleBytes) return name;
+      start = await this.start(size *= 4);
+    }
+    const text = new TextDecoder().decode(start, { stream: !this.#hasEnded });
+    return isAscii(start) || text.includes("\ufffd") ? name : undefined;
+  }
+
   /** As `ReadAt`, but it cannot go back. */
   readonly readAt = async (byte: number): Promise<Uint8Array> => {
     if (byte !== this.#position) {
@@ -85,6 +117,7 @@ export class StreamBytes {
     const bytes = this.#held.length > 0 ? this.#held : await this.#next();
     this.#held = new Uint8Array(0);
     this.#position += bytes.length;
+    this.onRead?.(bytes);
     return bytes;
   };
 

@@ -1,5 +1,6 @@
 /** Says what the labels of a stream of text make of its format. With `format: auto`, its content can override that. */
 import { optionText } from "../../base/option_words.ts";
+import { binaryNameOf } from "../../formats/binary_format.ts";
 import { encodingOf } from "../../formats/encoding.ts";
 import {
   DamagedFile,
@@ -7,6 +8,8 @@ import {
   type InputFormat,
 } from "../../formats/format.ts";
 import { type FileSourceOptions, sourceFormat } from "./definition.ts";
+import { requireData } from "./download_check.ts";
+import { isUrl } from "./stream_path.ts";
 
 /** What a stream says about itself. */
 export interface Labels {
@@ -19,7 +22,7 @@ export interface Labels {
 const webPage = /^<(!doctype html|!--|(html|head|body|script|meta)[\s>])/i;
 const oneName = /^"?[\p{L}_][\p{L}\w]*"?\r?\n/u;
 
-/** Throws DamagedFile for a web page, which servers send with the status 200 in place of the data. */
+/** Throws DamagedFile for a web page or an error, which servers send with the status 200 in place of the data. */
 export function streamFormat(
   start: Uint8Array,
   { names, mediaType }: Labels,
@@ -35,6 +38,9 @@ export function streamFormat(
         optionText("source", "format", "text")
       } for the lines of the page`,
     );
+  }
+  if (isUrl(options.path) && !binaryNameOf(start, "", {})) {
+    requireData(text, { names, mediaType }, options);
   }
   const name = names.find((name) => formatOfName(name) !== "text");
   const format = sourceFormat(options, name ?? names.at(-1)!);

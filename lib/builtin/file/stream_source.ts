@@ -2,10 +2,13 @@
  * Reads a stream: standard input, a pipe or a download. The flow holds each record until it is settled, so an
  * outage of a sink only slows the stream down. A second read could not go on where the first has ended, so it fails.
  */
+import { crc32 } from "node:zlib";
 import { Code, ConveyorError, hasCode, messageOf } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
+import { guess, ofSource } from "../../base/problem.ts";
 import { binaryNameOf, binaryReader } from "../../formats/binary_format.ts";
 import { magicBytes } from "../../formats/compression.ts";
+import { JsonOutline } from "../../formats/json_outline.ts";
 import { keptContentBytesMax, readChunkBytes } from "../../formats/limits.ts";
 import { RowReader } from "../../formats/row_reader.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
@@ -15,9 +18,13 @@ import type {
   ReadStart,
   StageContext,
 } from "../../connector/contract.ts";
-import { FileRecords } from "../../connector/files/file_records.ts";
+import {
+  FileRecords,
+  type RowKeys,
+} from "../../connector/files/file_records.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { download } from "./download.ts";
+import { choosesPage, nextMember, PageTrail } from "./download_pages.ts";
 import { firstBookmark } from "./file_cursor.ts";
 import { streamLingerMs } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
@@ -31,7 +38,7 @@ const lastRun = "stream run";
 export class StreamReader implements Reader {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
-  readonly #name: string;
+  #name: string;
   #failure: ConveyorError | undefined;
 
   /** Throws FailedPrecondition if the stage cannot read a stream. */
@@ -53,7 +60,7 @@ export class StreamReader implements Reader {
 
   async *read({ signal }: ReadStart): AsyncGenerator<ReadEvent> {
     if (this.#failure) throw this.#failure;
-    const { path } = this.#options, { memory, run, log } = this.#stage;
+    const { memory, run, log } = this.#stage;
     using stack = new DisposableStack();
     const ending = stack.adopt(new AbortController(), (it) => it.abort());
     const closing = AbortSignal.any([signal, ending.signal]);
@@ -65,7 +72,7 @@ export class StreamReader implements Reader {
           "the stage has restarted, and cannot read the rest. Only a part has arrived, so run it again",
         );
       }
-      stream = await (isUrl(path) ? download : openPipe)(path, closing);
+      stream = await openStream(this.#options, closing);
       await memory?.save(lastRun, run!.id);
       if (earlier) {
         log.warn(
@@ -73,7 +80,7 @@ export class StreamReader implements Reader {
           { file: this.#name },
         );
       }
-      yield* this.#records(stream, stack);
+      yield* this.#pages(stream);
     } catch (error) {
       if (!stream && hasCode(error, Code.Unavailable)) {
         throw this.#error(error.message, error.code);
@@ -83,13 +90,70 @@ export class StreamReader implements Reader {
     yield { kind: "end" };
   }
 
+  async *#pages(stream: Stream): AsyncGenerator<ReadEvent> {
+    const { encoding, records_at } = this.#options, name = this.#name;
+    const { id } = this.#stage.run!, trail = new PageTrail();
+    for (let number = 1;; number++) {
+      const { page, read } = stream, outline = new JsonOutline(encoding);
+      let checksum = 0;
+      const bytes = await new StreamBytes(read).unpacked();
+      if (page) {
+        bytes.onRead = (chunk) => {
+          checksum = crc32(chunk, checksum);
+          if (records_at) outline.push(chunk);
+        };
+      }
+      // Another run can have other rows at the same positions, and a sink must not take them for repeats.
+      const keys = { name: number > 1 ? `${id}.${number}` : id };
+      yield* this.#records(stream, bytes, keys);
+      const next = page && this.#nextPage(page, outline, number);
+      if (!next) return;
+      trail.pass(page.url, checksum, next);
+      this.#name = `${name} (page ${number + 1})`;
+      stream = await page.get(next);
+    }
+  }
+
+  /** Warns of a next page that is not read. */
+  #nextPage(
+    page: NonNullable<Stream["page"]>,
+    { members }: JsonOutline,
+    number: number,
+  ): URL | undefined {
+    const { path, pages } = this.#options, { log } = this.#stage;
+    const member = nextMember(members), target = page.next ?? member?.target;
+    if (pages === "first" || !target && !member) return;
+    const file = this.#name;
+    if (!target) {
+      return void log.warn(
+        "The server has more rows, but gives no address for them. Copy each further page by its own URL",
+        { file, field: member!.path },
+        guess(ofSource("If one page is enough, set", "pages", "first")),
+      );
+    }
+    const next = URL.parse(target, page.url);
+    if (!next) throw new Error("the address of its next page is no valid URL");
+    if (number > 1 || pages) return next;
+    if (!choosesPage(new URL(path), next)) {
+      const advice = ofSource("For one page, set", "pages", "first");
+      log.info("The next pages are read too", { file }, guess(advice));
+      return next;
+    }
+    log.warn(
+      "The next page is not read, because the URL chooses a page",
+      { file },
+      guess(ofSource("Set", "pages", "all"), ofSource("or", "pages", "first")),
+    );
+  }
+
   async *#records(
     stream: Stream,
-    stack: DisposableStack,
+    bytes: StreamBytes,
+    keys: RowKeys,
   ): AsyncGenerator<ReadEvent> {
-    const options = this.#options, stage = this.#stage, name = this.#name;
-    // Another run can have other rows at the same positions, and a sink must not take them for repeats.
-    const keys = { name: stage.run!.id };
+    using stack = new DisposableStack();
+    const stage = this.#stage, name = this.#name;
+    let options = this.#options;
     const records = new FileRecords(name, options, keys, stage);
     const events = hasEvents(options)
       ? new LogEvents(records, firstBookmark(""), name, options, stage.log)
@@ -98,14 +162,17 @@ export class StreamReader implements Reader {
       events?.takeOpen();
       return records.take(({ line }) => `stream:${keys.name}:${line}`);
     };
-    const bytes = await new StreamBytes(stream.read).unpacked();
     // The pieces in which the bytes arrive must not change what is guessed from the first ones.
     const guesses = !events && !/^(jsonl|text)$/.test(options.format!);
     const start = await bytes.start(guesses ? readChunkBytes : magicBytes);
     if (start.length === 0) return;
+    const binary = binaryNameOf(start, name, options);
+    if (!binary && !options.encoding) {
+      const encoding = await bytes.encodingBy(stream.mediaType);
+      options = { ...options, encoding };
+    }
     // A web page is refused also in place of a binary format.
     const format = streamFormat(start, stream, options);
-    const binary = binaryNameOf(start, name, options);
     const steps = (binary
       ? (await binaryReader(binary))
         .read(await bytes.seekable(stack), records, 0, { line: 0, options })
@@ -134,6 +201,14 @@ export class StreamReader implements Reader {
       `Cannot read ${JSON.stringify(this.#name)}: ${reason}`,
     );
   }
+}
+
+function openStream(
+  options: FileSettings,
+  signal: AbortSignal,
+): Promise<Stream> {
+  const { path } = options;
+  return isUrl(path) ? download(options, signal) : openPipe(path, signal);
 }
 
 /** A reader goes back to a stray quote. In a stream, it must do so while those bytes are still in memory. */

@@ -9,6 +9,7 @@ import { fieldJson } from "../../data/field.ts";
 import { JsonFlag, scanJson } from "../../data/json_scan.ts";
 import type { CellRow } from "../../formats/cells/row_typing.ts";
 import {
+  charsetOf,
   type Format,
   isEncoding,
   mediaTypes,
@@ -125,8 +126,7 @@ function rowsOf(
   contentType: string,
   options: HttpSourceOptions,
 ): readonly CellRow[] {
-  const encoding = options.encoding ??
-    /charset="?([\w-]+)/i.exec(contentType)?.[1];
+  const encoding = options.encoding ?? charsetOf(contentType);
   if (encoding !== undefined && !isEncoding(encoding)) {
     throw new RefusedRequest(415, `The charset ${quote(encoding)} is unknown`);
   }

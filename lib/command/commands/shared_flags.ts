@@ -40,6 +40,12 @@ export const addressFlags: readonly Flag[] = [
     help: "types of columns, such as 'zip: text' (default: auto)",
   },
   {
+    name: "header",
+    value: "LINE",
+    repeated: true,
+    help: "header for a URL, as 'Authorization: Bearer TOKEN'",
+  },
+  {
     name: "read",
     value: "YAML",
     repeated: true,

@@ -20,11 +20,12 @@ export function readingOptions(flags: Flags, from?: Address): Options {
       : text;
     return value === undefined ? [] : [[name.replace("-", "_"), value]];
   });
-  const types = typesOf(flags);
+  const types = typesOf(flags), headers = flags.texts("header").map(headerIn);
   return {
     ...from?.hasFiles && { format: "auto", types: "auto" },
     ...Object.fromEntries(named),
     ...types !== undefined && { types },
+    ...headers.length > 0 && { headers: Object.fromEntries(headers) },
     ...givenOptions(flags, "read"),
   };
 }
@@ -34,6 +35,13 @@ export function givenOptions(flags: Flags, flag: string): Options {
     {},
     ...flags.texts(flag).map((text) => mappingIn(text, flag)),
   );
+}
+
+/** The error leaves out the line, which can have a token. */
+function headerIn(line: string): string[] {
+  const found = /^([\w.-]+): *([!-~][ -~]*)$/.exec(line.trim());
+  if (found) return found.slice(1);
+  throw notAccepted("--header", "it must be 'NAME: VALUE', in ASCII");
 }
 
 /** The flag also takes the whole line that a warning advises. */

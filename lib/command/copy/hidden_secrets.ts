@@ -5,6 +5,9 @@ import type { Options } from "./given_options.ts";
 
 const secretName =
   /password|passphrase|secret|token$|^authorization$|^cookie$|(customer|api)[_-]key$/i;
+/** Each server has its own name for the header with the token. */
+const plainHeader =
+  /^(accept(-.*)?|content-type|prefer|user-agent|.*-version)$/i;
 /** All of a web address behind "?" can be a signature. */
 const urlWithSecret =
   /^https?:\/\/([^/]*@|.*\?)|^[\w+:]+:\/\/(.*:.*@|.*(pass|pwd|secret|token)\w*=)/is;
@@ -19,16 +22,19 @@ export class HiddenSecrets {
   }
 
   /** The name of a new variable begins with `side`. */
-  hide(options: Options, side: string): Options {
+  hide(options: Options, side: string, areHeaders = false): Options {
     return Object.fromEntries(
       Object.entries(options).map(([name, value]) => {
         // These have the names of columns.
         if (name === "types" || name === "columns") return [name, value];
-        if (isMapping(value)) return [name, this.hide(value, side)];
+        if (isMapping(value)) {
+          return [name, this.hide(value, side, name === "headers")];
+        }
         const text = `${value}`, isUrl = urlWithSecret.test(text);
         if (
           value === undefined || hasReference(text) ||
-          !isUrl && !secretName.test(name)
+          !isUrl &&
+            !(areHeaders ? !plainHeader.test(name) : secretName.test(name))
         ) {
           return [name, value];
         }

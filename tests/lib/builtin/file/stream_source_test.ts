@@ -143,7 +143,12 @@ Deno.test("a download waits for a busy server, but not forever for a silent one"
   server.files["/b"] = { headers: { "content-length": 9 }, stalls: true };
   const closing = new AbortController();
   await assertRejects(
-    async () => (await download(server.url("/b"), closing.signal, 50)).read(),
+    async () =>
+      (await download(
+        { path: server.url("/b"), headers: new Map() },
+        closing.signal,
+        50,
+      )).read(),
     Error,
     "has sent nothing for 0.05 s",
   );
@@ -160,6 +165,127 @@ Deno.test("the login of a URL follows a redirect only to the same server", async
     .map((head) => atob(/authorization: Basic (\S+)/.exec(head)?.[1] ?? ""));
   assertEquals(logins, ["ann:p/w%", "ann:p/w%", ""]);
   assertMatch(other.requests[0]!, /^GET \/c\?d=1 /);
+});
+
+Deno.test("headers and cookies go only to their own origin, also on later pages", async () => {
+  await using own = new DownloadServer(), other = new DownloadServer();
+  own.files["/a"] = [
+    { status: 302, headers: { location: "a", "set-cookie": "s=1; Path=/" } },
+    { headers: { link: `<${other.url("/b")}>; rel=next` }, body: csv },
+  ];
+  other.files["/b"] = { body: csv };
+  const headers = { "X-Key": "k", Cookie: "c=2" };
+  assertEquals(await rowsAt(own.url("/a"), { headers }), [...rows, ...rows]);
+  assertEquals(
+    [...own.requests, ...other.requests].map((head) =>
+      head.match(/^(x-key|cookie): .*/gm)?.toSorted()
+    ),
+    [["cookie: c=2", "x-key: k"], ["cookie: c=2; s=1", "x-key: k"], undefined],
+  );
+});
+
+function typed(type: string, body: string | Uint8Array): Download {
+  return { headers: { "content-type": type }, body };
+}
+
+Deno.test("a download whose content does not fit its name or its type is refused", async () => {
+  await using server = new DownloadServer();
+  const json = "application/json", error = '{"error":{"code":498}}';
+  const lfs = "version https://git-lfs.github.com/spec/v1\noid sha256:4d\n";
+  const refused: [string, string, string, RegExp][] = [
+    ["/a.csv", json, error, /an error with the status 200.*498/],
+    ["/a.json", json, '{"ok":false,"data":null}', /an error/],
+    ["/a.csv", "text/csv", '[{"message":"Expired"}]', /be CSV, but is JSON/],
+    ["/a", "text/csv", "<Error><Code>7</Code></Error>", /be CSV, but is XML/],
+    ["/a.xlsx", "text/plain", "No, not now\nSorry, Ann", /be XLSX/],
+    ["/a.csv", "text/html", "Error 500\nTry later\n", /be CSV, but is other/],
+    ["/a.parquet", json, '{"job":7}', /be PARQUET/],
+    ["/a.json", "text/plain", "Busy, try later", /be JSON/],
+    ["/a.txt", "text/plain", lfs, /Git LFS/],
+  ];
+  for (const [path, type, body, reason] of refused) {
+    server.files[path] = typed(type, body);
+    const { message } = await assertRejects(
+      () => rowsAt(server.url(path)),
+      Error,
+    );
+    assertMatch(message, reason);
+    const [, format] = /set format: (\w+)/.exec(message) ?? [, "text"];
+    await rowsAt(server.url(path), { format });
+  }
+  const sloppy = ["text/plain", "text/html", "application/vnd.ms-excel", json];
+  for (const type of [...sloppy, "application/octet-stream; charset=binary"]) {
+    server.files["/a.csv"] = typed(type, csv);
+    assertEquals(await rowsAt(server.url("/a.csv")), rows, type);
+  }
+  for (const row of ['{"id":1,"error":"E7"}', '{"error":null,"code":0}']) {
+    server.files["/a.json"] = typed("text/csv", row);
+    assertEquals(await rowsAt(server.url("/a.json")), [row]);
+  }
+});
+
+Deno.test("a download has the charset of its type, unless its bytes are UTF-8", async () => {
+  await using server = new DownloadServer();
+  const lodz = Buffer.from("\xa3\xf3d\xbc", "latin1"),
+    utf8 = Buffer.from("Łódź");
+  const ascii = `${"x".repeat(999)}\n`.repeat(300);
+  for (const before of ["", ascii]) {
+    for (const town of [lodz, utf8]) {
+      const body = Buffer.concat([Buffer.from(`town\n${before}`), town]);
+      server.files["/a"] = typed('text/csv; charset="ISO-8859-2"', body);
+      assertEquals((await rowsAt(server.url("/a"))).at(-1), '{"town":"Łódź"}');
+    }
+  }
+});
+
+function linked(target: string, body = csv): Download {
+  const link =
+    `</z,1>; title="a, rel=next"; rel=last, <${target}>; rel="x next"`;
+  return { headers: { link }, body };
+}
+
+Deno.test("a download reads its next pages, or names them", async () => {
+  await using server = new DownloadServer();
+  server.files["/a.csv"] = linked("b?page=2", csv.slice(0, 13));
+  server.files["/b"] = { body: "id,name\n2,Bo" };
+  const records = await allOf(readerAt(server.url("/a.csv")));
+  assertEquals(records.map(({ payload }) => textOf(payload)), rows);
+  assertEquals(
+    new Set(records.map(({ id }) => `${id!.idempotencyKey}`)).size,
+    2,
+  );
+  const chosen = server.url("/a.csv?page=1"), stage = runOf();
+  assertEquals(await rowsAt(chosen, {}, stage), [rows[0]]);
+  assertMatch(`${stage.logged}`, /next page is not read/);
+  assertEquals(await rowsAt(chosen, { pages: "all" }), rows);
+  assertEquals(await rowsAt(server.url("/a.csv"), { pages: "first" }), [
+    rows[0],
+  ]);
+  server.files["/c"] = { body: `{"data":[${rows[0]}],"links":{"next":"/d"}}` };
+  server.files["/d"] = { body: `{"data":[${rows[1]}],"has_more":true}` };
+  const later = runOf(), options = { records_at: "data" };
+  assertEquals(await rowsAt(server.url("/c"), options, later), rows);
+  assertMatch(`${later.logged}`, /more rows.*has_more/);
+});
+
+Deno.test("a page that fails, loops or never changes fails the download", async () => {
+  await using server = new DownloadServer();
+  server.files["/a.csv"] = linked("/b");
+  const failures: [RegExp, Download | Download[]][] = [
+    [/page 2.*503/, { status: 503 }],
+    [/page 2.*but is JSON/, { body: '{"wait":60}' }],
+    [/pages loop/, linked("/a.csv#top")],
+    [/are the same/, Array.from({ length: 10 }, (_, n) => linked(`?p=${n}`))],
+  ];
+  for (const [reason, page] of failures) {
+    server.files["/b"] = page;
+    const error = await assertRejects(
+      () => rowsAt(server.url("/a.csv")),
+      ConveyorError,
+    );
+    assertMatch(error.message, reason);
+    assertEquals(error.code, Code.FailedPrecondition);
+  }
 });
 
 Deno.test("a stage that restarts reads no stream again, and a later run has new keys and a warning", async () => {

@@ -28,3 +28,10 @@ Deno.test("options without a secret stay readable", () => {
   };
   assertEquals(new HiddenSecrets({}).hide(options, "FROM"), options);
 });
+
+Deno.test("a header of any name can be a secret", () => {
+  const headers = { "X-Auth": "abc", Accept: "text/csv" };
+  assertEquals(new HiddenSecrets({}).hide({ headers }, "FROM"), {
+    headers: { "X-Auth": "${env:FROM_X_AUTH}", Accept: "text/csv" },
+  });
+});

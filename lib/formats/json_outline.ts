@@ -1,0 +1,119 @@
+/**
+ * Lists the members of a JSON document while its bytes pass. It does not look into the elements of arrays.
+ *
+ *   {"count": 2, "data": {"towns": [{"id": 1}, {"id": 2}], "tags": ["a"], "rivers": []}}
+ *
+ *   path     count   data.towns   data.tags   data.rivers
+ *   kind     value   rows         value       empty
+ *
+ * An input that is no single object has no members, and is not read any further.
+ */
+import { encodingOf } from "./encoding.ts";
+import { outlineMembersMax, outlineValueCharsMax } from "./limits.ts";
+
+export interface JsonMember {
+  /** As for `records_at`. */
+  readonly path: string;
+  readonly names: readonly string[];
+  /** With `rows`, it is an array that has an object. */
+  kind: "rows" | "empty" | "value";
+  /** Of a string, a number, a boolean or null. */
+  readonly value?: unknown;
+}
+
+export class JsonOutline {
+  readonly members: JsonMember[] = [];
+  /** True if further bytes change nothing. */
+  hasEnded = false;
+  /** True if the document has more members than the list. */
+  isCut = false;
+  readonly #encoding: string | undefined;
+  #decoder: TextDecoder | undefined;
+  /** The name of the present member of each open object. */
+  readonly #names: string[] = [];
+  #hasBegun = false;
+  /** The open brackets from the outermost array on. */
+  #depth = 0;
+  #token = "";
+  #isInString = false;
+  #isEscaped = false;
+
+  constructor(encoding: string | undefined) {
+    this.#encoding = encoding;
+  }
+
+  /** The arrays of objects that `records_at` can name. */
+  get tables(): JsonMember[] {
+    return this.members.filter(({ kind, names }) =>
+      kind === "rows" && names.every((name) => /^[^.]+$/.test(name))
+    );
+  }
+
+  push(bytes: Uint8Array): void {
+    if (this.hasEnded) return;
+    this.#decoder ??= new TextDecoder(encodingOf(bytes, this.#encoding));
+    const text = this.#decoder.decode(bytes, { stream: true });
+    for (let at = 0; at < text.length && !this.hasEnded; at++) {
+      const char = text[at]!;
+      if (this.#isInString) {
+        this.#isInString = this.#isEscaped || char !== '"';
+        this.#isEscaped = !this.#isEscaped && char === "\\";
+        if (this.#depth === 0) this.#keep(char);
+      } else if (char > " ") {
+        this.#isInString = char === '"';
+        if (this.#depth > 0) this.#addInArray(char);
+        else this.#addInObject(char);
+      }
+    }
+  }
+
+  #addInArray(char: string): void {
+    const array = this.members.at(-1)!;
+    if (this.#depth === 1 && char !== "]" && array.kind !== "rows") {
+      array.kind = char === "{" ? "rows" : "value";
+    }
+    if (char === "[" || char === "{") this.#depth++;
+    else if (char === "]" || char === "}") this.#depth--;
+  }
+
+  #addInObject(char: string): void {
+    const names = this.#names;
+    if (names.length === 0 && (this.#hasBegun || char !== "{")) {
+      this.members.length = 0;
+      this.hasEnded = true;
+    } else if (char === "{") {
+      this.#hasBegun = true;
+      names.push("");
+    } else if (char === ":") names[names.length - 1] = `${this.#take()}`;
+    else if (char === "[") {
+      this.#depth = 1;
+      this.#list("empty");
+    } else if (char === "," || char === "}") {
+      if (this.#token) this.#list("value", this.#take());
+      if (char === "}") names.pop();
+    } else this.#keep(char);
+    if (this.members.length + names.length ** 2 > outlineMembersMax) {
+      this.hasEnded = this.isCut = true;
+    }
+  }
+
+  #list(kind: JsonMember["kind"], value?: unknown): void {
+    const names = [...this.#names];
+    this.members.push({ path: names.join("."), names, kind, value });
+  }
+
+  #keep(char: string): void {
+    if (this.#token.length < outlineValueCharsMax) this.#token += char;
+  }
+
+  /** A value that is too long or broken counts as an empty text. */
+  #take(): unknown {
+    try {
+      return JSON.parse(this.#token);
+    } catch {
+      return "";
+    } finally {
+      this.#token = "";
+    }
+  }
+}
