@@ -20,6 +20,7 @@ export interface Problem {
     | "gap"
     | "guess"
     | "has_rows"
+    | "left_out"
     | "needs_repair"
     | "new_columns"
     | "not_loaded"
@@ -69,6 +70,9 @@ export function guess(...advice: Advice[]): Problem {
 export function changed(...advice: Advice[]): Problem {
   return { kind: "changed_values", advice };
 }
+
+/** A copy lacks a part of its source, such as a view or an index, or has it in another form. */
+export const leftOut: Problem = { kind: "left_out" };
 
 /** For a target with rows, if a run must not add to them unasked. */
 export const hasRows: Problem = {

@@ -11,6 +11,8 @@ import type { LetterCase } from "../../connector/names/table_patterns.ts";
 export interface Dialect {
   /** How patterns match the names of tables. */
   readonly letters: LetterCase;
+  /** True if a schema is a database of its own, so a user of one does not miss the others. */
+  readonly hasDatabasesAsSchemas?: boolean;
   /** Names the server or the file in errors. */
   readonly server: string;
   /** Waits until the server has room for the session of a pass. */
@@ -26,7 +28,7 @@ export interface QuerySession {
   /** The first call of a session for a snapshot. */
   tables(): Promise<readonly ListedTable[]>;
   /** Takes one snapshot of some of these tables, and returns the type of the rows of each. */
-  beginSnapshot(tables: readonly ListedTable[]): Promise<readonly DataType[]>;
+  beginSnapshot(tables: readonly ChosenTable[]): Promise<readonly DataType[]>;
   /** Starts the rows of the next of them, which has the index `n`. */
   selectTable(n: number): Promise<unknown>;
   /** The first call of any other session. It reads no row. */
@@ -70,15 +72,22 @@ export interface ListedTable extends TableName {
   readonly key: readonly string[];
   /** True if a statement finds it without its schema. */
   readonly isVisible: boolean;
-  /** True if no pattern with `*` stands for it, as for a view. */
-  readonly needsName: boolean;
-  /** If this table is a partition, its parent tables. */
+  /** No pattern with `*` stands for a view, or for an internal table such as that of an extension. */
+  readonly kind: "table" | "view" | "internal";
+  /** The tables whose `select *` has the rows of this one, as for a partition. */
   readonly parents?: readonly TableName[];
+  /** True if it has a column that a parent lacks. */
+  readonly addsColumns?: boolean;
   /** The tables to which its foreign keys refer. */
   readonly refersTo: readonly TableName[];
   /** Why the user cannot read all its rows. */
   readonly obstacle?: string | undefined;
   readonly lacksSnapshot?: boolean;
+}
+
+export interface ChosenTable extends ListedTable {
+  /** The chosen tables that inherit from it. It is read without their rows. */
+  readonly without: readonly ListedTable[];
 }
 
 export interface Described {

@@ -1,5 +1,6 @@
 /** Reads whole tables from one snapshot of any SQL database. A snapshot ends with its session, so a read never resumes. */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { leftOut } from "../../base/problem.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type {
@@ -14,10 +15,15 @@ import {
   type SnapshotTable,
 } from "../../connector/snapshot.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
-import type { Dialect, QuerySession } from "./dialect.ts";
+import type {
+  ChosenTable,
+  Dialect,
+  ListedTable,
+  QuerySession,
+} from "./dialect.ts";
 import { queryEventBytes, queryEventRows } from "./limits.ts";
 import type { SnapshotOptions } from "./options.ts";
-import { chosenTables } from "./table_choice.ts";
+import { chosenTables, missedTables } from "./table_choice.ts";
 
 export class SnapshotReader implements Reader {
   readonly #dialect: Dialect;
@@ -57,7 +63,8 @@ export class SnapshotReader implements Reader {
 
   async #begin(session: QuerySession): Promise<readonly SnapshotTable[]> {
     const { log, memory, types } = this.#stage, { letters } = this.#dialect;
-    const chosen = chosenTables(await session.tables(), this.#options, letters);
+    const listed = await session.tables();
+    const chosen = chosenTables(listed, this.#options, letters);
     const found = await session.beginSnapshot(chosen);
     const tables = chosen.map(({ schema, name, key }, n) => (
       { schema, name, key, type: found[n]! }
@@ -69,9 +76,45 @@ export class SnapshotReader implements Reader {
         { tables: loose.map(labelOf).join(", ") },
       );
     }
+    this.#reportMissed(listed, chosen);
     if (tables.length === 1) await types?.announce(found[0]!);
     await memory?.save(snapshotName, JSON.stringify(tables));
     return tables;
+  }
+
+  #reportMissed(
+    listed: readonly ListedTable[],
+    chosen: readonly ChosenTable[],
+  ): void {
+    const { letters, hasDatabasesAsSchemas } = this.#dialect;
+    const { views, elsewhere } = missedTables(
+      listed,
+      chosen,
+      this.#options,
+      letters,
+    );
+    const warn = (text: string, field: string, names: readonly string[]) => {
+      if (names.length === 0) return;
+      const list = [...new Set(names)].join(", ");
+      this.#stage.log.warn(text, { [field]: list }, leftOut);
+    };
+    warn(
+      "Tables of other schemas are left out. To copy them, put their schema before the *",
+      "schemas",
+      hasDatabasesAsSchemas ? [] : elsewhere.map(({ schema }) => schema),
+    );
+    warn(
+      "Views are left out. To copy the rows of one, name it",
+      "views",
+      views.map(({ name }) => name),
+    );
+    warn(
+      "Tables lack the rows of children with further columns, which are in tables of their own",
+      "tables",
+      chosen.flatMap(({ name, without }) =>
+        without.map((child) => `${name} lacks ${child.name}`)
+      ),
+    );
   }
 
   /** Small tables share an event. */

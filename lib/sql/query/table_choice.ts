@@ -10,7 +10,7 @@ import {
   nameKey,
 } from "../../connector/names/table_patterns.ts";
 import { labelOf } from "../../connector/snapshot.ts";
-import type { ListedTable } from "./dialect.ts";
+import type { ChosenTable, ListedTable } from "./dialect.ts";
 import type { SnapshotOptions } from "./options.ts";
 
 /** Throws FailedPrecondition if a pattern stands for no table, or if a table cannot be read whole. */
@@ -18,24 +18,31 @@ export function chosenTables(
   listed: readonly ListedTable[],
   { snapshot, exclude }: SnapshotOptions,
   letters: LetterCase,
-): readonly ListedTable[] {
+): readonly ChosenTable[] {
   const isExcluded = matcherOf(exclude, letters);
   const chosen = new Map<string, ListedTable>();
   for (const pattern of snapshot) {
-    const matches = matcherOf([pattern], letters);
-    const hasSchema = hasParts(pattern, 2, 2, letters);
-    const found = listed.filter(({ schema, name, isVisible, needsName }) =>
-      (hasSchema || isVisible) && matches(schema, name) &&
-      !(hasWildcard(pattern) && (needsName || name.startsWith("_conveyor_")))
+    const found = matching(listed, pattern, letters).filter((table) =>
+      isInReach(table, pattern, letters) &&
+      (table.kind === "table" || !hasWildcard(pattern))
     );
     if (found.length === 0) throw noMatch(pattern, listed);
     for (const table of found) chosen.set(nameKey(table), table);
   }
-  // The rows of a partition come with its parent, and are excluded with it.
-  const tables = [...chosen.values()].filter(({ schema, name, parents = [] }) =>
-    !isExcluded(schema, name) &&
-    !parents.some((each) => chosen.has(nameKey(each)))
+  // The rows of a child come with its parent, and are excluded with it. Further columns need a table of their own.
+  const own = [...chosen.values()].filter((table) =>
+    !isExcluded(table.schema, table.name) &&
+    (table.addsColumns || !table.parents?.some((it) => chosen.has(nameKey(it))))
   );
+  const children = own.filter(({ addsColumns }) => addsColumns);
+  const isNamed = matcherOf(snapshot.filter((it) => !hasWildcard(it)), letters);
+  const tables = own.map((table) => ({
+    ...table,
+    without: children.filter(({ parents }) =>
+      !isNamed(table.schema, table.name) &&
+      parents!.some((each) => nameKey(each) === nameKey(table))
+    ),
+  }));
   if (tables.length === 0) {
     throw refusal('"exclude" leaves none of the tables of "snapshot"');
   }
@@ -48,10 +55,55 @@ export function chosenTables(
   );
 }
 
+/** The views, and the tables of other schemas, that a user could expect behind a `*`. */
+export function missedTables(
+  listed: readonly ListedTable[],
+  chosen: readonly ListedTable[],
+  { snapshot, exclude }: SnapshotOptions,
+  letters: LetterCase,
+): Record<"views" | "elsewhere", readonly ListedTable[]> {
+  const isExcluded = matcherOf(exclude, letters);
+  const taken = new Set(chosen.map(nameKey));
+  const missed = listed.filter((table) =>
+    !isExcluded(table.schema, table.name) &&
+    ![table, ...table.parents ?? []].some((it) => taken.has(nameKey(it)))
+  );
+  const of = (kind: ListedTable["kind"], inReach: boolean) => [
+    ...new Set(
+      snapshot.filter(hasWildcard).flatMap((pattern) =>
+        matching(missed, pattern, letters).filter((table) =>
+          table.kind === kind && isInReach(table, pattern, letters) === inReach
+        )
+      ),
+    ),
+  ];
+  return { views: of("view", true), elsewhere: of("table", false) };
+}
+
+function matching(
+  tables: readonly ListedTable[],
+  pattern: string,
+  letters: LetterCase,
+): readonly ListedTable[] {
+  const matches = matcherOf([pattern], letters);
+  return tables.filter(({ schema, name }) =>
+    matches(schema, name) &&
+    !(hasWildcard(pattern) && name.startsWith("_conveyor_"))
+  );
+}
+
+function isInReach(
+  { isVisible }: ListedTable,
+  pattern: string,
+  letters: LetterCase,
+): boolean {
+  return isVisible || hasParts(pattern, 2, 2, letters);
+}
+
 /** A target that gets the rows at once can have the same foreign keys. */
-function referredFirst(tables: readonly ListedTable[]): ListedTable[] {
+function referredFirst(tables: readonly ChosenTable[]): ChosenTable[] {
   const left = new Map(tables.map((table) => [nameKey(table), table]));
-  const take = (name: TableName): ListedTable[] => {
+  const take = (name: TableName): ChosenTable[] => {
     const table = left.get(nameKey(name));
     left.delete(nameKey(name));
     return table ? [...table.refersTo.flatMap(take), table] : [];

@@ -45,6 +45,7 @@ export function dialectOf(options: Options, log: Log): Dialect {
   };
   return {
     letters: "exact",
+    hasDatabasesAsSchemas: true,
     server: serverOf(options),
     turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
     open: () => new Session(options, warnOnce),

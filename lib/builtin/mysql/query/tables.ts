@@ -34,7 +34,7 @@ export async function listTables(
     "referenced_table_name is not null",
   );
   return tables.map(([schema, name, ...flags]) => {
-    const [isVisible, needsName, lacksSnapshot] = flags.map(Number);
+    const [isVisible, isView, lacksSnapshot] = flags.map(Number);
     return {
       ...{ schema, name, key: keyOf(schema, name).flat() },
       refersTo: linksOf(schema, name).map(([schema, name]) => ({
@@ -42,7 +42,7 @@ export async function listTables(
         name,
       })),
       isVisible: !!isVisible,
-      needsName: !!needsName,
+      kind: isView ? "view" : "table",
       lacksSnapshot: !!lacksSnapshot,
     };
   });

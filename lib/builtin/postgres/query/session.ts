@@ -13,6 +13,7 @@ import { labelOf } from "../../../connector/snapshot.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../connector/lookup/lookup_query.ts";
 import type {
+  ChosenTable,
   Described,
   Dialect,
   Holdings,
@@ -33,6 +34,7 @@ import { tablesSql } from "./tables.ts";
 import { isAwaited, watchSilence } from "./watch.ts";
 
 interface PostgresTable extends ListedTable {
+  readonly id: number;
   readonly from: string;
   readonly canLock: boolean;
 }
@@ -155,7 +157,7 @@ class Session implements QuerySession {
    * takes come first. The number of round trips does not depend on the number of tables.
    */
   async beginSnapshot(
-    tables: readonly PostgresTable[],
+    tables: readonly (PostgresTable & ChosenTable)[],
   ): Promise<readonly DataType[]> {
     const locked = tables.filter((it) => it.canLock).map((it) => it.from);
     const opening = [
@@ -186,8 +188,10 @@ class Session implements QuerySession {
       )
     );
     await this.#send(
-      ...tables.map(({ from }, n) =>
-        `select ${all[n]!.selected(this.column)} from ${from} as q`
+      ...tables.map(({ from, without }, n) =>
+        `select ${all[n]!.selected(this.column)} from ${from} as q ${
+          withoutRowsOf(without as readonly PostgresTable[])
+        }`
       ),
     );
     return all.map(({ type }) => type);
@@ -330,6 +334,15 @@ class Session implements QuerySession {
   #orFault<T>(work: Promise<T>): Promise<T> {
     return work.catch((error) => Promise.reject(faultOf(this.#options, error)));
   }
+}
+
+/** The clause that leaves out the rows of these tables, and of all that inherit from them. */
+function withoutRowsOf(tables: readonly PostgresTable[]): string {
+  return tables.length === 0 ? "" : `where q.tableoid not in (
+    with recursive heirs (id) as (
+      select unnest('{${tables.map(({ id }) => id)}}'::oid[])
+      union select inhrelid from pg_inherits join heirs on inhparent = id)
+    table heirs)`;
 }
 
 function quoted(text: string): string {
