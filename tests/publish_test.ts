@@ -118,7 +118,7 @@ Deno.test("publish: the export of the router reaches no driver, and six packages
       "yaml",
     ],
   );
-  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 17);
+  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 20);
 });
 
 Deno.test("publish: every import is one that JSR and npm's tools read", () => {

@@ -435,6 +435,8 @@ export type PipelineConnector = {
     folder_columns?: boolean | undefined;
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
+    /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
+    require_files?: boolean | undefined;
     /** `container` reads the logs of container runtimes. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
@@ -1701,6 +1703,8 @@ export type PipelineConnector = {
     bucket: string;
     /** The URL of another server. The bucket is added as a path. Default: Amazon's, by `region`. */
     endpoint?: string | undefined;
+    /** Adds the bucket to the host of `endpoint`, as Alibaba and Tencent want it. @default false */
+    virtual_host?: boolean | undefined;
     /** The region of the bucket. @default "us-east-1" */
     region?: string | undefined;
     /** The id of the access key. */
@@ -1727,6 +1731,12 @@ export type PipelineConnector = {
       /** A file with `token`. */
       token_file?: string | undefined;
     } | undefined;
+    /** In place of keys, and not on a router: a profile of `~/.aws`. */
+    profile?: string | undefined;
+    /** In place of keys, and not on a router: the role of the EC2 instance. @default false */
+    instance_role?: boolean | undefined;
+    /** In place of keys: no login, for a public bucket. @default false */
+    anonymous?: boolean | undefined;
     /** Your own key for all objects (SSE-C): 32 bytes as Base64. It needs `https://`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     customer_key?: string | undefined;
     /** Certificates for a URL with `https://`. */
@@ -1738,7 +1748,9 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** Only keys that begin with this text are read. */
+    /** An object, a folder or a pattern, as the `path` of a [file source](file.md#source). */
+    path?: string | undefined;
+    /** In its place: only keys that begin with this text are read. */
     prefix?: string | undefined;
     /** Only keys that end with this text are read. */
     suffix?: string | undefined;
@@ -1748,6 +1760,8 @@ export type PipelineConnector = {
     folder_columns?: boolean | undefined;
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
+    /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
+    require_files?: boolean | undefined;
     /** The format of the files. With `auto`, [their content decides](formats.md#reading). Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
@@ -1796,6 +1810,8 @@ export type PipelineConnector = {
     bucket: string;
     /** The URL of another server. The bucket is added as a path. Default: Amazon's, by `region`. */
     endpoint?: string | undefined;
+    /** Adds the bucket to the host of `endpoint`, as Alibaba and Tencent want it. @default false */
+    virtual_host?: boolean | undefined;
     /** The region of the bucket. @default "us-east-1" */
     region?: string | undefined;
     /** The id of the access key. */
@@ -1822,6 +1838,12 @@ export type PipelineConnector = {
       /** A file with `token`. */
       token_file?: string | undefined;
     } | undefined;
+    /** In place of keys, and not on a router: a profile of `~/.aws`. */
+    profile?: string | undefined;
+    /** In place of keys, and not on a router: the role of the EC2 instance. @default false */
+    instance_role?: boolean | undefined;
+    /** In place of keys: no login, for a public bucket. @default false */
+    anonymous?: boolean | undefined;
     /** Your own key for all objects (SSE-C): 32 bytes as Base64. It needs `https://`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     customer_key?: string | undefined;
     /** Certificates for a URL with `https://`. */

@@ -6,8 +6,11 @@ import { formatOfName } from "../formats/format.ts";
 import type { Address, Surroundings } from "../connector/address.ts";
 import { serverOf } from "../connector/place.ts";
 import { databaseAt } from "./database_addresses.ts";
+import { pathTest } from "./file/path_pattern.ts";
+import { bucketLogin } from "./s3/address.ts";
 
 const files = { connector: "file", hasFiles: true };
+const mustMatch = { require_files: true };
 const onlySource = "it can only be read";
 const standardStreams: Address = {
   ...files,
@@ -18,15 +21,20 @@ const standardStreams: Address = {
   lacksFormat: true,
 };
 
-export function addressOf(text: string, around: Surroundings): Address {
+/** `given` has the options of `--read` or `--write`. */
+export function addressOf(
+  text: string,
+  around: Surroundings,
+  given: Readonly<Record<string, unknown>> = {},
+): Address {
   if (text === "-") return standardStreams;
   const database = databaseAt(text, around);
   if (database) return database;
   const [, scheme, host = "", rest = ""] =
     /^([\w+:]+):\/\/([^/]*)\/?(.*)$/s.exec(text) ?? [];
   if (scheme === undefined) return pathAt(text, around);
-  if (scheme === "s3" && !host.includes("@")) {
-    return bucketAt(host, rest, around.variables);
+  if (scheme === "s3" && !/[@:]/.test(host.replace(/\$\{.*\}/, ""))) {
+    return bucketAt(host, rest, bucketLogin(around, given), given);
   }
   if (/^https?$/.test(scheme) && URL.canParse(text)) {
     return {
@@ -46,6 +54,10 @@ export function addressOf(text: string, around: Surroundings): Address {
   throw notAccepted(`${scheme}://…`, `it is none of ${forms}`);
 }
 
+export function needsAwsProfiles(address: string | undefined): boolean {
+  return address?.startsWith("s3://") === true;
+}
+
 const forms =
   "a path, -, postgres://USER:PASSWORD@HOST/DATABASE, mysql://…, s3://BUCKET/KEY, https://… and kafka://HOST:PORT/TOPIC";
 
@@ -56,18 +68,24 @@ function pathAt(path: string, { fileAt }: Surroundings): Address {
   }
   const name = place.split("/").findLast((part) => /^[^*.]/.test(part));
   const file = { ...files, place, source: { path }, name };
-  if (path.includes("*")) return { ...file, sink: "it is a pattern" };
+  if (path.includes("*")) {
+    return { ...file, source: { path, ...mustMatch }, ...pattern(place) };
+  }
   if (kind !== "folder" && !path.endsWith("/")) {
     return { ...file, name: basename(path), ...oneFile(path, { path }) };
   }
   const folder = path.replace(/(?<=.)\/+$/, "");
   return {
     ...file,
-    source: { path: `${folder}/` },
+    source: { path: `${folder}/`, ...mustMatch },
     sink: { folder },
     sinkOfTables: (table, format) => ({ path: `${folder}/${table}.${format}` }),
     lacksFormat: true,
   };
+}
+
+function pattern(place: string): Pick<Address, "sink" | "matches"> {
+  return { sink: "it is a pattern", matches: pathTest(place) };
 }
 
 function oneFile(
@@ -81,55 +99,32 @@ function oneFile(
   return { sink, lacksFormat: !hasFormat };
 }
 
-/** A key without an extension is a folder. */
+/** The source asks the bucket what the key is. For a target, which need not exist, a key without an extension is a folder. */
 function bucketAt(
   bucket: string,
   key: string,
-  variables: Surroundings["variables"],
+  server: object,
+  given: object,
 ): Address {
   const name = [bucket, ...key.split("/")]
     .findLast((part) => /^[^*.]/.test(part));
-  const login = { bucket, ...bucketLogin(variables) };
+  const login = { bucket, ...server };
   const place = `s3://${bucket}/${key}`.replace(/\/$/, "");
-  const common = { ...files, connector: "s3", place, name };
-  const [prefix, suffix, more] = key.split("*");
-  if (more !== undefined) throw notAccepted(place, "it can have only one *");
-  if (suffix !== undefined) {
-    const source = { ...login, prefix, suffix: suffix || undefined };
-    return { ...common, source, sink: "it is a pattern" };
-  }
+  const source = {
+    ...login,
+    path: "prefix" in given ? undefined : key || "**/*",
+    ...mustMatch,
+  };
+  const common = { ...files, connector: "s3", place, name, source };
+  if (key.includes("*")) return { ...common, ...pattern(place) };
   if (/\.[a-z]\w*$/i.test(key)) {
-    const source = { ...login, prefix: key, suffix: key };
-    return { ...common, source, ...oneFile(key, { ...login, key }) };
+    return { ...common, ...oneFile(key, { ...login, key }) };
   }
   const folder = key.replace(/[^/]$/, "$&/");
-  const options = { ...login, prefix: folder || undefined };
   return {
     ...common,
-    source: options,
-    sink: options,
+    sink: { ...login, prefix: folder || undefined },
     sinkOfTables: (table) => ({ ...login, prefix: `${folder}${table}/` }),
     lacksFormat: true,
-  };
-}
-
-/** The variables of Amazon's own tools. */
-function bucketLogin(variables: Surroundings["variables"]): object {
-  const first = (...names: string[]) => names.find((name) => variables[name]);
-  const value = (...names: string[]) => variables[first(...names) ?? ""];
-  const reference = (name: string) => `\${env:${name}}`;
-  const role = value("AWS_ROLE_ARN"),
-    token = value("AWS_WEB_IDENTITY_TOKEN_FILE");
-  return {
-    endpoint: value("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"),
-    region: value("AWS_REGION", "AWS_DEFAULT_REGION"),
-    ...role && token && !first("AWS_ACCESS_KEY_ID")
-      ? { web_identity: { role_arn: role, token_file: token } }
-      : {
-        access_key_id: reference("AWS_ACCESS_KEY_ID"),
-        secret_access_key: reference("AWS_SECRET_ACCESS_KEY"),
-        session_token: first("AWS_SESSION_TOKEN") &&
-          reference("AWS_SESSION_TOKEN"),
-      },
   };
 }

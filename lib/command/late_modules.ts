@@ -48,6 +48,7 @@ void (() => [
   import("../builtin/stdout/sink.ts"),
   import("./letters/letter_mender.ts"),
   import("./once/once_replay.ts"),
+  import("../connector/login/aws_user_logins.ts"),
   import("../connector/login/oauth_tokens.ts"),
   import("../connector/schemas/driver.ts"),
   import("../cutover/mysql/move.ts"),

@@ -6,6 +6,8 @@ export interface Address {
   readonly sinkConnector?: string;
   /** It has no login, and is equal for two addresses of one place. A place inside of it continues it with "/". */
   readonly place: string;
+  /** For a pattern: true if it reads this place. */
+  readonly matches?: (place: string) => boolean;
   /** The options that read it. Those of a database lack the table. */
   readonly source: object;
   /** The options that write it, or the reason why it is no target. */
@@ -44,9 +46,15 @@ export interface CatalogColumn {
   readonly type: string;
 }
 
+/** The sections of `~/.aws/config` and `~/.aws/credentials`, by name. */
+export type AwsProfiles = Readonly<
+  Record<string, Readonly<Record<string, string | undefined>>>
+>;
+
 /** What an address depends on. */
 export interface Surroundings {
   readonly variables: Readonly<Record<string, string>>;
+  readonly awsProfiles?: AwsProfiles;
   /** `real` is absolute, and has no links. `start` has the first bytes of a plain file. */
   readonly fileAt: (path: string) => {
     readonly real: string;

@@ -14,6 +14,7 @@
  * - `DeadlineExceeded`: a write took too long. The stage halves the batch. A single record waits,
  *   and after ten such failures in a row the stage tests other records.
  */
+import type { DatedKeys, UserLogin } from "./login/aws_options.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
@@ -62,6 +63,7 @@ export interface StageRun {
   readonly id: string;
   /** Says that the reader of standard output has left, as `head` does. Resolves only if the run goes on. */
   outputClosed(): Promise<void>;
+  awsKeys(login: UserLogin): Promise<DatedKeys>;
 }
 
 /** The types that the cluster keeps for a pipeline until it is deleted. Each call can throw Unavailable. */

@@ -25,6 +25,7 @@ import {
 import { type StartedNode, startNode } from "../router/start_node.ts";
 import { type StartedRecords, startRecords } from "../router/start_records.ts";
 import { StartedParts } from "../router/started_parts.ts";
+import { runKeys } from "../connector/login/aws_run_keys.ts";
 import { localWorkers } from "./local_workers.ts";
 
 /** Cursors say where a run goes on. No client asks for offsets, so their commits would only take time. */
@@ -89,6 +90,7 @@ export class LocalRouter implements AsyncDisposable {
     const { workers = localWorkers(), instances } = options;
     const run = {
       id: crypto.randomUUID(),
+      awsKeys: runKeys(),
       outputClosed(): Promise<void> {
         if (!options.endsWithOutput) return Promise.resolve();
         failed.abort(new OutputClosed());

@@ -344,12 +344,13 @@ export class FileSet implements Disposable {
   /** Throws if no file is readable. */
   #reportFaults(): void {
     const { faults, open, closed, matching } = this.#files;
-    const { follow, path } = this.#options;
+    const { follow, path, require_files } = this.#options;
     if (open.size === 0 && closed.text === "") {
       failOn(faults);
       // For a job that empties a folder, a day without files is no fault.
-      const mayBeEmpty = follow || this.#done ||
-        this.#until && path.includes("*");
+      const mayBeEmpty = this.#until && require_files !== undefined
+        ? !require_files
+        : follow || this.#done || this.#until && path.includes("*");
       if (!mayBeEmpty && matching.size === 0) {
         throw new Error("no file matches");
       }

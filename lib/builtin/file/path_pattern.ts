@@ -94,6 +94,22 @@ export class PathPattern {
   }
 }
 
+/** Tests whole paths, such as the keys of a bucket. A pattern that ends with "/" stands for all files below it. */
+export function pathTest(pattern: string): (path: string) => boolean {
+  const [base] = /^([^*]*\/)?/.exec(pattern)!;
+  const rest = pattern.slice(base.length).replace(/(^|\/)$/, "$&**/*");
+  const below = new PathPattern({ path: rest });
+  return (path) => {
+    if (!path.startsWith(base)) return false;
+    const names = path.slice(base.length).split("/"), name = names.pop()!;
+    const steps = names.reduce(
+      (steps, folder) => below.below(steps, folder, false),
+      below.first,
+    );
+    return below.hasFiles(steps) && below.matchesFile(name);
+  };
+}
+
 export function baseFolder(path: string): string {
   let folder = dirname(path);
   while (folder.includes("*")) folder = dirname(folder);

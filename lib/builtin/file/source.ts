@@ -105,7 +105,10 @@ async function warningsOf(
   const { path, follow } = options;
   const lake = new FileLake(options, stage);
   const { files, faults: ofNames } = await lake.listing(openFilesMax);
-  if (files.size + ofNames.size === 0) return [`No file matches "${path}" yet`];
+  if (files.size + ofNames.size === 0) {
+    const failsLater = stage.run && options.require_files;
+    return failsLater ? [] : [`No file matches "${path}" yet`];
+  }
   const faults = new Map(ofNames);
   for await (const file of inTurns(files.values())) {
     try {

@@ -98,7 +98,7 @@ const cluster = {
     group({
       region: required(awsRegion, "The region of the cluster."),
       ...awsLoginFields,
-    }, awsLoginConflict),
+    }, (login) => awsLoginConflict(login)),
     "Logs in to Amazon MSK with keys or a role.",
     { since: 3 },
   ),

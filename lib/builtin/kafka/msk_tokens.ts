@@ -3,11 +3,12 @@ import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
 import { systemClock } from "../../base/clock.ts";
 import type { StageContext } from "../../connector/contract.ts";
+import { AwsCredentials } from "../../connector/login/aws_credentials.ts";
 import {
-  AwsCredentials,
   type AwsKeys,
-} from "../../connector/login/aws_credentials.ts";
-import { type AwsLogin, escaped } from "../../connector/login/aws_options.ts";
+  type AwsLogin,
+  escaped,
+} from "../../connector/login/aws_options.ts";
 import type { Tokens } from "./definition.ts";
 
 const algorithm = "AWS4-HMAC-SHA256";

@@ -42,13 +42,19 @@ const aboutRegion = new Set([
   "IllegalLocationConstraintException",
 ]);
 
+/** An answer that denies a request says what the user can do. */
+type S3Answer = Answer & { readonly wayOut?: string };
+
+/** The login lacks a right. */
+export class Denied extends ConveyorError {}
+
 /** The server sends other bytes of an object than a request names. */
 export class WrongRange extends ConveyorError {}
 
 export class Bucket implements Disposable {
   /** False once the server has refused `If-None-Match`, as Backblaze B2 does. */
   hasConditions = true;
-  readonly #options: BucketOptions;
+  #options: BucketOptions;
   readonly #credentials: AwsCredentials;
   readonly #client: HttpClient;
   /** A bucket with Object Lock needs `Content-MD5`. Other buckets are spared its time. */
@@ -68,7 +74,7 @@ export class Bucket implements Disposable {
     const own = request.method === "DELETE"
       ? {}
       : customerKeyHeaders(this.#options);
-    return this.#send(`/${path}${queryText(query)}`, {
+    return this.#send(`/${path}`, query, {
       ...request,
       headers: { ...request.headers, ...own },
     });
@@ -130,7 +136,7 @@ export class Bucket implements Disposable {
 
   /** Sends a request about the bucket. */
   ask(query: Query, request: HttpRequest): Promise<Answer> {
-    return this.#send(queryText(query), request);
+    return this.#send("", query, request);
   }
 
   /** Asks for one key, which shows whether the bucket exists and the credentials are right. */
@@ -172,6 +178,27 @@ export class Bucket implements Disposable {
     } while (token !== "");
   }
 
+  /** Finds one object without the right to list. */
+  async head(
+    key: string,
+    signal: AbortSignal,
+  ): Promise<ListedObject | undefined> {
+    const answer = await this.send(key, { method: "HEAD", signal });
+    if (answer.status === 404) return undefined;
+    if (!answer.ok) throw s3Error(answer);
+    const header = (name: string) => answer.headers.get(name) ?? "";
+    const size = parseInt(header("content-length"));
+    if (Number.isNaN(size)) {
+      throw answerError(
+        answer,
+        Code.FailedPrecondition,
+        "no size of the object; grant s3:ListBucket",
+      );
+    }
+    const modifiedMs = Date.parse(header("last-modified")) || 0;
+    return { key, etag: header("etag"), size, modifiedMs };
+  }
+
   close(): void {
     this.#client.close();
   }
@@ -180,17 +207,41 @@ export class Bucket implements Disposable {
     this.close();
   }
 
-  /** The keys of a role can end early, or by another clock. Then the request is repeated with new keys. */
-  async #send(target: string, request: HttpRequest): Promise<Answer> {
-    const answer = await this.#sendOnce(target, request);
-    const hasRole = this.#options.access_key_id === undefined;
-    if (!hasRole || !aboutOldKeys.has(errorName(answer))) return answer;
-    this.#credentials.forget();
-    return await this.#sendOnce(target, request);
+  async #send(
+    path: string,
+    query: Query,
+    request: HttpRequest,
+  ): Promise<S3Answer> {
+    const target = path + queryText(query), { method = "GET" } = request;
+    const { access_key_id, anonymous, region } = this.#options;
+    let answer = await this.#sendOnce(target, request);
+    const found = otherRegion(answer, method);
+    // A router has granted only the host of the region in the options.
+    if (found && found !== region && this.#credentials.stage.run) {
+      this.#options = { ...this.#options, region: found };
+      answer = await this.#sendOnce(target, request);
+    }
+    // The keys of a role can end early, or by another clock. The answer to HEAD names no error.
+    const hasOldKeys = aboutOldKeys.has(errorName(answer)) ||
+      method === "HEAD" && answer.status === 400;
+    if (hasOldKeys && access_key_id === undefined && !anonymous) {
+      this.#credentials.forget();
+      answer = await this.#sendOnce(target, request);
+    }
+    if (answer.status !== 403 || !/^(AccessDenied)?$/.test(errorName(answer))) {
+      return answer;
+    }
+    const wayOut = anonymous
+      ? 'the request had no login: set AWS_PROFILE or AWS_ACCESS_KEY_ID, or run "aws configure". The role of a machine needs "instance_role" or "container_credentials"'
+      : `grant ${rightFor(method, path, query)}`;
+    return { ...answer, wayOut };
   }
 
   async #sendOnce(target: string, request: HttpRequest): Promise<Answer> {
     const options = this.#options;
+    if (options.anonymous) {
+      return this.#client.send(new URL(bucketUrl(options) + target), request);
+    }
     // With this hash the server refuses a body that was damaged on its way.
     const hash = createHash("sha256").update(request.body ?? "").digest("hex");
     // Google changes this header before it checks the signature.
@@ -231,7 +282,7 @@ export function md5Header(body: Uint8Array): Record<string, string> {
 }
 
 /** S3 does not read records, so none is ever at fault. The rest of its XML can repeat credentials. */
-export function s3Error(answer: Answer): ConveyorError {
+export function s3Error(answer: S3Answer): ConveyorError {
   const name = errorName(answer), xml = textOf(answer);
   const error = answerError(
     answer,
@@ -242,14 +293,31 @@ export function s3Error(answer: Answer): ConveyorError {
       : blamelessCode(answer.status),
     name ? `${name}: ${element(xml, "Message")}` : xml,
   );
-  const region = answer.headers.get("x-amz-bucket-region") ??
-    element(xml, "Region");
-  return region && (answer.status === 301 || aboutRegion.has(name))
-    ? new ConveyorError(
-      error.code,
-      `${error.message}; set "region" to ${quote(region)}`,
-    )
+  const region = otherRegion(answer), { code, message } = error;
+  if (answer.wayOut) return new Denied(code, `${message}; ${answer.wayOut}`);
+  return region
+    ? new ConveyorError(code, `${message}; set "region" to ${quote(region)}`)
     : error;
+}
+
+/** The region of the bucket, if the request has named another. */
+function otherRegion(answer: Answer, method?: string): string | undefined {
+  const isWrong = answer.status === 301 || aboutRegion.has(errorName(answer)) ||
+    method === "HEAD" && answer.status === 400;
+  if (!isWrong) return undefined;
+  const region = answer.headers.get("x-amz-bucket-region") ??
+    element(textOf(answer), "Region");
+  return /^[\w-]+$/.test(region) ? region : undefined;
+}
+
+function rightFor(method: string, path: string, query: Query): string {
+  if (method === "HEAD") {
+    return "s3:GetObject, and s3:ListBucket if the object may be missing";
+  }
+  if (method === "GET") return path ? "s3:GetObject" : "s3:ListBucket";
+  return method === "DELETE" || "delete" in query
+    ? "s3:DeleteObject"
+    : "s3:PutObject";
 }
 
 function queryText(query: Query): string {

@@ -22,7 +22,6 @@ import {
 } from "./bucket.ts";
 import type { S3SinkOptions } from "./definition.ts";
 import { encryptionHeaders } from "./encryption.ts";
-import { withRight } from "./upload.ts";
 
 /** Throws if the sink can store nothing. Returns warnings. */
 export async function checkBucket(
@@ -75,7 +74,7 @@ async function tryUpload(
       `The server ignores checksums, so the check has left the empty object "${key}". Delete it`,
     ];
   }
-  const error = withRight(answer, "s3:PutObject");
+  const error = s3Error(answer);
   // A policy can allow only the keys that the values of the records make.
   const hasOtherKeys = options.partition_by !== undefined ||
     !templateOf(options.prefix).names.every(isRecordTime);

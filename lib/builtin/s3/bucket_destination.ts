@@ -4,10 +4,11 @@
  */
 import { createReadStream } from "node:fs";
 import { tmpdir } from "node:os";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BinaryInput } from "../../formats/binary_format.ts";
 import { compressionOfName, mediaTypes } from "../../formats/format.ts";
 import type { StageContext } from "../../connector/contract.ts";
-import { isTemporary } from "../../connector/http/http_answer.ts";
+import { isTemporary, textOf } from "../../connector/http/http_answer.ts";
 import { AwsCredentials } from "../../connector/login/aws_credentials.ts";
 import { templateOf } from "../../connector/names/template.ts";
 import {
@@ -26,12 +27,7 @@ import {
   uploadsAtOnce,
 } from "./limits.ts";
 import { countHeader, objectStore, removeAll } from "./object_store.ts";
-import {
-  abortUploads,
-  type HeldUpload,
-  heldUpload,
-  withRight,
-} from "./upload.ts";
+import { abortUploads, type HeldUpload, heldUpload } from "./upload.ts";
 
 export class BucketDestination implements Destination {
   readonly kind: string;
@@ -65,7 +61,21 @@ export class BucketDestination implements Destination {
     const answer = await this.#bucket.send(key, { method: "HEAD" });
     if (answer.ok) return answer.headers.get("content-length") !== "0";
     if (answer.status === 404) return false;
-    throw withRight(answer, "s3:ListBucket");
+    throw s3Error(answer);
+  }
+
+  /** Readers would take a new object for the whole of a folder with its name. */
+  async refuseFolder(key: string): Promise<void> {
+    const answer = await this.#bucket.probe(`${key}/`);
+    if (!textOf(answer).includes("<Contents>") || await this.hasBytes(key)) {
+      return;
+    }
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      `${
+        quote(key)
+      } is a folder in the bucket. To write into it, end its name with "/"`,
+    );
   }
 
   async *targets(template: string): AsyncGenerator<string> {

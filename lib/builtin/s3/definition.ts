@@ -43,6 +43,7 @@ import {
   awsHost,
   awsLoginConflict,
   awsLoginFields,
+  awsLoginWays,
   awsRegion,
   awsUses,
 } from "../../connector/login/aws_options.ts";
@@ -50,6 +51,7 @@ import { nameOption, templateText } from "../../connector/names/name_option.ts";
 import {
   choice,
   duration,
+  flag,
   group,
   hostOf,
   integer,
@@ -61,13 +63,19 @@ import {
   type ValueOf,
   type ValuesOf,
 } from "../../connector/option.ts";
-import { serverOf } from "../../connector/place.ts";
+import {
+  type Loop,
+  loopBy,
+  type Place,
+  serverOf,
+} from "../../connector/place.ts";
 import {
   fileSchemaField,
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
 import { bulkBatch } from "../../connector/sink/bulk_batch.ts";
 import { sinkFormat } from "../file/definition.ts";
+import { selectionOf } from "./key_selection.ts";
 import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
 
 const bucketFields = {
@@ -83,10 +91,33 @@ const bucketFields = {
     "The URL of another server. The bucket is added as a path.",
     { unset: "Amazon's, by `region`" },
   ),
+  virtual_host: optional(
+    flag,
+    "Adds the bucket to the host of `endpoint`, as Alibaba and Tencent want it.",
+    { default: false, since: 6 },
+  ),
   region: optional(awsRegion, "The region of the bucket.", {
     default: "us-east-1",
   }),
   ...awsLoginFields,
+  profile: optional(
+    text(),
+    "In place of keys, and not on a router: a profile of `~/.aws`.",
+    { since: 6 },
+  ),
+  instance_role: optional(
+    flag,
+    "In place of keys, and not on a router: the role of the EC2 instance.",
+    { default: false, since: 6 },
+  ),
+  anonymous: optional(
+    flag,
+    "In place of keys: no login, for a public bucket.",
+    {
+      default: false,
+      since: 6,
+    },
+  ),
   customer_key: secret(
     optional(
       text(
@@ -102,9 +133,23 @@ const bucketFields = {
 
 export type BucketOptions = ValuesOf<typeof bucketFields>;
 
+export const loginWays = [
+  ...awsLoginWays,
+  "profile",
+  "instance_role",
+  "anonymous",
+];
+
 /** The URL of the bucket, without a final slash. */
-export function bucketUrl({ endpoint, bucket, region }: BucketOptions): string {
-  if (endpoint !== undefined) return `${endpoint.replace(/\/$/, "")}/${bucket}`;
+export function bucketUrl(
+  { endpoint, virtual_host, bucket, region }: BucketOptions,
+): string {
+  if (endpoint !== undefined) {
+    const server = endpoint.replace(/\/$/, "");
+    return virtual_host
+      ? server.replace("://", `://${bucket}.`)
+      : `${server}/${bucket}`;
+  }
   const host = awsHost("s3", region);
   // Amazon's certificate does not cover a name with dots.
   return bucket.includes(".")
@@ -128,7 +173,7 @@ function bucketConflict(options: BucketOptions): Breach | undefined {
       'has "customer_key", which needs an "endpoint" that begins with https://';
     return { rule, found: "http://" };
   }
-  return awsLoginConflict(options) ??
+  return awsLoginConflict(options, loginWays) ??
     tlsConflict(options.endpoint, options.tls);
 }
 
@@ -264,24 +309,35 @@ function sinkFacts(
   };
 }
 
-const sourceOptions = group({
-  ...bucketFields,
-  prefix: optional(
-    text("must be a text", () => true),
-    "Only keys that begin with this text are read.",
-    { readAs: "" },
-  ),
-  suffix: optional(
-    since(3, since(4, text(), /(zip|xls[xm])$/i), /(avro|parquet|zstd?)$/i),
-    "Only keys that end with this text are read.",
-    { readAs: "" },
-  ),
-  poll: optional(duration(10, 86_400_000), "The pause between listings.", {
-    default: "10s",
-  }),
-  ...lakeFields,
-  ...readFields,
-}, bucketConflict);
+const sourceOptions = group(
+  {
+    ...bucketFields,
+    path: optional(
+      text(),
+      "An object, a folder or a pattern, as the `path` of a [file source](file.md#source).",
+      { since: 6 },
+    ),
+    prefix: optional(
+      text("must be a text", () => true),
+      "In its place: only keys that begin with this text are read.",
+      { readAs: "" },
+    ),
+    suffix: optional(
+      since(3, since(4, text(), /(zip|xls[xm])$/i), /(avro|parquet|zstd?)$/i),
+      "Only keys that end with this text are read.",
+      { readAs: "" },
+    ),
+    poll: optional(duration(10, 86_400_000), "The pause between listings.", {
+      default: "10s",
+    }),
+    ...lakeFields,
+    ...readFields,
+  },
+  (options) =>
+    options.path && options.prefix
+      ? 'must have either "path" or "prefix"'
+      : bucketConflict(options),
+);
 
 export type S3SourceOptions = ValueOf<typeof sourceOptions>;
 
@@ -293,12 +349,7 @@ export const s3Source: Spec<S3SourceOptions> = {
     uses: uses(options),
     reads: {
       servers: [serverOf(bucketUrl(options))],
-      loopWith: ({ name, ending = "" }) =>
-        name.startsWith(options.prefix) && ending.endsWith(options.suffix) && {
-          wayOut:
-            `give the source a "prefix" that "${name}" does not begin with`,
-          isCertain: true,
-        },
+      loopWith: (written) => loopWith(options, written),
     },
     gives: options.format === "text" ? "text" : "data",
     readsFiles: true,
@@ -315,6 +366,21 @@ export const s3: Connector = {
   sink: s3Sink,
   peek: {},
 };
+
+function loopWith(
+  options: S3SourceOptions,
+  { name, ending = "" }: Place,
+): Loop | false {
+  const { path, prefix, suffix } = options;
+  if (path !== undefined) {
+    const key = name === ending ? name : `${name}0${ending}`;
+    return selectionOf(options).fits(key) && loopBy("path", path);
+  }
+  return name.startsWith(prefix) && ending.endsWith(suffix) && {
+    wayOut: `give the source a "prefix" that "${name}" does not begin with`,
+    isCertain: true,
+  };
+}
 
 function objectsWords(spans: string, versions: string, line?: string): string {
   const read = versions.split(",").filter((each) => /[^!]$/.test(each));

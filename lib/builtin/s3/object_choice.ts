@@ -5,17 +5,70 @@ import { type Lake, Leftovers } from "../../connector/files/lake.ts";
 import { isLeftover } from "../../formats/lake_names.ts";
 import { textOf } from "../../connector/http/http_answer.ts";
 import { element } from "../../connector/login/aws_xml.ts";
-import { type Bucket, type ListedObject, s3Error } from "./bucket.ts";
-import type { S3SourceOptions } from "./definition.ts";
+import { type Bucket, Denied, type ListedObject, s3Error } from "./bucket.ts";
+import { fitsUrl, type S3SourceOptions } from "./definition.ts";
+import type { KeySelection } from "./key_selection.ts";
+
+/**
+ * Lists the objects that can fit. A name can be both an object and a folder, or the login can be allowed to see only
+ * one of them. So the more likely one is asked first.
+ */
+export async function* listing(
+  bucket: Bucket,
+  { name, prefix }: KeySelection,
+  signal: AbortSignal,
+): AsyncGenerator<readonly ListedObject[]> {
+  if (name === undefined) return yield* bucket.list(prefix, signal);
+  const ways = [
+    oneObject(bucket, name, signal),
+    bucket.list(`${name}/`, signal),
+  ];
+  let denial: Denied | undefined, exists = false, hasBytes = false;
+  for (const pages of prefix === name ? ways : ways.reverse()) {
+    try {
+      for await (const page of pages) {
+        exists ||= page.length > 0;
+        hasBytes ||= page.some(({ size }) => size > 0);
+        yield page;
+      }
+    } catch (error) {
+      if (hasBytes || !(error instanceof Denied)) throw error;
+      denial ??= error;
+    }
+    if (hasBytes) return;
+  }
+  if (!denial || exists) return;
+  throw new Denied(
+    denial.code,
+    `Cannot find ${JSON.stringify(name)}: ${denial.message}`,
+  );
+}
+
+async function* oneObject(
+  bucket: Bucket,
+  key: string,
+  signal: AbortSignal,
+): AsyncGenerator<readonly ListedObject[]> {
+  try {
+    // A key comes before all others that begin with it.
+    const { value = [] } = await bucket.list(key, signal).next();
+    yield (value as ListedObject[]).filter((object) => object.key === key);
+  } catch (error) {
+    if (!(error instanceof Denied && fitsUrl(key))) throw error;
+    const object = await bucket.head(key, signal);
+    if (object) yield [object];
+  }
+}
 
 /** Adds a leftover to `leftovers`. A name that `prefix` or `suffix` spells out is none. */
 export function isChosen(
   { key, size }: ListedObject,
-  { prefix, suffix, all_files }: S3SourceOptions,
+  { prefix, suffix, fits: isFitting }: KeySelection,
+  { all_files }: S3SourceOptions,
   lake: Lake,
   leftovers: Leftovers,
 ): boolean {
-  const fits = key.endsWith(suffix);
+  const fits = isFitting(key);
   if (all_files || isLeftover(suffix)) return fits && size > 0;
   const names = key.split("/"), given = prefix.split("/");
   const isLeftOut = lake.isRemoved(key) ||

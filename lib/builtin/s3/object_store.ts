@@ -18,6 +18,7 @@ import { fixedStart } from "../../connector/names/template.ts";
 import { isOutage } from "../../connector/sink/unknown_fault.ts";
 import {
   type Bucket,
+  Denied,
   errorName,
   isNotImplemented,
   md5Header,
@@ -32,7 +33,7 @@ import {
   uploadsAtOnce,
 } from "./limits.ts";
 import { keysOf, tableOf } from "./prefix_tables.ts";
-import { abortUploads, upload, withRight } from "./upload.ts";
+import { abortUploads, upload } from "./upload.ts";
 
 /** The metadata of an object: the number of its records, and their digest. */
 export const countHeader = "x-amz-meta-conveyor-records";
@@ -147,7 +148,8 @@ async function* listed(
     throw isDenied
       ? new ConveyorError(
         Code.PermissionDenied,
-        `${messageOf(error)}; grant s3:ListBucket`,
+        messageOf(error) +
+          (error instanceof Denied ? "" : "; grant s3:ListBucket"),
       )
       : error;
   }
@@ -184,7 +186,7 @@ async function found(
   if (answer.status === 403 || answer.status === 404) {
     const listing = await bucket.probe(key), xml = textOf(listing);
     if (!xml.includes("</ListBucketResult>")) {
-      throw withRight(listing, "s3:ListBucket");
+      throw s3Error(listing);
     }
     if (!xml.includes("<Contents>")) return undefined;
   }
@@ -209,7 +211,7 @@ export async function removeAll(
     body,
   });
   if (isNotImplemented(answer)) return await removeEach(bucket, keys);
-  if (!answer.ok) throw withRight(answer, "s3:DeleteObject");
+  if (!answer.ok) throw s3Error(answer);
   const xml = textOf(answer), name = element(xml, "Code");
   if (xml.includes("<DeleteResult") && name === "") return;
   throw answerError(
@@ -234,6 +236,6 @@ async function removeEach(
     const refusal = answers.find((answer) =>
       !answer.ok && errorName(answer) !== "NoSuchKey"
     );
-    if (refusal) throw withRight(refusal, "s3:DeleteObject");
+    if (refusal) throw s3Error(refusal);
   }
 }

@@ -21,6 +21,7 @@ export const driver: SinkDriver<S3SinkOptions> = {
     if (!draftOption(options)) return await direct.check!(options, stage);
     const prefix = options.key?.replace(/[^/]*$/, "") ?? options.prefix;
     await using bucket = new BucketDestination(options, stage);
+    if (options.key) await bucket.refuseFolder(options.key);
     return [
       ...await direct.check!({ ...options, prefix }, stage),
       ...await checkDrafts(bucket, asFiles(options), stage),

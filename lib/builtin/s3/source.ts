@@ -7,6 +7,7 @@ import {
   textFormat,
 } from "../../formats/binary_format.ts";
 import { DamagedFile } from "../../formats/format.ts";
+import { isLeftover } from "../../formats/lake_names.ts";
 import { RowReader } from "../../formats/row_reader.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
 import type {
@@ -31,12 +32,18 @@ import {
 } from "./bucket.ts";
 import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
 import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
+import { selectionOf } from "./key_selection.ts";
 import {
   objectFailuresMax,
   objectRangeBytes,
   objectsListedMax,
 } from "./limits.ts";
-import { adoptTablesAbove, isChosen, logsIn } from "./object_choice.ts";
+import {
+  adoptTablesAbove,
+  isChosen,
+  listing,
+  logsIn,
+} from "./object_choice.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
 
 interface Reading {
@@ -51,8 +58,11 @@ interface Reading {
 export const driver: SourceDriver<S3SourceOptions> = {
   async check(options, stage) {
     using bucket = new Bucket(options, new AwsCredentials(options, stage));
-    const answer = await bucket.probe(options.prefix);
-    if (!answer.ok) throw s3Error(answer);
+    const selection = selectionOf(options);
+    const answer = await bucket.probe(selection.prefix);
+    if (answer.ok) return [];
+    if (!selection.name) throw s3Error(answer);
+    await listing(bucket, selection, new AbortController().signal).next();
     return [];
   },
   open: (options, stage) => new ObjectReader(options, stage),
@@ -86,7 +96,7 @@ class ObjectReader implements Reader {
     this.#options = options;
     this.#stage = stage;
     this.#credentials = new AwsCredentials(options, stage);
-    this.#lake = new Lake(options.prefix, options, stage.log);
+    this.#lake = new Lake(selectionOf(options).prefix, options, stage.log);
     this.lag = objectsLag(options, this.#credentials);
   }
 
@@ -113,7 +123,7 @@ class ObjectReader implements Reader {
   ): AsyncGenerator<ReadEvent> {
     const options = this.#options;
     using bucket = new Bucket(options, this.#credentials);
-    const scope = [bucketUrl(options), options.prefix, options.suffix];
+    const scope = scopeOf(options);
     const cursor = this.#cursor = new ObjectCursor(scope, stored, this.#cursor);
     const lake = this.#lake;
     const reading = {
@@ -128,7 +138,7 @@ class ObjectReader implements Reader {
     while (!signal.aborted) {
       const before = cursor.position;
       const leftovers = new Leftovers();
-      const objects = await unreadObjects(reading, leftovers);
+      const { objects, hasMatch } = await unreadObjects(reading, leftovers);
       const { doubts, lost, wasExact } = cursor.endListing();
       yield* reportDoubts(doubts, "objects", this.#stage);
       for (const version of lost) yield lostGap(options, version);
@@ -137,6 +147,7 @@ class ObjectReader implements Reader {
       }
       if (lake.adopt(leftovers) || !wasExact) continue;
       lake.report(leftovers);
+      if (until && !hasMatch) allowNoMatch(options);
       const refusals = new Set<string>();
       const alone = this.#fetchesAlone &&
         objects.map((object) => ({ object, start: undefined }));
@@ -194,33 +205,57 @@ class ObjectReader implements Reader {
 async function unreadObjects(
   { bucket, options, cursor, lake, signal }: Reading,
   leftovers: Leftovers,
-): Promise<readonly ListedObject[]> {
-  let oldest: ListedObject[] = [];
+): Promise<{ objects: readonly ListedObject[]; hasMatch: boolean }> {
+  const selection = selectionOf(options);
+  let oldest: ListedObject[] = [], hasMatch = false;
+  // The marker of a folder or of a job has no bytes either.
+  const isEmptyFile = (key: string) =>
+    selection.fits(key) && !key.endsWith("/") &&
+    !key.split("/").some((name) => isLeftover(name));
   await lake.refresh(logsIn(bucket, signal));
-  for await (const page of bucket.list(options.prefix, signal)) {
+  for await (const page of listing(bucket, selection, signal)) {
     const unread = page.filter((object) => {
-      const isWanted = isChosen(object, options, lake, leftovers);
+      const isWanted = isChosen(object, selection, options, lake, leftovers);
+      hasMatch ||= isWanted || object.size === 0 && isEmptyFile(object.key);
       if (isWanted) lake.see(object.key);
       // The spans of an earlier version have leftovers too, and must not miss them.
-      return object.size > 0 && object.key.endsWith(options.suffix) &&
+      return object.size > 0 && selection.fits(object.key) &&
         cursor.see(object) && isWanted;
     });
     oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
       .slice(0, objectsListedMax);
   }
-  return oldest;
+  return { objects: oldest, hasMatch };
+}
+
+function scopeOf(options: S3SourceOptions): string[] {
+  const { path, prefix, suffix } = options;
+  return [bucketUrl(options), prefix, suffix, ...path ? [path] : []];
+}
+
+function allowNoMatch(options: S3SourceOptions): void {
+  const { bucket, path, prefix, suffix, require_files } = options;
+  if (!(require_files ?? selectionOf(options).name)) return;
+  const place = `s3://${bucket}/${path ?? `${prefix}*${suffix}`}`;
+  const hint = path?.includes("*") && !path.includes("**")
+    ? '. A "*" stays in its folder, and "**/" stands for any folders'
+    : "";
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot read ${JSON.stringify(place)}: no object matches${hint}`,
+  );
 }
 
 /** A cursor has no keys, so after a restart the object has only its time. */
 function lostGap(
-  { bucket, prefix }: S3SourceOptions,
+  { bucket, prefix, path = prefix }: S3SourceOptions,
   version: string,
   key?: string,
 ): ReadEvent {
   const object = key === undefined
     ? `An object of ${
       new Date(timeOf(version)).toJSON()
-    } in "${bucket}/${prefix}"`
+    } in "${bucket}/${path}"`
     : `The object ${JSON.stringify(key)}`;
   const what =
     `${object} was deleted or overwritten, and its end may be unread`;
@@ -326,23 +361,23 @@ function objectsLag(
   options: S3SourceOptions,
   credentials: AwsCredentials,
 ): LagMeter {
-  const { prefix, suffix } = options, lake = new Lake(prefix, options);
+  const selection = selectionOf(options),
+    lake = new Lake(selection.prefix, options);
   let hasLookedAbove = false;
   return {
     unit: "bytes",
     async measure(cursors, signal) {
-      const scope = [bucketUrl(options), prefix, suffix];
-      const cursor = new ObjectCursor(scope, cursors.get(0));
+      const cursor = new ObjectCursor(scopeOf(options), cursors.get(0));
       using bucket = new Bucket(options, credentials);
       if (!hasLookedAbove) await adoptTablesAbove(bucket, lake);
       hasLookedAbove = true;
       await lake.refresh(logsIn(bucket, signal));
       const leftovers = new Leftovers();
       let amount = 0, end = 0;
-      for await (const page of bucket.list(prefix, signal)) {
+      for await (const page of listing(bucket, selection, signal)) {
         for (const object of page) {
           const { key, size } = object;
-          if (!isChosen(object, options, lake, leftovers)) continue;
+          if (!isChosen(object, selection, options, lake, leftovers)) continue;
           end += size;
           if (!cursor.see(object)) continue;
           amount += bytesAfter(cursor.startOf(versionOf(object)), key, size);

@@ -3,7 +3,8 @@
  * another only if the caller names its version.
  *
  * S3 keeps the parts of an unfinished upload, and charges for them. So a failed upload is aborted. If
- * that fails too, or the router dies, the next upload of the key aborts it first.
+ * that fails too, or the router dies, the next upload of the key aborts it first. The usual rights
+ * to write do not allow an abort, and then the parts stay.
  */
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
@@ -128,7 +129,8 @@ export async function abortUploads(
   isOwn = (found: string): boolean => found === key,
 ): Promise<void> {
   const answer = await bucket.ask({ uploads: "", prefix: key }, call);
-  if (!answer.ok) throw withRight(answer, "s3:ListBucketMultipartUploads");
+  if (errorName(answer) === "AccessDenied") return;
+  if (!answer.ok) throw s3Error(answer);
   for (const entry of textOf(answer).split("<Upload>").slice(1)) {
     const found = element(entry, "Key"), id = element(entry, "UploadId");
     if (isOwn(found)) await abort(bucket, found, id, call);
@@ -244,14 +246,8 @@ async function abort(
 ): Promise<void> {
   const request = { method: "DELETE", ...call };
   const answer = await bucket.send(key, request, { uploadId });
-  if (answer.ok || errorName(answer) === "NoSuchUpload") return;
-  throw withRight(answer, "s3:AbortMultipartUpload");
-}
-
-/** The error of a request that needs a right which a plain upload does not. */
-export function withRight(answer: Answer, right: string): ConveyorError {
-  const error = s3Error(answer);
-  return errorName(answer) === "AccessDenied"
-    ? new ConveyorError(error.code, `${error.message}; grant ${right}`)
-    : error;
+  if (answer.ok || /^(NoSuchUpload|AccessDenied)$/.test(errorName(answer))) {
+    return;
+  }
+  throw s3Error(answer);
 }

@@ -14,6 +14,7 @@ import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
 import { copyOf, pipelineOf } from "./copy_pipeline.ts";
 import { copyError } from "./copy_error.ts";
+import { givenOptions } from "./given_options.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
 
@@ -21,8 +22,15 @@ export async function copyCommand(
   call: Call,
   workers: ConnectorWorkers,
 ): Promise<void> {
-  const around = surroundings(), secrets = new HiddenSecrets(around.variables);
-  const [from, to] = call.words.map((word) => addressOf(word!, around));
+  const around = await surroundings(call.words),
+    secrets = new HiddenSecrets(around.variables);
+  const [from, to] = call.words.map((word, at) =>
+    addressOf(
+      word!,
+      around,
+      givenOptions(call.flags, at === 0 ? "read" : "write"),
+    )
+  );
   const { source, sink, ...rest } = copyOf(from!, to!, call.flags);
   const copy = {
     ...rest,

@@ -2,7 +2,6 @@
 import { notAccepted } from "../../base/errors.ts";
 import type { Flags } from "../../cli/flags.ts";
 import type { Address } from "../../connector/address.ts";
-import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import { givenOptions, type Options, readingOptions } from "./given_options.ts";
 import { listIn, partsOf, sqlName, tableAfter } from "./table_names.ts";
 
@@ -131,9 +130,13 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
 }
 
 /** A run that reads its own output would double it, or replace its input. */
-function overlap({ place: from }: Address, { place: to }: Address): boolean {
-  return from !== "-" && (textPattern(from)(to) ||
-    to.startsWith(`${from}/`) || from.startsWith(`${to}/`));
+function overlap(
+  { place: from, matches }: Address,
+  { place: to }: Address,
+): boolean {
+  return from !== "-" &&
+    (from === to || matches?.(to) ||
+      to.startsWith(`${from}/`) || from.startsWith(`${to}/`));
 }
 
 function isOtherTable(

@@ -7,12 +7,24 @@ import {
   realpathSync,
   statSync,
 } from "node:fs";
+import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { needsAwsProfiles } from "../../builtin/addresses.ts";
 import type { Surroundings } from "../../connector/address.ts";
+import { awsUserLogins } from "../../connector/login/aws_run_keys.ts";
 import type { HiddenSecrets } from "./hidden_secrets.ts";
 
-export function surroundings(): Surroundings {
-  return { variables: Deno.env.toObject(), fileAt };
+export async function surroundings(
+  addresses: readonly (string | undefined)[],
+): Promise<Surroundings> {
+  const variables = Deno.env.toObject();
+  const hasProfiles = addresses.some(needsAwsProfiles) &&
+    (variables.AWS_CONFIG_FILE || variables.AWS_SHARED_CREDENTIALS_FILE ||
+      existsSync(join(homedir(), ".aws")));
+  const awsProfiles = hasProfiles
+    ? await (await awsUserLogins()).awsProfiles()
+    : {};
+  return { variables, awsProfiles, fileAt };
 }
 
 /** Gives this process the new variables, until the result is disposed. */

@@ -28,6 +28,7 @@ export async function targetColumns(target: Target): Promise<TargetColumn[]> {
     const { fields } = await read(target, {
       format: sink.options.format,
       types: "auto",
+      require_files: false,
     });
     return fields.map(({ field, type }) => ({ column: field, type }));
   }
@@ -76,7 +77,9 @@ function read(
 ): Promise<Sample> {
   const source: Record<string, unknown> = { ...to.source };
   // The sink has the references to secrets, and the options of `--write`.
-  const shared = to.database ? Object.keys(source) : ["endpoint"];
+  const shared = Object.keys(source).filter((name) =>
+    to.database || name !== "path"
+  );
   for (const name of [...shared, "tls"]) {
     source[name] = sink.options[name] ?? source[name];
   }

@@ -15,7 +15,8 @@ import { Sample } from "./sample.ts";
 export async function peek(call: Call): Promise<void> {
   const { flags, session, say, show, note, fail } = call;
   const limit = integerFlag(flags, "limit", 0, peekRecordsMax) ?? 5;
-  const around = surroundings(), secrets = new HiddenSecrets(around.variables);
+  const around = await surroundings(call.words),
+    secrets = new HiddenSecrets(around.variables);
   const { connector, lists } = await peekedSource(call, around, secrets);
   using _variables = withVariables(secrets);
   const sample = await Sample.of(

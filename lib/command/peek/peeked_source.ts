@@ -10,7 +10,7 @@ import { peekRecordsMax } from "../../connector/limits.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";
-import { readingOptions } from "../copy/given_options.ts";
+import { givenOptions, readingOptions } from "../copy/given_options.ts";
 import type { HiddenSecrets } from "../copy/hidden_secrets.ts";
 import { partsOf } from "../copy/table_names.ts";
 
@@ -34,7 +34,9 @@ export async function peekedSource(
       `it is ${isPipeline ? "not" : "only"} for the file of a pipeline`,
     );
   }
-  const address = isPipeline ? undefined : addressOf(place, around);
+  const address = isPipeline
+    ? undefined
+    : addressOf(place, around, givenOptions(flags, "read"));
   const source = address ? sourceAt(address, flags) : await stageIn(call);
   const options = JSON.stringify(secrets.hide({
     ...source.options,

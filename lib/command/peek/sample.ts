@@ -11,6 +11,7 @@ import type { PipelineTypes, Reader } from "../../connector/contract.ts";
 import type { NamedConnector } from "../../connector/defined_options.ts";
 import { loadDriver } from "../../hosting/worker/load_driver.ts";
 import { peekBytesMax, peekRecordsMax } from "../../connector/limits.ts";
+import { runKeys } from "../../connector/login/aws_run_keys.ts";
 import { fieldTypes } from "../../sql/field_types.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -60,7 +61,11 @@ export class Sample implements PipelineTypes {
         nodeId: 1,
         log,
         countValues: () => {},
-        run: { id: "peek", outputClosed: () => Promise.resolve() },
+        run: {
+          id: "peek",
+          outputClosed: () => Promise.resolve(),
+          awsKeys: runKeys(),
+        },
         types: sample,
       };
       const reader = await driver.open(options, context) as Reader;

@@ -132,6 +132,11 @@ export const lakeFields = {
     "Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables.",
     { default: false, since: 4 },
   ),
+  require_files: optional(
+    flag,
+    "Under `once`, the run fails if nothing matches.",
+    { unset: "only for a name without `*`", since: 6 },
+  ),
 };
 
 export type LakeOptions = Partial<ValuesOf<typeof lakeFields>>;

@@ -15,7 +15,12 @@ import {
 } from "../http/http_answer.ts";
 import { HttpClient, type HttpRequest } from "../http/http_client.ts";
 import { isOutage } from "../sink/unknown_fault.ts";
-import { type AwsLogin, roleUrl } from "./aws_options.ts";
+import {
+  type AwsKeys,
+  type AwsLogin,
+  type DatedKeys,
+  roleUrl,
+} from "./aws_options.ts";
 import { element } from "./aws_xml.ts";
 import {
   awsAnswerBytesMax,
@@ -24,27 +29,17 @@ import {
   awsRequestMs,
 } from "./limits.ts";
 
-export interface AwsKeys {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken?: string;
-  /** On the wall clock. Absent for the keys of the options. */
-  readonly expiresMs?: number;
-}
-
-type RoleKeys = Required<AwsKeys>;
-
 export class AwsCredentials {
   readonly #login: AwsLogin;
-  readonly #stage: StageContext;
+  readonly stage: StageContext;
   readonly #clock: Clock;
-  #keys: RoleKeys | undefined;
+  #keys: DatedKeys | undefined;
   #renewMs = 0;
-  #renewal: Promise<RoleKeys> | undefined;
+  #renewal: Promise<DatedKeys> | undefined;
 
   constructor(login: AwsLogin, stage: StageContext, clock = systemClock) {
     this.#login = login;
-    this.#stage = stage;
+    this.stage = stage;
     this.#clock = clock;
   }
 
@@ -66,17 +61,28 @@ export class AwsCredentials {
 
   /** Drops keys that a server has refused. The next `get` asks for new keys. */
   forget(): void {
-    this.#keys = undefined;
+    this.#keys &&= { ...this.#keys, expiresMs: 0 };
   }
 
-  #validKeys(): RoleKeys | undefined {
+  #validKeys(): DatedKeys | undefined {
     const keys = this.#keys;
     return keys && keys.expiresMs > this.#clock.nowMs() ? keys : undefined;
   }
 
-  async #renew(): Promise<RoleKeys> {
+  #newKeys(): Promise<DatedKeys> {
+    const { profile, instance_role, region } = this.#login;
+    if (!profile && !instance_role) return roleKeys(this.#login, this.stage);
+    const spentSecret = this.#keys?.secretAccessKey, { run } = this.stage;
+    if (run) return run.awsKeys({ profile, region, spentSecret });
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      'only once, copy and peek use the logins of their user. On a router, set "access_key_id", "web_identity" or "container_credentials"',
+    );
+  }
+
+  async #renew(): Promise<DatedKeys> {
     try {
-      const keys = await roleKeys(this.#login, this.#stage);
+      const keys = await this.#newKeys();
       const leftMs = keys.expiresMs - this.#clock.nowMs();
       if (leftMs <= 0) {
         throw new ConveyorError(
@@ -89,15 +95,19 @@ export class AwsCredentials {
       this.#renewMs = keys.expiresMs - Math.min(awsRenewEarlyMs, leftMs / 2);
       return this.#keys = keys;
     } catch (error) {
-      const option = this.#login.web_identity
+      const { profile, instance_role, web_identity } = this.#login;
+      const option = instance_role
+        ? "instance_role"
+        : web_identity
         ? "web_identity"
         : "container_credentials";
+      const name = profile ? `the profile "${profile}"` : `"${option}"`;
       const keys = this.#validKeys();
-      const message = `Cannot get the credentials of "${option}": ${
+      const message = `Cannot get the credentials of ${name}: ${
         messageOf(error)
       }`;
       if (!keys) throw new ConveyorError(waitingCode(error), message);
-      this.#stage.log.warn("Credentials not renewed, and still valid", {
+      this.stage.log.warn("Credentials not renewed, and still valid", {
         error: message,
       });
       this.#renewMs = this.#clock.nowMs() + awsRenewPauseMs;
@@ -116,7 +126,7 @@ const temporaryErrors = new Set(["Throttling", "IDPCommunicationError"]);
 async function roleKeys(
   login: AwsLogin,
   stage: StageContext,
-): Promise<RoleKeys> {
+): Promise<DatedKeys> {
   const { web_identity: identity, container_credentials: container } = login;
   const path = (identity ?? container)!.token_file;
   const token = path ? await tokenIn(path, stage) : container!.token;

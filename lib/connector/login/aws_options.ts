@@ -2,6 +2,7 @@
  * The options that log in to AWS: keys, or a role. A role names its token file and its endpoint, so the
  * operator grants it like any other file and host. No variable, profile or metadata service is a default.
  */
+import { quote } from "../../base/errors.ts";
 import type { Breach } from "../../records/pipeline/faults.ts";
 import type { Uses } from "../facts.ts";
 import { headerValue, httpUrl } from "../http/http_options.ts";
@@ -54,24 +55,52 @@ export const awsLoginFields = {
   ),
 };
 
+export interface AwsKeys {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+export interface DatedKeys extends AwsKeys {
+  /** On the wall clock. Infinity for keys that do not expire. */
+  readonly expiresMs: number;
+}
+
+/** A login of the user who runs the command. */
+export interface UserLogin {
+  /** Undefined for the role of the EC2 instance. */
+  readonly profile: string | undefined;
+  readonly region: string;
+  /** The secret of the keys that the caller wants to replace. */
+  readonly spentSecret: string | undefined;
+}
+
 export type AwsLogin = ValuesOf<typeof awsLoginFields> & {
+  readonly profile?: string | undefined;
+  readonly instance_role?: boolean | undefined;
   readonly region: string;
   /** These authorities also verify the endpoint of a role. */
   readonly tls?: { readonly ca: string | undefined } | undefined;
 };
 
+export const awsLoginWays = [
+  "access_key_id",
+  "web_identity",
+  "container_credentials",
+];
+
+/** `all` has the options of which the login needs exactly one. */
 export function awsLoginConflict(
-  login: ValuesOf<typeof awsLoginFields>,
+  login: Readonly<Record<string, unknown>>,
+  all: readonly string[] = awsLoginWays,
 ): Breach | undefined {
-  const has = (name: keyof typeof login) => login[name] !== undefined;
-  const ways =
-    (["access_key_id", "web_identity", "container_credentials"] as const)
-      .filter(has);
+  const has = (name: string) => (login[name] ?? false) !== false;
+  const ways = all.filter(has).map(quote), names = all.map(quote);
   if (ways.length !== 1) {
+    const last = names.pop();
     return {
-      rule:
-        'must have one of "access_key_id", "web_identity" and "container_credentials"',
-      found: ways.map((name) => `"${name}"`).join(" and ") || "none",
+      rule: `must have one of ${names.join(", ")} and ${last}`,
+      found: ways.join(" and ") || "none",
     };
   }
   if (has("access_key_id")) {

@@ -173,6 +173,7 @@ export class RemoteDriver implements Tenant {
         for (const write of this.openWrites.values()) write.progressed();
       },
       outputClosed: () => host.local!.run.outputClosed(),
+      awsKeys: (login) => host.local!.run.awsKeys(login),
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

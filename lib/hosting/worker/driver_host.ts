@@ -112,6 +112,7 @@ export class DriverHost implements DriverCalls {
         run: runId === undefined ? undefined : {
           id: runId,
           outputClosed: () => this.#router.call("outputClosed", undefined),
+          awsKeys: (login) => this.#router.call("awsKeys", login),
         },
         memory,
         pulse: new Pulse(() => this.#router.notify("progressed", undefined)),

@@ -2,6 +2,10 @@
  * The calls between a router and the Workers of its connectors. A Worker has one link for itself, and
  * one for each of its stages. Records cross as serialized batches.
  */
+import type {
+  DatedKeys,
+  UserLogin,
+} from "../../connector/login/aws_options.ts";
 import type { ConveyorError } from "../../base/errors.ts";
 import type { ConnectorConfig } from "../../../proto/messages/router.ts";
 import type { LogLine } from "../../base/log.ts";
@@ -195,8 +199,9 @@ export interface RouterCalls {
   lostAnswer(writeId: number): void;
   /** The server of a slow write still answers. */
   progressed(): void;
-  /** As in StageRun. */
+  /** These two are as in StageRun. */
   outputClosed(): Promise<void>;
+  awsKeys(login: UserLogin): Promise<DatedKeys>;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   advanceCursors(

@@ -32,7 +32,11 @@ function runOf(id = "run", texts = new Map<string, string>()) {
     save: (name: string, text: string) =>
       Promise.resolve(void texts.set(name, text)),
   };
-  const run = { id, outputClosed: () => Promise.resolve() };
+  const run = {
+    id,
+    outputClosed: () => Promise.resolve(),
+    awsKeys: () => Promise.reject(),
+  };
   return { ...stageOf(), memory, run };
 }
 

@@ -1,0 +1,64 @@
+/**
+ * The logins of the user who runs `once`, `copy` or `peek`, from single providers of AWS's SDK. Its default chain
+ * would ask the metadata service of any machine without keys. Only the main thread has the user's variables.
+ */
+import process from "node:process";
+import { fromIni } from "@aws-sdk/credential-provider-ini";
+import { parseKnownFiles } from "@smithy/core/config";
+import { fromInstanceMetadataSource } from "@smithy/credential-provider-imds";
+import type { AwsProfiles } from "../address.ts";
+import type { DatedKeys, UserLogin } from "./aws_options.ts";
+import { awsRequestMs } from "./limits.ts";
+
+export function awsProfiles(): Promise<AwsProfiles> {
+  return parseKnownFiles({ ignoreCache: true });
+}
+
+export async function userKeys(
+  { profile, region }: UserLogin,
+): Promise<DatedKeys> {
+  // These providers do not look at the variable.
+  const isOff = /^true$/i.test(process.env.AWS_EC2_METADATA_DISABLED ?? "");
+  if (isOff && (!profile || asksInstance(profile, await awsProfiles()))) {
+    throw new Error("AWS_EC2_METADATA_DISABLED forbids the metadata service");
+  }
+  const provider = profile === undefined
+    ? fromInstanceMetadataSource({ timeout: awsRequestMs })
+    : fromIni({
+      profile,
+      ignoreCache: true,
+      // Without a region, or in the mode "auto", a client asks the metadata service.
+      parentClientConfig: { region, profile },
+      clientConfig: {
+        profile,
+        defaultsMode: "standard",
+        requestHandler: {
+          requestTimeout: awsRequestMs,
+          throwOnRequestTimeout: true,
+        },
+      },
+      mfaCodeProvider() {
+        throw new Error(
+          'it needs an MFA code. Set the variables that "aws configure export-credentials --format env" prints',
+        );
+      },
+    });
+  const { accessKeyId, secretAccessKey, sessionToken, expiration } =
+    await provider();
+  return {
+    accessKeyId,
+    secretAccessKey,
+    ...sessionToken && { sessionToken },
+    expiresMs: expiration?.getTime() ?? Infinity,
+  };
+}
+
+function asksInstance(profile: string, profiles: AwsProfiles): boolean {
+  const names = new Set([profile]);
+  for (const name of names) {
+    const { credential_source, source_profile } = profiles[name] ?? {};
+    if (credential_source === "Ec2InstanceMetadata") return true;
+    if (source_profile) names.add(source_profile);
+  }
+  return false;
+}
