@@ -83,6 +83,10 @@ export const hasRows: Problem = {
   ],
 };
 
+export function advises(problem: Problem | undefined, option: string): boolean {
+  return !!problem?.advice?.some((each) => each.option === option);
+}
+
 /** Joins a text and its advice. */
 export function advised(text: string, advice: readonly Advice[] = []): string {
   for (const { intro, of, option, value } of advice) {

@@ -58,6 +58,10 @@ export function subcommandHelp(
   about: readonly Subcommand[],
 ): string {
   const isAll = about.length === commands.length;
+  const { examples = [], sharedFlags } = about.length === 1 && about[0] || {};
+  const shared = globalFlags.filter(({ name }) =>
+    sharedFlags?.includes(name) ?? true
+  );
   return [
     `Usage: ${program} COMMAND [flags]`,
     "",
@@ -71,15 +75,22 @@ export function subcommandHelp(
     ...isAll
       ? [`"${program} help COMMAND" lists the flags of a command.`, ""]
       : [],
-    "Flags of every command; a flag overrides its environment variable:",
+    ...examples.length > 0
+      ? ["Examples:", "", ...examples.map((it) => `  ${program} ${it}`), ""]
+      : [],
+    sharedFlags
+      ? "Other flags:"
+      : "Flags of every command; a flag overrides its environment variable:",
     "",
-    ...columns(globalFlags.map((flag) => [
+    ...columns(shared.map((flag) => [
       flagText(flag),
       flag.variable ? `${flag.help} [${flag.variable}]` : flag.help,
     ])),
     "",
     `Exit codes: ${exitCodes.usage} invalid arguments, ${exitCodes.unavailable} no ` +
-    `router answers, ${exitCodes.noPermission} missing permission,`,
+    `${
+      sharedFlags ? "server" : "router"
+    } answers, ${exitCodes.noPermission} missing permission,`,
     `${exitCodes.configuration} not possible in the current state, 1 any other failure.`,
     "",
   ].join("\n");

@@ -19,6 +19,10 @@ export interface Subcommand {
   /** One line for the help. */
   readonly help: string;
   readonly flags?: readonly Flag[];
+  /** Lines for the help, without the name of the program. */
+  readonly examples?: readonly string[];
+  /** For a command that calls no router: the flags of every command that it has a use for. */
+  readonly sharedFlags?: readonly string[];
 }
 
 /** A parsed command line. */

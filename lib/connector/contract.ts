@@ -25,6 +25,7 @@ import type { SinksBehind } from "./facts.ts";
 import type { Listener } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { LagMeter } from "./lag.ts";
+import type { InputShare } from "./source/input_share.ts";
 import type { TargetKeys } from "./target_keys.ts";
 
 export type Role = "source" | "sink" | "lookup";
@@ -64,6 +65,10 @@ export interface StageRun {
   /** Says that the reader of standard output has left, as `head` does. Resolves only if the run goes on. */
   outputClosed(): Promise<void>;
   awsKeys(login: UserLogin): Promise<DatedKeys>;
+  /** For a source that knows the size of its input. */
+  readonly input: InputShare;
+  /** For a sink that has written rows of this table of a snapshot. */
+  wrote(table: TableName, rows: number): void;
 }
 
 /** The types that the cluster keeps for a pipeline until it is deleted. Each call can throw Unavailable. */

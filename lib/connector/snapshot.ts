@@ -12,6 +12,10 @@ export interface SnapshotTable extends TableName {
   readonly type: DataType;
 }
 
+export interface TableRows extends TableName {
+  readonly rows: number;
+}
+
 /** Their name in the memory of each stage. */
 export const snapshotName = "snapshot";
 

@@ -100,7 +100,15 @@ export class LocalRouter implements AsyncDisposable {
     try {
       const resolved = {
         ...resolveRouterOptions({ ...addresses, dataDir, settings }),
-        local: { reads, run, workers, instances, unchecked: [] },
+        local: {
+          reads,
+          run,
+          workers,
+          instances,
+          unchecked: [],
+          shares: new Map(),
+          written: new Map(),
+        },
       };
       const parts = await startParts(resolved, isTemporary, started, failed);
       return new LocalRouter(parts, failed.signal);

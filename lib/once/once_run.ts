@@ -29,6 +29,13 @@ export interface OnceCounts {
   readonly refused: number;
 }
 
+export interface OnceProgress {
+  readonly counts: OnceCounts;
+  /** The share of the input that is read, from 0 to 1. Undefined unless each source knows its size. */
+  readonly share?: number | undefined;
+  readonly trouble?: Trouble | undefined;
+}
+
 export interface OnceOptions {
   /** How long a server may stay away. */
   readonly waitMs: number;
@@ -37,7 +44,7 @@ export interface OnceOptions {
   /** Stops the reading. The records in flight get some time to settle. */
   readonly signal: AbortSignal;
   /** Called several times a second. */
-  readonly progress: (counts: OnceCounts, trouble?: Trouble) => void;
+  readonly progress: (now: OnceProgress) => void;
 }
 
 type ReadToEnd = SourceToEnd | AddressToEnd;
@@ -79,7 +86,7 @@ export class OnceRun {
       if (kind === "source" && !id.endsWith(readerSuffix)) {
         counts.read += processed;
       } else if (kind === "sink" && !id.endsWith(writerSuffix)) {
-        counts.written += Math.max(0, processed - dropped - deadLettered);
+        counts.written += writtenBy(report);
       }
     }
     return counts;
@@ -154,7 +161,11 @@ export class OnceRun {
           atStart.observe(nowMs - lastMs, this.#progress(), troubles);
         if (first) throw errorOf(first, lastingTroubleMs);
         lastMs = nowMs;
-        progress(this.counts, troubles[0]);
+        progress({
+          counts: this.counts,
+          share: this.#share(),
+          trouble: troubles[0],
+        });
       }
     } finally {
       this.#draining.abort();
@@ -191,6 +202,17 @@ export class OnceRun {
     this.#router.records.flow.endLingering();
   }
 
+  /** Sources read side by side, so the slowest one counts. */
+  #share(): number | undefined {
+    const { shares } = this.#router.records.host.local!;
+    const least = Math.min(
+      ...this.#pipeline.sources.map(({ id }) =>
+        isBufferReader(id) ? 1 : shares.get(id) ?? NaN
+      ),
+    );
+    return least <= 1 ? least : undefined;
+  }
+
   #progress(): number {
     return this.reports.values()
       .reduce((sum, { processed }) => sum + processed, 0);
@@ -217,6 +239,12 @@ export class OnceRun {
   }
 }
 
+/** Takes the report of a sink. */
+export function writtenBy(report: StageReport | undefined): number {
+  const { processed = 0, dropped = 0, deadLettered = 0 } = report ?? {};
+  return Math.max(0, processed - dropped - deadLettered);
+}
+
 const atGap: Failure = {
   code: "FAILED_PRECONDITION",
   message: "It waits at a gap",
@@ -235,12 +263,13 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
   const { stageId, message, problem } = trouble,
     stage = `stage ${quote(stageId)}`;
   if (!isLasting(trouble)) {
+    const waited = `waited for ${waitMs / 1000} s (--wait)`;
     return new ConveyorError(
       Code.Unavailable,
-      `Stopped after ${stage} waited for ${
-        waitMs / 1000
-      } s (--wait): ${message}`,
-      { problem: { stage: stageId } },
+      `Stopped after ${stage} ${waited}: ${message}`,
+      {
+        problem: { stage: stageId, text: `${message}. The run has ${waited}` },
+      },
     );
   }
   if (problem?.kind === "dead_letters_full") {
@@ -258,6 +287,13 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
   return new ConveyorError(
     problem?.kind === "gap" ? Code.Aborted : Code.FailedPrecondition,
     `Stopped at ${stage}: ${message}`,
-    { problem: { kind: "needs_repair", ...problem, stage: stageId } },
+    {
+      problem: {
+        kind: "needs_repair",
+        ...!problem?.advice && { text: message },
+        ...problem,
+        stage: stageId,
+      },
+    },
   );
 }

@@ -137,9 +137,12 @@ export function tableOf<C extends StoredColumn>(
     : { columns: [] as string[], matchesNulls: false };
   if (!key) {
     const which = wanted ? ` (${wanted.join(", ")})` : "";
+    const own = keys.find(({ isPlain }) => isPlain)?.columns.join(", ");
     throw tableMisfit(
       options,
-      `on_conflict: ${options.on_conflict} needs a unique key${which} among the columns that the stage writes. Create a unique index, or use a new table`,
+      `on_conflict: ${options.on_conflict} needs a unique key${which} among the columns that the stage writes. ${
+        own ? `The table has the key (${own}). ` : ""
+      }Create a unique index, or use a new table`,
     );
   }
   if (

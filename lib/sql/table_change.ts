@@ -23,6 +23,8 @@ export interface TableStore<C extends StoredColumn> {
 export interface TableChange {
   /** Set for a new table: its primary key, which may be empty. */
   readonly key?: readonly string[];
+  /** The unique key for a table that has none. Such a change has no columns. */
+  readonly addedKey?: readonly string[];
   /** True if the columns get the mark of a `ChosenType`. False for a table that keeps texts as text. */
   readonly isTyped: boolean;
   readonly added: readonly NewColumn[];
@@ -48,18 +50,19 @@ export interface Widening extends FirstType {
   readonly from: ChosenType;
 }
 
-/** The database cannot change the type of a column, as when a view uses it. The message is its reason. */
+/** The database cannot change the type of a column, as when a view uses it, or cannot add a key. The message is its reason. */
 export class FixedColumn extends Error {}
 
 export const textType: DataType = { kind: "string" };
 
 /** False if another writer has made a part of the change, or another change to its columns. */
 export function isStillDue(
-  { key, isTyped, added, widened }: TableChange,
+  { key, addedKey, isTyped, added, widened }: TableChange,
   catalog: Catalog | undefined,
   { fold }: NameRules,
 ): boolean {
   if (key || !catalog) return !!key && !catalog;
+  if (addedKey) return catalog.keys.length === 0;
   const names = new Set(catalog.names.map(fold));
   return !added.some(({ name }) => names.has(fold(name))) &&
     widened.every(({ name, from }) => {
@@ -72,11 +75,12 @@ export function isStillDue(
 
 /** Logs a change that was made. `typeName` gives the database's name of a type. */
 export function reportChange(
-  { key, added, widened }: TableChange,
+  { key, addedKey, added, widened }: TableChange,
   { table, version, formerTypes }: TableOptions,
   log: Log,
   typeName: (type: DataType) => string,
 ): void {
+  if (addedKey) log.info("Key added", { table, columns: addedKey.join(", ") });
   if (added.length > 0) {
     const columns = added.map(({ name }) => name).join(", ");
     log.info(key ? "Table created" : "Columns added", { table, columns }, {

@@ -92,10 +92,13 @@ export class TableKeeper<C extends StoredColumn> {
     const options = this.#options, catalog = await this.#read();
     const added = this.#lacking(catalog);
     if (!catalog) return void primaryKeyOf(this.#forNew);
-    if (added.size === 0) this.#table = this.#tableOf(catalog);
+    const key = this.#missingKey(catalog);
+    if (added.size === 0 && !key) this.#table = this.#tableOf(catalog);
     const columns = options.columns &&
       new Map([...options.columns].filter(([name]) => !added.has(name)));
-    return tableOf(catalog, { ...options, columns });
+    // A trial of the statement cannot use a key that is still to come.
+    const keyless = key && { on_conflict: "error", key: undefined } as const;
+    return tableOf(catalog, { ...options, columns, ...keyless });
   }
 
   /** The rows for the table as it was last seen. Undefined if there is none, or if it must change. */
@@ -144,6 +147,11 @@ export class TableKeeper<C extends StoredColumn> {
     let hasHints = false;
     for (let round = 0; round <= tableChangesMax + fixed.size; round++) {
       const catalog = await this.#read();
+      const addedKey = catalog && this.#missingKey(catalog);
+      if (addedKey) {
+        await this.#addKey(addedKey);
+        continue;
+      }
       let rows: Rows<C> | undefined, names = this.#lacking(catalog);
       if (!catalog) {
         const known = batch.count === 0 && await this.#stage.types?.load();
@@ -229,6 +237,41 @@ export class TableKeeper<C extends StoredColumn> {
       ...(create || catalog.isTyped) &&
         { aliasesOf: (field: string) => aliasesOf(field, rules) },
     };
+  }
+
+  /**
+   * A run gives a key to a table that an earlier run has created without one. Nobody watches a router while it
+   * locks a table for that, and a key on the table of an application could refuse its rows.
+   */
+  #missingKey(
+    { isTyped, keys, names }: Catalog,
+  ): readonly string[] | undefined {
+    const { create, key, on_conflict } = this.#options;
+    if (
+      !create || !isTyped || keys.length > 0 || !this.#stage.run ||
+      on_conflict === "error"
+    ) return undefined;
+    if (key) return key.every((name) => names.includes(name)) ? key : undefined;
+    if (on_conflict === "nothing") return undefined;
+    throw errorWith(Code.FailedPrecondition, {
+      kind: "needs_repair",
+      text: tableMisfit(this.#options, "it has no key").message,
+      advice: [ofSink("Name its columns in", "key")],
+    });
+  }
+
+  async #addKey(addedKey: readonly string[]): Promise<void> {
+    try {
+      await this.#change({ addedKey, isTyped: true, added: [], widened: [] });
+    } catch (error) {
+      if (!(error instanceof FixedColumn)) throw error;
+      throw tableMisfit(
+        this.#options,
+        `its rows do not allow the key (${
+          addedKey.join(", ")
+        }): ${error.message}. Name more columns in the key, or use a new table`,
+      );
+    }
   }
 
   /** The entries of `columns` that `create` must add. Throws FailedPrecondition for a name that is not usable. */

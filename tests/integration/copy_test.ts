@@ -80,13 +80,70 @@ Deno.test("copy leaves a target that has data, until a flag says what to do", as
     await folder.sh(`${line} --replace`);
     assertEquals(count(), 3);
   }
-  const byKey = "conveyor copy orders.csv shop.db --key id";
-  await folder.sh(byKey, 78, /^TO: Cannot write to .* Create a unique index/);
-  folder.rows("shop.db", "create unique index ids on orders (id)");
-  await folder.sh(byKey);
-  assertEquals(counts["shop.db"](), 3);
   await folder.sh("ln -s orders.csv link.csv");
   await folder.sh("conveyor copy orders.csv link.csv --replace", 64, /same as/);
+});
+
+Deno.test("copy offers --key only where it works, and gives its own table that key", async () => {
+  using folder = new CopyFolder().write("orders.csv", orders);
+  const line = "conveyor copy orders.csv shop.db";
+  await folder.sh(`${line} && ${line}`, 78, /--append or --key COLUMN\n/);
+  await folder.sh(
+    `${line} --append && ${line} --key id`,
+    78,
+    /its rows do not allow the key \(id\)/,
+  );
+  await folder.sh(`${line} --replace --key id`);
+  folder.write("orders.csv", "id,zip,total\n1,01067,1\n4,20095,2\n");
+  await folder.sh(`${line} --key id`);
+  assertEquals(
+    folder.rows("shop.db", "select count(*), sum(total) from orders"),
+    [[4, 58.9]],
+  );
+
+  folder.rows(
+    "shop.db",
+    "create table theirs as select 1 as id, 2 as zip, 3 as total",
+  );
+  await folder.sh(`${line} --table theirs`, 78, /--replace or --append\n/);
+  await folder.sh(
+    `${line} --table theirs --key id`,
+    78,
+    /Create a unique index/,
+  );
+  folder.rows("shop.db", "create unique index ids on theirs (id)");
+  await folder.sh(`${line} --table theirs --key id`);
+  assertEquals(folder.rows("shop.db", "select sum(total) from theirs"), [[3]]);
+});
+
+Deno.test("the end of a copy has a line for each table that it wrote, and for no other", async () => {
+  using folder = new CopyFolder();
+  folder.rows("from.db", "create table a as select 1 as n union select 2");
+  folder.rows("from.db", "create table b (n integer)");
+  folder.rows("to.db", "create table earlier (n integer)");
+  const line = "conveyor copy from.db --tables '*'";
+  const lines = /^Rows copied from "a": 2\nRows copied from "b": 0\n/m;
+  await folder.sh(`${line} out/`, 0, lines);
+  await folder.sh(
+    `${line} to.db`,
+    0,
+    /"a" was written. Rows: 2\n.*"b" was written. Rows: 0\n2 read.*\n$/,
+  );
+  const { stdout } = await folder.sh(
+    `${line} to.db --append -o json`,
+    0,
+    lines,
+  );
+  folder.rows("from.db", "create view v as select 1");
+  await folder.sh(
+    `${line} to.db --replace`,
+    0,
+    /refused in .*\nWarning: .*"v".*\n$/,
+  );
+  assertEquals(
+    JSON.parse(stdout).columns.map(({ table }: { table: string }) => table),
+    ["a", "b"],
+  );
 });
 
 Deno.test("a mistyped key leaves no table, and a key that merges rows gets a warning", async () => {
@@ -114,6 +171,7 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
   folder.write("n.csv", "n\n1\ntwo\n");
   const line = "conveyor copy n.csv shop.db --types 'n: integer'";
   const refused = await folder.sh(line, 1, /With --append, the other rows/);
+  assertMatch(refused.stderr, /^2 read, 0 written, /m);
   assertEquals(refused.stderr.match(/line 3/g)?.length, 1, refused.stderr);
   await folder.sh(`${line} --replace`, 1, /and copy again\n/);
   const { stderr } = await folder.sh(`${line} --append`, 1);
@@ -145,4 +203,15 @@ Deno.test("a wrong address fails at once, shows no password, and replaces nothin
   }
   assertEquals(folder.names(), ["out.csv", "shop.db"]);
   assertEquals(`${folder.lines("out.csv").join("\n")}\n`, orders);
+});
+
+Deno.test("the help of copy has examples that work, and no flags of routers", async () => {
+  using folder = new CopyFolder().write("orders.csv", orders);
+  const { stdout } = await folder.sh("conveyor copy --help");
+  assert(!/--router|--tls|--bearer|--data-dir/.test(stdout), stdout);
+  const [, first] = /^Examples:\n\n +\S+ (.*)/m.exec(stdout)!;
+  await folder.sh(`conveyor ${first}`);
+  assertEquals(folder.rows("shop.db", "select max(total) from orders"), [[
+    55.9,
+  ]]);
 });

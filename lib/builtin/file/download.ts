@@ -62,6 +62,8 @@ export function download(
         names: [attached ?? "", url.pathname, first.pathname],
         mediaType: headers.get("content-type") ?? "",
         page: { url, next: nextLink(headers.get("link") ?? ""), get },
+        ...!headers.has("content-encoding") &&
+          { size: Number(headers.get("content-length")) },
         read: async () =>
           (await answered(reader.read(), "the download was cut")).value,
       };

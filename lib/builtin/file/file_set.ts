@@ -154,6 +154,9 @@ export class FileSet implements Disposable {
         nowMs - this.#lastReadMs > fileAwayMs + 2 * this.restMs,
       );
       this.#untried = [...files.waiting.keys()].reverse();
+      this.#stage.run?.input.expect(
+        files.waiting.values().reduce((sum, { size }) => sum + size, 0),
+      );
     }
     if (this.#lastReadMs > -Infinity) this.#secondReadMs ??= nowMs;
     this.#lastReadMs = nowMs;

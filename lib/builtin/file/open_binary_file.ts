@@ -16,6 +16,7 @@ import { DamagedFile } from "../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../formats/limits.ts";
 import type { ReadRecords } from "../../connector/contract.ts";
 import { FileRecords } from "../../connector/files/file_records.ts";
+import type { InputShare } from "../../connector/source/input_share.ts";
 import { ContentSum } from "./content_sum.ts";
 import { readAt } from "./disk.ts";
 import {
@@ -208,6 +209,7 @@ class OpenBinaryFile implements SourceFile {
   async *#rows(others: string): AsyncGenerator<ReadRecords> {
     const format = await binaryReader(this.#settings.name);
     const from = this.bookmark, records = this.#records();
+    const input = this.#input(this.size, this.#settings.stage.run?.input);
     const take = (): readonly ReadRecords[] => {
       const { byte, line } = records.last ?? from;
       const checked = records.mustKeepFile ? 1 : from.checked;
@@ -217,7 +219,7 @@ class OpenBinaryFile implements SourceFile {
       );
     };
     try {
-      const steps = format.read(this.#input(this.size), records, from.byte, {
+      const steps = format.read(input, records, from.byte, {
         line: from.line,
         options: this.#settings.options,
       });
@@ -257,12 +259,15 @@ class OpenBinaryFile implements SourceFile {
     });
   }
 
-  #input(size: number): BinaryInput {
+  #input(size: number, share?: InputShare): BinaryInput {
     return {
       size,
       // A resume can pass gigabytes without a row, and other stages share the thread.
       readAt: (byte, length) =>
-        nextTurn().then(() => readAt(this.handle, byte, length)),
+        nextTurn().then(() => {
+          share?.add(length);
+          return readAt(this.handle, byte, length);
+        }),
     };
   }
 }

@@ -320,6 +320,7 @@ export class OpenFile {
         break;
       }
       if (!length) break;
+      this.#context.stage.run?.input.add(length);
       this.#check.add(buffer.subarray(0, length), start);
       for (const _ of reader.steps(buffer.subarray(0, length), start)) {
         if (records.isFull) yield* this.#take(others);
@@ -344,7 +345,12 @@ export class OpenFile {
     );
     const steps = readWholeFile(
       reader,
-      (byte) => readAt(this.handle, byte, readChunkBytes),
+      (byte) => {
+        this.#context.stage.run?.input.add(
+          Math.min(readChunkBytes, this.size - byte),
+        );
+        return readAt(this.handle, byte, readChunkBytes);
+      },
     );
     try {
       for await (const _ of steps) {

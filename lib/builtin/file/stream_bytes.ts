@@ -20,6 +20,8 @@ import type { Labels } from "./stream_format.ts";
 import { isStandardInput } from "./stream_path.ts";
 
 export interface Stream extends Labels {
+  /** The bytes that `read` will give, if a server has said so. */
+  readonly size?: number;
   /** Resolves with undefined at the end. */
   read(): Promise<Uint8Array | undefined>;
   /** For a download. `next` is as its header `Link` has it, and `get` requests another page. */

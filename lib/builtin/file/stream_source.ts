@@ -92,11 +92,16 @@ export class StreamReader implements Reader {
 
   async *#pages(stream: Stream): AsyncGenerator<ReadEvent> {
     const { encoding, records_at } = this.#options, name = this.#name;
-    const { id } = this.#stage.run!, trail = new PageTrail();
+    const { id, input } = this.#stage.run!, trail = new PageTrail();
     for (let number = 1;; number++) {
       const { page, read } = stream, outline = new JsonOutline(encoding);
       let checksum = 0;
-      const bytes = await new StreamBytes(read).unpacked();
+      if (number === 1 && !page?.next) input.expect(stream.size ?? 0);
+      const bytes = await new StreamBytes(async () => {
+        const chunk = await read();
+        input.add(chunk?.length ?? 0);
+        return chunk;
+      }).unpacked();
       if (page) {
         bytes.onRead = (chunk) => {
           checksum = crc32(chunk, checksum);

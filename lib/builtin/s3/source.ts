@@ -148,6 +148,11 @@ class ObjectReader implements Reader {
       if (lake.adopt(leftovers) || !wasExact) continue;
       lake.report(leftovers);
       if (until && !hasMatch) allowNoMatch(options);
+      if (objects.length < objectsListedMax) {
+        this.#stage.run?.input.expect(
+          objects.reduce((sum, it) => sum + it.size, 0),
+        );
+      }
       const refusals = new Set<string>();
       const alone = this.#fetchesAlone &&
         objects.map((object) => ({ object, start: undefined }));
@@ -325,7 +330,7 @@ async function* stepsOf(
 
 /** Each range is a request of its own, so backpressure keeps no download open. */
 async function rangeOf(
-  { bucket, signal }: Reading,
+  { bucket, signal, stage }: Reading,
   { key, etag, size }: ListedObject,
   byte: number,
   lengthMax = objectRangeBytes,
@@ -353,6 +358,7 @@ async function rangeOf(
     throw new DamagedFile("the object is archived");
   }
   if (!answer.ok) throw fault(s3Error(answer));
+  stage.run?.input.add(length);
   return answer.body;
 }
 

@@ -60,7 +60,8 @@ export function tableStore(
         if (change.widened.length > 0) {
           return widen(database, table, catalog!, change);
         }
-        add(database, options, change);
+        if (change.addedKey) addKey(database, table, change.addedKey);
+        else add(database, options, change);
         return change;
       };
       return change.widened.length > 0
@@ -85,6 +86,21 @@ function add(
   if (key) return database.exec(creationOf(table, columns, key));
   for (const column of columns) {
     database.exec(`alter table ${identifier(table)} add column ${column}`);
+  }
+}
+
+function addKey(
+  database: Database,
+  table: string,
+  key: readonly string[],
+): void {
+  const index = identifier(`${table}_key`), columns = key.map(identifier);
+  try {
+    database.all(
+      `create unique index ${index} on ${identifier(table)} (${columns})`,
+    );
+  } catch (error) {
+    throw rowFault(error) ? new FixedColumn(messageOf(error)) : error;
   }
 }
 

@@ -18,6 +18,8 @@ const replay = {
   help: "send the refused records of an earlier run, and read no source",
 };
 
+const sharedFlags = ["timeout-ms", "output", "help"];
+
 export const recordCommands: readonly Command[] = [
   {
     name: "copy",
@@ -54,6 +56,15 @@ export const recordCommands: readonly Command[] = [
       replay,
       wait,
     ],
+    examples: [
+      "copy orders.csv shop.db",
+      `copy orders.csv "$PG_URL" --table raw.orders --key id`,
+      `copy shop.db "$PG_URL" --tables '*'`,
+      `copy "$PG_URL" orders.parquet --query "select * from orders" --replace`,
+      "copy 's3://lake/sales/*.csv' sales.parquet --types 'zip: text'",
+      "copy orders.parquet - --format csv",
+    ],
+    sharedFlags,
     needsDeno: true,
     run: late("./once/once", "copy"),
   },
@@ -67,6 +78,12 @@ export const recordCommands: readonly Command[] = [
       pipelineFlag,
       sourceFlag,
     ],
+    examples: [
+      "peek orders.csv",
+      "peek shop.db",
+      "peek shop.db --table orders",
+    ],
+    sharedFlags,
     needsDeno: true,
     run: late("./peek/peek", "peek"),
   },
@@ -80,6 +97,8 @@ export const recordCommands: readonly Command[] = [
       replay,
       fromSource,
     ],
+    examples: ["once load.yaml", "once load.yaml --data-dir state"],
+    sharedFlags: ["data-dir", ...sharedFlags],
     needsDeno: true,
     run: late("./once/once", "once"),
   },

@@ -1,9 +1,7 @@
 /** `copy`: builds a pipeline from two addresses, and prints it or runs it as `once` does. Only Deno can import this file. */
 import { stringify } from "yaml";
 import { messageOf } from "../../base/errors.ts";
-import { configureLog, fieldsText, onLine } from "../../base/log.ts";
-import type { Problem } from "../../base/problem.ts";
-import { specOf } from "../../builtin/connectors.ts";
+import { configureLog, onLine } from "../../base/log.ts";
 import { addressOf } from "../../builtin/addresses.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
 import { prepareWorkers } from "../../once/prepare_workers.ts";
@@ -14,6 +12,7 @@ import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
 import { copyOf, pipelineOf } from "./copy_pipeline.ts";
 import { copyError } from "./copy_error.ts";
+import { CopyNotes } from "./copy_notes.ts";
 import { givenOptions } from "./given_options.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
@@ -38,9 +37,7 @@ export async function copyCommand(
     sink: { ...sink, options: secrets.hide(sink.options, "TO") },
   };
   const { flags, note } = call;
-  const { fields } = specOf({ name: sink.name, role: "sink" })!.options.type;
-  const fail = (error: unknown) =>
-    call.fail(copyError(error, "on_conflict" in fields));
+  const fail = (error: unknown) => call.fail(copyError(error));
   // JSON leaves out the options without a value.
   const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));
   try {
@@ -70,14 +67,14 @@ export async function copyCommand(
             flagWords("replay", file).join(" ")
           }`,
       ],
-      columns: async (written) => {
+      columns: async (written, copied) => {
         const look = await load("./copy/target_columns");
         const timeoutMs = call.session.patient.timeoutMs!;
         const target = { to: to!, copy, timeoutMs };
         try {
           const warning = await look.mergeWarning(target, written);
           if (warning) note(`Warning: ${warning}`);
-          return await look.targetColumns(target);
+          return await look.targetColumns(target, copied);
         } catch (error) {
           note(`The columns are not shown. ${messageOf(error)}`);
         }
@@ -88,22 +85,18 @@ export async function copyCommand(
   }
 }
 
-/** The end of the run shows these. */
-const repeated: readonly Problem["kind"][] = [
-  "new_columns",
-  "unreadable",
-  "dead_letter",
-  "needs_repair",
-];
-
-/** A person reads this log, so its lines need no time, no pipeline and no stage. */
 function logAsNotes(note: Call["note"]): Disposable {
   configureLog({ write: () => {} });
-  const stop = onLine(({ level, message, fields, problem }) => {
-    if (level === "debug" || repeated.includes(problem?.kind)) return;
-    const { pipeline: _pipeline, stage: _stage, ...rest } = fields;
-    const text = message + fieldsText(rest);
-    note(level === "info" ? text : `Warning: ${text}`);
+  const notes = new CopyNotes();
+  const stop = onLine((line) => {
+    const text = notes.noteOf(line);
+    if (text) note(text);
   });
-  return { [Symbol.dispose]: () => (stop(), configureLog()) };
+  return {
+    [Symbol.dispose]() {
+      stop();
+      configureLog();
+      for (const text of notes.last) note(text);
+    },
+  };
 }

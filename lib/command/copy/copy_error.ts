@@ -1,9 +1,8 @@
 /** The errors of `copy`, whose user knows FROM and TO, and no stages. */
-import { ConveyorError } from "../../base/errors.ts";
-import { advised } from "../../base/problem.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { advised, advises } from "../../base/problem.ts";
 
-/** `hasKeys` is true if the target can update rows. */
-export function copyError(error: unknown, hasKeys: boolean): unknown {
+export function copyError(error: unknown): unknown {
   if (!(error instanceof ConveyorError)) return error;
   const { code, details, problem = {} } = error,
     { kind, stage, text, advice } = problem;
@@ -17,8 +16,10 @@ export function copyError(error: unknown, hasKeys: boolean): unknown {
     return new ConveyorError(code, `Cannot copy:${faults.join("")}`);
   }
   if (!stage || !text) return error;
-  const flags = hasKeys ? ", --append or --key COLUMN" : " or --append";
-  const side = kind !== "needs_repair"
+  const flags = advises(problem, "key")
+    ? ", --append or --key COLUMN"
+    : " or --append";
+  const side = kind !== "needs_repair" && code !== Code.Unavailable
     ? ""
     : stage === "read"
     ? "FROM: "

@@ -1,6 +1,6 @@
 /** Looks at the target after a copy. Only Deno can import this file. */
 import type { Address, CatalogColumn } from "../../connector/address.ts";
-import { matcherOf } from "../../connector/names/table_patterns.ts";
+import type { TableName } from "../../connector/contract.ts";
 import { catalogRowsMax } from "../../../clients/limits.ts";
 import { Sample } from "../peek/sample.ts";
 import { type Copy, eachSchema, eachTable } from "./copy_pipeline.ts";
@@ -17,8 +17,11 @@ export interface Target {
   readonly timeoutMs: number;
 }
 
-/** A database has its own names for types. A file gets those of `peek`. */
-export async function targetColumns(target: Target): Promise<TargetColumn[]> {
+/** A database has its own names for types. A file gets those of `peek`. `copied` are the tables of a snapshot. */
+export async function targetColumns(
+  target: Target,
+  copied: readonly TableName[],
+): Promise<TargetColumn[]> {
   const { to, copy } = target;
   const { database } = to, { table: parts = [], sink } = copy;
   if (!database) {
@@ -36,15 +39,17 @@ export async function targetColumns(target: Target): Promise<TargetColumn[]> {
   const sample = await read(target, {
     query: database.columnsQuery(isOne ? name : undefined),
   }, catalogRowsMax);
-  const patterns = (copy.source.options.snapshot ?? []) as string[];
-  const named = patterns.map((each) =>
-    schema === eachSchema ? each : each.replace(/^("[^"]*"|[^".])*\./, "")
+  // A server can fold the case of names.
+  const keyOf = (parts: readonly string[]) =>
+    JSON.stringify(parts.slice(schema ? -2 : -1)).toLowerCase();
+  const written = new Set(
+    (isOne ? [parts] : copied.map((
+      it,
+    ) => [schema === eachSchema ? it.schema : schema!, it.name])).map(keyOf),
   );
-  const matches = isOne ? () => true : matcherOf(named, "any");
   return sample.rows<CatalogColumn>()
     .filter((row) =>
-      (schema ? schema === eachSchema || schema === row.schema : row.visible) &&
-      matches(row.schema, row.table)
+      (schema || row.visible) && written.has(keyOf([row.schema, row.table]))
     )
     .map((row) => ({
       table: schema ? `${row.schema}.${row.table}` : row.table,

@@ -1,16 +1,21 @@
 /** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
+import type { TableName } from "../../connector/contract.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { endSignal, waitOf } from "./local_job.ts";
 import { type Job, runJob } from "./once_job.ts";
-import { type Extras, ProgressLine, reportRun } from "./once_report.ts";
+import { type Extras, reportRun } from "./once_report.ts";
+import { ProgressLine } from "./progress_line.ts";
 
 /** What `copy` does differently. */
 export interface Manner
   extends Pick<Job, "needsServers">, Pick<Extras, "letterSteps"> {
-  /** Reads the columns of the target, after a run that has written it. */
-  readonly columns?: (written: number) => Promise<Extras["columns"]>;
+  /** Reads the columns of the target, after a run that has written it. `copied` are the tables of a snapshot. */
+  readonly columns?: (
+    written: number,
+    copied: readonly TableName[],
+  ) => Promise<Extras["columns"]>;
 }
 
 export async function onceCommand(
@@ -34,7 +39,7 @@ export async function onceCommand(
     needsServers: manner.needsServers,
     storing: session.patient,
     signal: endSignal(call, stack, borrowed),
-    progress: (...now) => line.show(...now),
+    progress: (now) => line.show(now),
     onWarning: (warning) => {
       line.clear();
       note(`Warning: ${warning}`);
@@ -44,6 +49,8 @@ export async function onceCommand(
   const { finished, written, replace = [] } = outcome.result;
   const isWritten = finished && written + replace.length > 0 &&
     replace.every((each) => each.outcome === "replaced");
-  const columns = isWritten ? await manner.columns?.(written) : undefined;
+  const columns = isWritten
+    ? await manner.columns?.(written, outcome.copied)
+    : undefined;
   reportRun(call, outcome, { ...manner, columns });
 }

@@ -153,6 +153,7 @@ export async function runJob(
     elapsedMs: systemClock.monotonicMs() - startMs,
     gaps: await gaps(),
     tables: tables.results,
+    copied: [...router.records.host.local!.written.values()],
     letters,
     warnings,
     failure,

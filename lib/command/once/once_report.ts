@@ -1,9 +1,8 @@
-/** What `once` prints: its progress, its counts, its warnings, and what to do about dead letters and gaps. */
+/** What `once` prints: its counts, its warnings, and what to do about dead letters and gaps. */
 import process from "node:process";
-import { Code, ConveyorError } from "../../base/errors.ts";
-import { print } from "../../base/platform.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { labelOf } from "../../connector/snapshot.ts";
 import type { OnceCounts } from "../../once/once_run.ts";
-import type { Trouble } from "../../once/stall.ts";
 import type { Call } from "../command.ts";
 import type { TargetColumn } from "../copy/target_columns.ts";
 import { letterFileName } from "../letters/letter_file.ts";
@@ -37,6 +36,7 @@ export function reportRun(
   const { gaps, refused, refused_file: file, replace: tables = [] } = result;
   const replaces = tables.length > 0;
   const hasDirectory = outcome.dataDir !== undefined;
+  for (const line of copiedLines(outcome)) note(line);
   for (const each of tables) {
     if (each.outcome === "replaced") note(tableText(each));
   }
@@ -44,7 +44,9 @@ export function reportRun(
   if ((flags.text("output") ?? "table") === "table") {
     // Standard output belongs to a `stdout` sink.
     note(`${countsText(result)} in ${result.seconds.toFixed(1)} s`);
-    if (columns?.length) note(columnsText(columns));
+    if (columns?.length && outcome.copied.length <= 1) {
+      note(columnsText(columns));
+    }
   } else {show({
       forms: JSON.parse(JSON.stringify({ ...result, columns })),
       table: () => [],
@@ -86,6 +88,23 @@ export function reportRun(
   if (failure !== undefined) fail(failure);
 }
 
+/** The draft of an SQL sink has its own line for each table. A sink of files has one draft for all. */
+function copiedLines({ result: { replace = [] }, copied }: Outcome): string[] {
+  const listed = copied.filter(({ stageId }) =>
+    replace.every(({ stage, kind, outcome }) =>
+      stage !== stageId || kind && outcome === "replaced"
+    )
+  );
+  const hasSchemas = new Set(listed.map(({ schema }) => schema)).size > 1;
+  return listed.length < 2
+    ? []
+    : listed.map((each) =>
+      `Rows copied from ${
+        hasSchemas ? labelOf(each) : quote(each.name)
+      }: ${each.rows}`
+    );
+}
+
 function columnsText(columns: readonly TargetColumn[]): string {
   const heads = Object.keys(columns[0]!).map((name) =>
     [name.toUpperCase(), name] as const
@@ -95,27 +114,4 @@ function columnsText(columns: readonly TargetColumn[]): string {
 
 function countsText({ read, written, filtered, refused }: OnceCounts): string {
   return `${read} read, ${written} written, ${filtered} filtered, ${refused} refused`;
-}
-
-/** One line on a terminal. The cursor stays at its start, so that a line of the log replaces it. */
-export class ProgressLine implements Disposable {
-  readonly #isOn = Deno.stderr.isTerminal();
-
-  show(counts: OnceCounts, trouble?: Trouble): void {
-    const waits = trouble ? `; "${trouble.stageId}" waits` : "";
-    this.#write(countsText(counts) + waits);
-  }
-
-  clear(): void {
-    this.#write("");
-  }
-
-  [Symbol.dispose](): void {
-    this.clear();
-  }
-
-  /** Wrapping is off meanwhile, because a carriage return goes back only one row. */
-  #write(text: string): void {
-    if (this.#isOn) print("stderr", `\x1b[K\x1b[?7l${text}\x1b[?7h\r`);
-  }
 }

@@ -1,10 +1,11 @@
 /** Sums up a run, and saves the dead letters that no data directory keeps. */
 import { asConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { optionFlags } from "../../base/option_words.ts";
+import type { TableRows } from "../../connector/snapshot.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hasOneWay } from "../../plan/replay_start.ts";
 import type { StageReport } from "../../records/flow/front/flow_report.ts";
-import type { OnceCounts } from "../../once/once_run.ts";
+import { type OnceCounts, writtenBy } from "../../once/once_run.ts";
 import type { ReplacedTable } from "../../once/replaced_tables.ts";
 import type { StageGaps } from "../../../proto/messages/router.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
@@ -28,6 +29,8 @@ interface EndedRun {
   /** By stage id. */
   readonly gaps: Readonly<Record<string, StageGaps>>;
   readonly tables: readonly ReplacedTable[];
+  /** The tables of a snapshot, for each sink that has written them. */
+  readonly copied: readonly (TableRows & { stageId: string })[];
   readonly letters: LocalLetters;
   readonly warnings: RunWarnings;
   /** Why the run stopped before the end. */
@@ -36,7 +39,8 @@ interface EndedRun {
 
 /** The result, and the facts for the advice of the command. */
 export interface Outcome
-  extends Pick<EndedRun, "plan" | "dataDir" | "readsAll" | "failure"> {
+  extends
+    Pick<EndedRun, "plan" | "dataDir" | "readsAll" | "failure" | "copied"> {
   readonly result: OnceResult;
   readonly reasons: LetterReasons;
   /** True if a replay would keep the output of a stage that was corrected. */
@@ -47,9 +51,14 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
   const { plan, counts, dataDir, readsAll, tables, warnings, failure } = run;
   const found = findingsOf(plan, run.stages, counts, readsAll && !failure);
   for (const text of found.warnings) warnings.add(text);
+  let { written } = counts;
   for (const each of tables) {
     if (each.outcome === "replaced") continue;
     warnings.add(tableText(each), { stage: each.stage });
+    // These records have reached only a draft.
+    if (each.outcome !== "unknown") {
+      written -= writtenBy(run.stages.get(each.stage));
+    }
   }
   const { reasons, mayStartLate } = await surveyOf(run);
   const isSaved = reasons.count > 0 && dataDir === undefined;
@@ -65,6 +74,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     pipeline_id: plan.config.id,
     finished: failure === undefined,
     ...counts,
+    written,
     seconds: Math.round(run.elapsedMs) / 1000,
     dead_letters: reasons.count,
     reasons: reasons.first,
@@ -83,7 +93,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     ...isSaved && { refused_file: await run.letters.save() },
     ...failure !== undefined && { error: messageOf(failure) },
   };
-  return { plan, dataDir, readsAll, failure, result, reasons, mayStartLate };
+  return { ...run, result, reasons, mayStartLate };
 }
 
 async function surveyOf({ plan, letters }: EndedRun) {

@@ -186,7 +186,7 @@ export async function runOnce(
     workers,
     own,
     storing: { timeoutMs: callTimeoutMs },
-    progress: (counts, trouble) =>
+    progress: ({ counts, trouble }) =>
       onProgress?.({
         ...counts,
         ...trouble &&

@@ -12,6 +12,7 @@ import type { NamedConnector } from "../../connector/defined_options.ts";
 import { loadDriver } from "../../hosting/worker/load_driver.ts";
 import { peekBytesMax, peekRecordsMax } from "../../connector/limits.ts";
 import { runKeys } from "../../connector/login/aws_run_keys.ts";
+import { InputShare } from "../../connector/source/input_share.ts";
 import { fieldTypes } from "../../sql/field_types.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
@@ -65,6 +66,8 @@ export class Sample implements PipelineTypes {
           id: "peek",
           outputClosed: () => Promise.resolve(),
           awsKeys: runKeys(),
+          input: new InputShare(),
+          wrote: () => {},
         },
         types: sample,
       };

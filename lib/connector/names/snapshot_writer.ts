@@ -52,7 +52,10 @@ export function withSnapshot<Options>(
       const opening = openSet(setups, options, stage);
       await stage.pulse?.during(opening);
       const { writes, ...rest } = await opening;
-      return { ...rest, write: tablesWrite(tables, names, writes) };
+      const counted = writes.map((write, n) =>
+        withCount(write, tables[n]!, stage)
+      );
+      return { ...rest, write: tablesWrite(tables, names, counted) };
     },
   };
 }
@@ -80,6 +83,21 @@ function tablesWrite(
       await create(batch, { ...call, deadlineMs });
     }
     return [];
+  };
+}
+
+function withCount(
+  write: Writer["write"],
+  table: SnapshotTable,
+  { run }: StageContext,
+): Writer["write"] {
+  return async (batch, call) => {
+    const failures = await write(batch, call);
+    run?.wrote(
+      table,
+      failures.reduce((rows, { from, to }) => rows - (to - from), batch.count),
+    );
+    return failures;
   };
 }
 

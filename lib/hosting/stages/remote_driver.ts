@@ -34,6 +34,7 @@ import type {
 } from "../worker/worker_calls.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
+import type { TableRows } from "../../connector/snapshot.ts";
 import type { CheckedFunctions } from "../../function/checked_functions.ts";
 import type { FunctionHost } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -82,7 +83,11 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
 
 export interface LocalRun {
   readonly reads: string | undefined;
-  readonly run: StageRun;
+  readonly run: Omit<StageRun, "input" | "wrote">;
+  /** By stage id: the share of its input that a source has read. */
+  readonly shares: Map<string, number>;
+  /** The rows of each table of a snapshot that each sink has written. */
+  readonly written: Map<string, TableRows & { stageId: string }>;
   /** Gets the reason of each stage whose server did not answer its check. */
   readonly unchecked: string[];
 }
@@ -174,6 +179,13 @@ export class RemoteDriver implements Tenant {
       },
       outputClosed: () => host.local!.run.outputClosed(),
       awsKeys: (login) => host.local!.run.awsKeys(login),
+      hasRead: (share) => void host.local!.shares.set(stage.stageId, share),
+      wrote: (table) => {
+        const { written } = host.local!, { stageId } = stage;
+        const key = JSON.stringify([stageId, table.schema, table.name]);
+        const rows = table.rows + (written.get(key)?.rows ?? 0);
+        written.set(key, { ...table, stageId, rows });
+      },
       loadCursor: (partition) => cursors.load(name, partition),
       epoch: (partition) => cursors.epoch(name, partition),
       saveCursor: (saved) => cursors.save(name, saved.partition, saved),

@@ -34,6 +34,7 @@ import type { Lag } from "../../connector/lag.ts";
 import type { Move } from "../../cutover/move.ts";
 import { FolderFallback } from "../../connector/sink/folder_fallback.ts";
 import { TargetKeyNote } from "../../connector/sink/target_key.ts";
+import { InputShare } from "../../connector/source/input_share.ts";
 import { KnownLease } from "./known_lease.ts";
 import { movedBytesMin } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
@@ -113,6 +114,9 @@ export class DriverHost implements DriverCalls {
           id: runId,
           outputClosed: () => this.#router.call("outputClosed", undefined),
           awsKeys: (login) => this.#router.call("awsKeys", login),
+          input: new InputShare((it) => this.#router.notify("hasRead", it)),
+          wrote: ({ schema, name }, rows) =>
+            this.#router.notify("wrote", { schema, name, rows }),
         },
         memory,
         pulse: new Pulse(() => this.#router.notify("progressed", undefined)),

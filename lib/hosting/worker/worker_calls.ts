@@ -33,6 +33,7 @@ import type {
   SourceInspector,
 } from "../../connector/inspection.ts";
 import type { SinksBehind } from "../../connector/facts.ts";
+import type { TableRows } from "../../connector/snapshot.ts";
 import type { Lag } from "../../connector/lag.ts";
 import type { Move, MoveSettings } from "../../cutover/move.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
@@ -199,9 +200,11 @@ export interface RouterCalls {
   lostAnswer(writeId: number): void;
   /** The server of a slow write still answers. */
   progressed(): void;
-  /** These two are as in StageRun. */
+  /** These four are for a StageRun. */
   outputClosed(): Promise<void>;
   awsKeys(login: UserLogin): Promise<DatedKeys>;
+  hasRead(share: number): void;
+  wrote(written: TableRows): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;
   advanceCursors(

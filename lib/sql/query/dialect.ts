@@ -29,6 +29,8 @@ export interface QuerySession {
   tables(): Promise<readonly ListedTable[]>;
   /** Takes one snapshot of some of these tables, and returns the type of the rows of each. */
   beginSnapshot(tables: readonly ChosenTable[]): Promise<readonly DataType[]>;
+  /** The rows of all of them, for a server that lists no estimates. */
+  snapshotRows?(): Promise<number>;
   /** Starts the rows of the next of them, which has the index `n`. */
   selectTable(n: number): Promise<unknown>;
   /** The first call of any other session. It reads no row. */
@@ -83,6 +85,8 @@ export interface ListedTable extends TableName {
   /** Why the user cannot read all its rows. */
   readonly obstacle?: string | undefined;
   readonly lacksSnapshot?: boolean;
+  /** The server's estimate. */
+  readonly rows?: number;
 }
 
 export interface ChosenTable extends ListedTable {

@@ -69,6 +69,10 @@ export class SnapshotReader implements Reader {
     const tables = chosen.map(({ schema, name, key }, n) => (
       { schema, name, key, type: found[n]! }
     ));
+    this.#stage.run?.input.expect(
+      await session.snapshotRows?.() ??
+        chosen.reduce((sum, { rows = 0 }) => sum + rows, 0),
+    );
     const loose = chosen.filter(({ lacksSnapshot }) => lacksSnapshot);
     if (loose.length > 0) {
       log.warn(
@@ -139,6 +143,7 @@ export class SnapshotReader implements Reader {
       const { batch } = out, first = sent + 1;
       out.batch = new BatchBuilder();
       sent += batch.count;
+      this.#stage.run?.input.add(batch.count);
       const cursorAfter = (i: number) => `snapshot:${run}:${first + i}`;
       return { kind: "records", batch, cursorAfter };
     };

@@ -5,6 +5,7 @@
  */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, logTo, withFields } from "../../base/log.ts";
+import { advises } from "../../base/problem.ts";
 import type {
   Draft,
   SinkDriver,
@@ -94,7 +95,14 @@ export function withReplace<Options extends ReplaceOptions>(
         ? undefined
         : !!await drafts.withRows([options], stage),
     async check(options, stage, ...rest) {
-      if (draftOption(options)) await checkDrafts(drafts, [options], stage);
+      if (draftOption(options)) {
+        await checkDrafts(
+          drafts,
+          [options],
+          stage,
+          () => canUpdate(driver, options, stage),
+        );
+      }
       return await driver.check!(options, stage, ...rest);
     },
     async open(options, stage) {
@@ -109,13 +117,26 @@ export function withReplace<Options extends ReplaceOptions>(
   };
 }
 
+/** True if the table has a key for `on_conflict: update`, or can get one. */
+function canUpdate<Options>(
+  driver: SinkDriver<Options>,
+  options: Options,
+  stage: StageContext,
+): Promise<boolean> {
+  return driver.check!({ ...options, on_conflict: "update" }, stage).then(
+    () => true,
+    (error) => advises(error?.problem, "key"),
+  );
+}
+
 export async function checkDrafts<Options extends ReplaceOptions>(
   drafts: Drafts<Options>,
   tables: readonly Options[],
   stage: StageContext,
+  canUpdate?: () => Promise<boolean>,
 ): Promise<void> {
   const full = tables[0]!.require_empty && await drafts.withRows(tables, stage);
-  if (full) throw notEmpty(quote(full.table));
+  if (full) throw notEmpty(quote(full.table), await canUpdate?.());
   await drafts.check(tables, stage);
 }
 

@@ -5,7 +5,7 @@
  * A table that others refer to is merged by a key, so that the rows that stay keep their references.
  */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { errorWith, hasRows } from "../../base/problem.ts";
+import { errorWith, hasRows, ofSink } from "../../base/problem.ts";
 import { identifier } from "../clauses.ts";
 
 export interface DraftedTable {
@@ -93,9 +93,14 @@ export function swapSteps(
 }
 
 /** `table` is quoted. */
-export function notEmpty(table: string): ConveyorError {
+export function notEmpty(table: string, canUpdate = false): ConveyorError {
   const text = `The table ${table} has rows already, so nothing was changed`;
-  return errorWith(Code.FailedPrecondition, { ...hasRows, text });
+  const update = ofSink(
+    "To update them, also set on_conflict: update and",
+    "key",
+  );
+  const advice = [...hasRows.advice!, ...canUpdate ? [update] : []];
+  return errorWith(Code.FailedPrecondition, { ...hasRows, text, advice });
 }
 
 function isMerged({ name, references, isNew }: DraftedTable): boolean {

@@ -106,10 +106,7 @@ testOrSkip(
       },
     );
     assertEquals(found, ["1.50", 0, 2]);
-    assertMatch(
-      stderr,
-      /shop.No Rows +day +date\n.*\nshop.orders +total +numeric\(9,2\)/,
-    );
+    assertMatch(stderr, /"shop.No Rows" was written. Rows: 0\n.*orders.*: 1\n/);
     const listed = await folder.sh('conveyor peek "$MYSQL_URL"');
     assertMatch(listed.stdout, /shop.No Rows +1\nshop.orders +2\n$/);
     folder.write("Sales 2026.csv", sales);
@@ -122,6 +119,19 @@ testOrSkip(
     const [row] = await server.sql.unsafe(extremes).values();
     assertEquals(row, ["1234.5 2024-02-01"]);
     assertMatch(await mysql.client(extremes), /^1234\.50* 2024-02-01\n$/);
+
+    folder.write("tags.csv", "tag,n\na,1\nb,2\n").write(
+      "new.csv",
+      "tag,n\nb,5\n",
+    );
+    for (const url of [mysql.url, server.url]) {
+      await folder.sh(
+        `conveyor copy tags.csv ${url}\nconveyor copy new.csv ${url} --table tags --key tag`,
+      );
+    }
+    const sum = "select concat(count(*), ' ', sum(n)) from tags";
+    assertEquals((await server.sql.unsafe(sum).values())[0], ["2 6"]);
+    assertEquals(await mysql.client(sum), "2 6\n");
   },
 );
 

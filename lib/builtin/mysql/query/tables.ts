@@ -20,7 +20,7 @@ export async function listTables(
 ): Promise<readonly ListedTable[]> {
   const tables = await connection.lists<Named>(
     `select table_schema, table_name, table_schema = database(), table_type in ('VIEW', 'SEQUENCE'),
-      engine in (select engine from information_schema.engines where transactions = 'NO')
+      engine in (select engine from information_schema.engines where transactions = 'NO'), table_rows
     from information_schema.tables where ${isOfUser} order by 1, 2`,
   );
   const keyOf = await entriesIn(
@@ -34,7 +34,7 @@ export async function listTables(
     "referenced_table_name is not null",
   );
   return tables.map(([schema, name, ...flags]) => {
-    const [isVisible, isView, lacksSnapshot] = flags.map(Number);
+    const [isVisible, isView, lacksSnapshot, rows] = flags.map(Number);
     return {
       ...{ schema, name, key: keyOf(schema, name).flat() },
       refersTo: linksOf(schema, name).map(([schema, name]) => ({
@@ -44,6 +44,7 @@ export async function listTables(
       isVisible: !!isVisible,
       kind: isView ? "view" : "table",
       lacksSnapshot: !!lacksSnapshot,
+      rows: rows || 0,
     };
   });
 }

@@ -88,7 +88,8 @@ export class CreatedTable implements TableStore<MySqlColumn> {
       await this.connection.query(this.#statementOf(change, catalog)).catch(
         (error) => {
           if (keyErrors.includes(error.errno)) throw keyMisfit(this.#table);
-          const isFixed = widened.length > 0 && isServerError(error) &&
+          const isFixed = (widened.length > 0 || change.addedKey) &&
+            isServerError(error) &&
             !isTemporary(error);
           throw isFixed ? new FixedColumn(wordsOf(error)) : error;
         },
@@ -140,9 +141,21 @@ export class CreatedTable implements TableStore<MySqlColumn> {
   }
 
   #statementOf(
-    { key, isTyped, added, widened }: TableChange,
-    catalog: Catalog | undefined,
+    { key, addedKey, isTyped, added, widened }: TableChange,
+    catalog: Catalog<MySqlColumn> | undefined,
   ): string {
+    if (addedKey) {
+      // A text needs a length to be in a key.
+      const changes = catalog!.columns.flatMap(({ name, chosen, comment }) =>
+        chosen && addedKey.includes(name)
+          ? [`modify ${this.#definition(name, chosen, addedKey, comment)}`]
+          : []
+      );
+      return `alter table ${this.#table} ${[
+        ...changes,
+        `add primary key (${addedKey.map((name) => quoted(name))})`,
+      ]}`;
+    }
     const columns = added.map((each) =>
       this.#definition(each.name, each, key, isTyped ? commentOf(each) : "")
     );

@@ -20,6 +20,7 @@ export const tablesSql = `with recursive lineage (child, parent) as (
     'schema', nspname, 'name', relname, 'id', c.oid::bigint,
     'from', format('%I.%I', nspname, relname),
     'canLock', relkind in ('r', 'p'),
+    'rows', greatest(reltuples, 0),
     'isVisible', pg_table_is_visible(c.oid),
     'kind', case
       when nspname = 'conveyor' or (c.tableoid, c.oid) in (table of_extension)

@@ -126,7 +126,8 @@ async function makeChange(
     return change;
   } catch (error) {
     await sql`rollback`.catch(() => {});
-    const isFixed = wanted.isTyped && wanted.widened.length > 0 &&
+    const isFixed = wanted.isTyped &&
+      (wanted.widened.length > 0 || wanted.addedKey) &&
       error instanceof postgres.PostgresError && error.severity !== "FATAL" &&
       !isTemporary(error);
     throw isFixed ? new FixedColumn(wordsOf(error)) : error;
@@ -150,13 +151,14 @@ async function forStoredValues(
 
 function statementsOf(
   table: string,
-  { key, isTyped, added, widened }: TableChange,
+  { key, addedKey, isTyped, added, widened }: TableChange,
 ): readonly string[] {
   const columns = added.map(({ name, type }) =>
     `${identifier(name)} ${nameOfType(type)}`
   );
   const primary = key?.length ? [`primary key (${key.map(identifier)})`] : [];
   const changes = [
+    ...addedKey ? [`add primary key (${addedKey.map(identifier)})`] : [],
     ...columns.map((column) => `add column ${column}`),
     ...widened.filter(({ from, type }) =>
       nameOfType(from.type) !== nameOfType(type)

@@ -98,6 +98,15 @@ export class Result {
     return this.#copy(froms, (from) => resultColumns(this.#database, from));
   }
 
+  copiedRows(): number {
+    return this.#copied.reduce((sum, _, n) => {
+      const [last] = this.#database.all<{ id: bigint | null }>(
+        `select max(rowid) as id from ${copyName(n)}`,
+      );
+      return sum + Number(last!.id);
+    }, 0);
+  }
+
   /** Chooses the copy that `fetch` reads. */
   start(n: number): void {
     this.#page = this.#pageStatements(n);

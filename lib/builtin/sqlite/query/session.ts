@@ -86,6 +86,10 @@ class Session implements QuerySession {
     return this.#own.call("copyAll", froms);
   }
 
+  snapshotRows(): Promise<number> {
+    return this.#own.call("copiedRows");
+  }
+
   selectTable(n: number): Promise<unknown> {
     return this.#own.call("start", n);
   }

@@ -9,7 +9,7 @@ Deno.test("copyError() calls the stages by their arguments, and leaves the descr
   ];
   const error = new ConveyorError(Code.InvalidArgument, "", { details });
   assertEquals(
-    messageOf(copyError(error, false)),
+    messageOf(copyError(error)),
     'Cannot copy:\n  FROM: path is "stages[1]"\n  TO: is wrong',
   );
 });
