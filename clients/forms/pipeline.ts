@@ -431,6 +431,8 @@ export type PipelineConnector = {
     headers?: { [name: string]: string } | undefined;
     /** For a URL: `all` also reads [its next pages](#pipes-and-downloads). Default: `all`, unless the URL chooses a page. */
     pages?: "all" | "first" | undefined;
+    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
+    tables?: ReadonlyArray<string> | undefined;
     /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
@@ -1756,6 +1758,8 @@ export type PipelineConnector = {
     suffix?: string | undefined;
     /** The pause between listings. @default "10s" */
     poll?: string | undefined;
+    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
+    tables?: ReadonlyArray<string> | undefined;
     /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
     /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */

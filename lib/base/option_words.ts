@@ -30,7 +30,8 @@ export function optionText(
   const flag = option.replace("_", "-"), side = sides[of];
   // With a target, `--format` can be for that.
   if (of === "source" && has(flag) && !(flag === "format" && has("write"))) {
-    const text = typeof value === "string" ? value : yaml;
+    const isText = typeof value === "string" || Array.isArray(value);
+    const text = isText ? `${value}` : yaml;
     return `--${flag} ${value === undefined ? text : shellWord(text)}`;
   }
   if (!has(side)) return `${inFile} in a pipeline file`;

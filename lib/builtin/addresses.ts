@@ -16,6 +16,7 @@ const standardStreams: Address = {
   ...files,
   sinkConnector: "stdout",
   place: "-",
+  isStream: true,
   source: { path: "-" },
   sink: {},
   lacksFormat: true,
@@ -40,6 +41,7 @@ export function addressOf(
     return {
       ...files,
       place: serverOf(text),
+      isStream: true,
       source: { path: text },
       sink: onlySource,
       name: unescape(basename(new URL(text).pathname)),
@@ -62,7 +64,8 @@ const forms =
   "a path, -, postgres://USER:PASSWORD@HOST/DATABASE, mysql://…, s3://BUCKET/KEY, https://… and kafka://HOST:PORT/TOPIC";
 
 function pathAt(path: string, { fileAt }: Surroundings): Address {
-  const { real: place, kind } = fileAt(path);
+  const { real: place, kind, start } = fileAt(path);
+  const isPipe = kind === "file" && start === "";
   if (kind === undefined && /:.*@|password\s*=/is.test(path)) {
     throw notAccepted("…", `it seems to have a login, but is none of ${forms}`);
   }
@@ -72,7 +75,12 @@ function pathAt(path: string, { fileAt }: Surroundings): Address {
     return { ...file, source: { path, ...mustMatch }, ...pattern(place) };
   }
   if (kind !== "folder" && !path.endsWith("/")) {
-    return { ...file, name: basename(path), ...oneFile(path, { path }) };
+    return {
+      ...file,
+      name: basename(path),
+      ...isPipe && { isStream: true },
+      ...oneFile(path, { path }),
+    };
   }
   const folder = path.replace(/(?<=.)\/+$/, "");
   return {

@@ -12,6 +12,7 @@ void (() => [
   import("../builtin/file/sink_driver.ts"),
   import("../builtin/file/source.ts"),
   import("../builtin/file/stream_source.ts"),
+  import("../builtin/file/table_store.ts"),
   import("../builtin/function/source.ts"),
   import("../builtin/generate/source.ts"),
   import("../builtin/http/sink.ts"),

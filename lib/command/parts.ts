@@ -33,6 +33,7 @@ export const parts = {
   "./cluster/tokens": () => import("./cluster/tokens.ts"),
   "./connectors/connectors": () => import("./connectors/connectors.ts"),
   "./copy/copy_command": () => import("./copy/copy_command.ts"),
+  "./peek/set_tables": () => import("./peek/set_tables.ts"),
   "./copy/target_columns": () => import("./copy/target_columns.ts"),
   "../apply/files": () => import("../apply/files.ts"),
   "./init/init": () => import("./init/init.ts"),

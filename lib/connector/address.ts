@@ -18,6 +18,8 @@ export interface Address {
   readonly name?: string | undefined;
   /** True if the options for reading files apply. */
   readonly hasFiles?: boolean;
+  /** True if it can be read only once, or only at a cost: a pipe or a download. */
+  readonly isStream?: boolean;
   /** True if, as a target, its name has no format. */
   readonly lacksFormat?: boolean;
   readonly database?: Database;

@@ -47,6 +47,8 @@ export interface StageContext extends StageName {
   countValues(kind: ValueWarningKind, count: number): void;
   /** Set under `once` and `peek`, which end with their input. */
   readonly run?: StageRun | undefined;
+  /** Set while a source of files reads one table of a set. `columns` gets the names in its headers. */
+  readonly table?: TableName & { readonly columns: Set<string> };
   /** This field and the later ones are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   /** A note starts the router's timeouts of the stage's open writes again. */
@@ -62,6 +64,8 @@ export interface StageContext extends StageName {
 export interface StageRun {
   /** Differs for each run. */
   readonly id: string;
+  /** If true, a set of tables gives one record for each table, with its `table` and its `columns`. */
+  readonly listsTables?: boolean;
   /** Says that the reader of standard output has left, as `head` does. Resolves only if the run goes on. */
   outputClosed(): Promise<void>;
   awsKeys(login: UserLogin): Promise<DatedKeys>;

@@ -10,6 +10,8 @@ export interface SnapshotTable extends TableName {
   /** The columns of the primary key. It can be empty. */
   readonly key: readonly string[];
   readonly type: DataType;
+  /** True if the source finds the type while it reads, and saves it under `typeName`. */
+  readonly findsType?: boolean;
 }
 
 export interface TableRows extends TableName {
@@ -18,6 +20,19 @@ export interface TableRows extends TableName {
 
 /** Their name in the memory of each stage. */
 export const snapshotName = "snapshot";
+
+export function typeName(table: string): string {
+  return `${snapshotName} of ${table}`;
+}
+
+/** The type of a table, as far as the source knows it by now. */
+export async function typeOf(
+  { name, type, findsType }: SnapshotTable,
+  { memory }: StageContext,
+): Promise<DataType> {
+  const text = findsType && await memory?.load(typeName(name));
+  return text ? JSON.parse(text) : type;
+}
 
 /** Undefined if the pipeline reads no snapshot. Throws Unavailable until the source has saved its tables. */
 export async function snapshotOf(

@@ -41,6 +41,11 @@ export interface BinaryReader {
     skipped: number,
     reading: BinaryReading,
   ): AsyncIterable<void>;
+  /** For a zip: the names of its sheets with data, or of its data files. */
+  parts?(
+    input: BinaryInput,
+    options: ReadOptions,
+  ): Promise<{ sheets?: string[]; members?: string[] }>;
 }
 
 export interface BinaryFormat extends BinaryReader {

@@ -42,6 +42,11 @@ export class JsonOutline {
     this.#encoding = encoding;
   }
 
+  /** True if the bytes so far are one whole object. */
+  get isComplete(): boolean {
+    return this.#hasBegun && this.#names.length === 0 && !this.hasEnded;
+  }
+
   /** The arrays of objects that `records_at` can name. */
   get tables(): JsonMember[] {
     return this.members.filter(({ kind, names }) =>

@@ -5,6 +5,7 @@
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { Log } from "../base/log.ts";
+import type { JsonOutline } from "./json_outline.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
 export interface Position {
@@ -55,6 +56,10 @@ export interface RowOutput {
   header?(text: string): void;
   /** Gets the names of the columns of CSV or a sheet, before the first row. */
   columns?(names: readonly string[]): void;
+  /** If set, it gets the outline of a JSON input that is one object. `isAuto` is true for the format `auto`. */
+  readonly document?:
+    | ((outline: JsonOutline, isAuto: boolean) => void)
+    | undefined;
   readonly warn?: Log["warn"];
   /** Gets the type of the rows before the first row, if the file has a schema. */
   describe?(type: DataType): Promise<void> | undefined;

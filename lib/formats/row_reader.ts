@@ -15,6 +15,7 @@ import {
   hasJsonLines,
   hasUnicodeTable,
 } from "./format_probe.ts";
+import { JsonOutline } from "./json_outline.ts";
 import { JsonRows } from "./json_rows.ts";
 import { readChunkBytes, typeSampleBytes } from "./limits.ts";
 import type { LineParser } from "./line.ts";
@@ -150,9 +151,13 @@ function readerOf(
   switch (format) {
     case "json":
     case "json or jsonl":
-      return format !== "json" && hasJsonLines(start, options)
-        ? lines("jsonl")
-        : new JsonRows(options, out, from);
+      return outlined(
+        format !== "json" && hasJsonLines(start, options)
+          ? lines("jsonl")
+          : new JsonRows(options, out, from),
+        options,
+        out,
+      );
     case "text or tsv":
       if (!hasUnicodeTable(start, options)) return lines("text");
       // Releases differ in this guess, so a pipeline may expect either form.
@@ -175,6 +180,34 @@ function readerOf(
     default:
       return lines(format === "unknown" ? "text" : format);
   }
+}
+
+/** Also makes the outline of what `rows` reads, if the output wants it. */
+function outlined(
+  rows: FormatReader,
+  { records_at, encoding, format }: ReadOptions,
+  { document }: RowOutput,
+): FormatReader {
+  if (!document || records_at || rows.nextByte > 0) return rows;
+  const outline = new JsonOutline(encoding);
+  let seen = 0;
+  return {
+    get nextByte() {
+      return rows.nextByte;
+    },
+    get hasUnfinishedRow() {
+      return rows.hasUnfinishedRow;
+    },
+    push(bytes) {
+      // The outline runs ahead, so it knows if a second value follows.
+      const unseen = bytes.subarray(seen - rows.nextByte);
+      seen += unseen.length;
+      outline.push(unseen);
+      if (outline.isComplete) document(outline, format === "auto");
+      rows.push(bytes);
+    },
+    finish: () => rows.finish(),
+  };
 }
 
 function withEncoding(

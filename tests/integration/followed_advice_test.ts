@@ -58,6 +58,14 @@ const trials: readonly Trial[] = [{
   arrived: ['{"n":"x"}', '{"n":"y"}'],
 }, {
   kind: "guess",
+  option: "records_at",
+  files: { "in.json": '{"count":2,"data":{"towns":[{"n":1},{"n":2}]}}\n' },
+  copy: "in.json out.jsonl",
+  chosen: "data.towns",
+  flag: "--records-at",
+  arrived: ['{"n":1}', '{"n":2}'],
+}, {
+  kind: "guess",
   option: "encoding",
   files: {
     "in.csv": Uint8Array.from(Buffer.from("town,n\nPlze\xf2,1\n", "latin1")),
@@ -337,4 +345,23 @@ Deno.test("once -o json shows the kind, the stage and the advice of a warning", 
     }],
   }]);
   assertMatch(warnings[0]!, /opens them, set escape_formulas: false stage=/);
+});
+
+Deno.test('the advice of "tables" works, and --table chooses a table only among unlike ones', async () => {
+  using folder = prepared({
+    files: { "a.csv": "n\n1\n", "b.csv": "m\nx\n", "a2.csv": "n\n2\n" },
+  });
+  const rows = (file: string, table: string) =>
+    folder.rows(file, `select * from ${table} order by 1`);
+  const { stderr } = await copy(folder, "*.csv all.db --table t");
+  await copy(
+    folder,
+    "*.csv set.db",
+    .../(--tables) '(.*?)'/.exec(stderr)!.slice(1),
+  );
+  assertEquals([rows("set.db", "a"), rows("set.db", "b")], [[[1]], [["x"]]]);
+  await copy(folder, "*.csv one.db --table a");
+  assertEquals(rows("one.db", "a"), [[1]]);
+  await copy(folder, "a*.csv both.db --table a");
+  assertEquals(rows("both.db", "a"), [[1], [2]]);
 });

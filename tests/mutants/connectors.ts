@@ -91,6 +91,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "if (text) return;",
   }],
 }, {
+  name: "a table of a zip also gets the files of its name in subfolders",
+  job: "lib/connector/files/set_reader",
+  filter: "files of a zip are tables",
+  edits: [{
+    file: "lib/formats/file_tables.ts",
+    from: "`/${folder}${path}`",
+    to: "`${folder}${path}`",
+  }],
+}, {
   name: "a download ends after its first page",
   job: "lib/builtin/file/stream_source",
   filter: "reads its next pages",

@@ -34,6 +34,8 @@ import {
   lakeFields,
   needsJson,
   readFields,
+  setFacts,
+  tablesField,
   writeFields,
 } from "../../connector/files/format_options.ts";
 import {
@@ -169,6 +171,7 @@ const sourceOptions = group({
     "For a URL: `all` also reads [its next pages](#pipes-and-downloads).",
     { unset: "`all`, unless the URL chooses a page", since: 6 },
   ),
+  tables: tablesField,
   ...lakeFields,
   ...readFields,
   format: optional(
@@ -187,6 +190,9 @@ const sourceOptions = group({
   const { path, start, when_done, headers, pages } = options;
   if ((headers.size > 0 || pages) && !isUrl(path) && !hasReference(path)) {
     return `has "${pages ? "pages" : "headers"}", which needs a URL`;
+  }
+  if (options.tables && (options.follow || when_done || start === "end")) {
+    return 'has "tables", which does not go with "follow", "start" or "when_done"';
   }
   if (when_done && start === "end") {
     return 'has "when_done" and "start: end", which would remove unread files';
@@ -315,6 +321,7 @@ const eventRows = new URL("./event_rows.ts", import.meta.url);
 function sourceFacts(options: FileSourceOptions): Facts {
   const { follow, format, when_done } = options;
   const ofRows: Facts = {
+    ...setFacts(options),
     gives: format === "text" ? "text" : "data",
     readsFiles: true,
     lacksKeys: true,

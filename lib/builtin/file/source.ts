@@ -34,6 +34,7 @@ import { seesWriters } from "./open_writers.ts";
 import { isStandardInput, isUrl } from "./stream_path.ts";
 
 const streamSource = new URL("./stream_source.ts", import.meta.url);
+const tableStore = new URL("./table_store.ts", import.meta.url);
 
 export const driver: SourceDriver<FileSourceOptions> = {
   async check(given, stage) {
@@ -51,17 +52,23 @@ export const driver: SourceDriver<FileSourceOptions> = {
     const lake = new FileLake(withFolderPath(given, stage), stage);
     return (await lake.listing(openFilesMax)).files.size > 0;
   },
-  open(options, stage) {
-    if (isStream(options)) return streamReader(options, stage);
-    const running = new Set<FileSet>();
-    return {
-      read: (start) => read(options, start, stage, running),
-      stored: (_, cursor) => running.forEach((files) => files.stored(cursor)),
-      skipped: () => [...running].at(-1)?.skipped,
-      lag: filesLag(options, stage),
-    };
-  },
+  open,
 };
+
+function open(
+  options: FileSourceOptions,
+  stage: StageContext,
+): Reader | Promise<Reader> {
+  if (options.tables) return setReader(options, stage);
+  if (isStream(options)) return streamReader(options, stage);
+  const running = new Set<FileSet>();
+  return {
+    read: (start) => read(options, start, stage, running),
+    stored: (_, cursor) => running.forEach((files) => files.stored(cursor)),
+    skipped: () => [...running].at(-1)?.skipped,
+    lag: filesLag(options, stage),
+  };
+}
 
 /** `/dev/stdin` can also stand for a regular file, which has positions as any other. */
 function isStream({ path }: FileSourceOptions): boolean {
@@ -72,6 +79,16 @@ function isStream({ path }: FileSourceOptions): boolean {
   } catch {
     return isStandardInput(path);
   }
+}
+
+async function setReader(
+  options: FileSourceOptions,
+  stage: StageContext,
+): Promise<Reader> {
+  const { setReader }: typeof import("./table_store.ts") = await import(
+    tableStore.href
+  );
+  return setReader(options, stage, isStream(options) ? undefined : open);
 }
 
 async function streamReader(

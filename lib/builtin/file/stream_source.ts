@@ -38,11 +38,13 @@ const lastRun = "stream run";
 export class StreamReader implements Reader {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
+  readonly #open: typeof openStream;
   #name: string;
   #failure: ConveyorError | undefined;
 
   /** Throws FailedPrecondition if the stage cannot read a stream. */
-  constructor(options: FileSettings, stage: StageContext) {
+  constructor(options: FileSettings, stage: StageContext, open = openStream) {
+    this.#open = open;
     // Most streams have no name that shows their format.
     this.#options = { ...options, format: options.format ?? "auto" };
     this.#stage = stage;
@@ -72,7 +74,7 @@ export class StreamReader implements Reader {
           "the stage has restarted, and cannot read the rest. Only a part has arrived, so run it again",
         );
       }
-      stream = await openStream(this.#options, closing);
+      stream = await this.#open(this.#options, closing);
       await memory?.save(lastRun, run!.id);
       if (earlier) {
         log.warn(
@@ -208,7 +210,7 @@ export class StreamReader implements Reader {
   }
 }
 
-function openStream(
+export function openStream(
   options: FileSettings,
   signal: AbortSignal,
 ): Promise<Stream> {

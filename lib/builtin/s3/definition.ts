@@ -26,6 +26,8 @@ import {
   lakeFields,
   needsJson,
   readFields,
+  setFacts,
+  tablesField,
   writeFields,
 } from "../../connector/files/format_options.ts";
 import {
@@ -330,12 +332,15 @@ const sourceOptions = group(
     poll: optional(duration(10, 86_400_000), "The pause between listings.", {
       default: "10s",
     }),
+    tables: tablesField,
     ...lakeFields,
     ...readFields,
   },
   (options) =>
     options.path && options.prefix
       ? 'must have either "path" or "prefix"'
+      : options.tables && !options.path
+      ? 'has "tables", which needs "path"'
       : bucketConflict(options),
 );
 
@@ -346,6 +351,7 @@ export const s3Source: Spec<S3SourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
+    ...setFacts(options),
     uses: uses(options),
     reads: {
       servers: [serverOf(bucketUrl(options))],

@@ -20,6 +20,7 @@ import type {
 import { FileRecords } from "../../connector/files/file_records.ts";
 import { Lake, Leftovers } from "../../connector/files/lake.ts";
 import { reportDoubts } from "../../connector/files/listing_doubts.ts";
+import { type FileStore, SetReader } from "../../connector/files/set_reader.ts";
 import { bytesAfter } from "../../connector/files/unread_bytes.ts";
 import type { LagMeter } from "../../connector/lag.ts";
 import { AwsCredentials } from "../../connector/login/aws_credentials.ts";
@@ -45,6 +46,7 @@ import {
   logsIn,
 } from "./object_choice.ts";
 import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
+import { foundInBucket } from "./table_store.ts";
 
 interface Reading {
   readonly bucket: Bucket;
@@ -65,8 +67,29 @@ export const driver: SourceDriver<S3SourceOptions> = {
     await listing(bucket, selection, new AbortController().signal).next();
     return [];
   },
-  open: (options, stage) => new ObjectReader(options, stage),
+  open: (options, stage) =>
+    options.tables
+      ? setReader(options, stage)
+      : new ObjectReader(options, stage),
 };
+
+function setReader(options: S3SourceOptions, stage: StageContext): Reader {
+  const credentials = new AwsCredentials(options, stage);
+  const store: FileStore<S3SourceOptions> = {
+    name: `s3://${options.bucket}/${options.path}`,
+    open: (own, stage) => new ObjectReader(own, stage, credentials),
+    find(stack, signal) {
+      const bucket = stack.use(new Bucket(options, credentials));
+      return foundInBucket(
+        bucket,
+        options,
+        signal,
+        rangeOf.bind(null, { bucket, signal, stage }),
+      );
+    },
+  };
+  return new SetReader(store, options, stage);
+}
 
 /** The server refuses the start of one object, for instance if it has another owner or key. */
 class RefusedObject extends ConveyorError {}
@@ -92,10 +115,14 @@ class ObjectReader implements Reader {
    */
   #fetchesAlone = false;
 
-  constructor(options: S3SourceOptions, stage: StageContext) {
+  constructor(
+    options: S3SourceOptions,
+    stage: StageContext,
+    credentials = new AwsCredentials(options, stage),
+  ) {
     this.#options = options;
     this.#stage = stage;
-    this.#credentials = new AwsCredentials(options, stage);
+    this.#credentials = credentials;
     this.#lake = new Lake(selectionOf(options).prefix, options, stage.log);
     this.lag = objectsLag(options, this.#credentials);
   }
@@ -330,7 +357,7 @@ async function* stepsOf(
 
 /** Each range is a request of its own, so backpressure keeps no download open. */
 async function rangeOf(
-  { bucket, signal, stage }: Reading,
+  { bucket, signal, stage }: Pick<Reading, "bucket" | "signal" | "stage">,
   { key, etag, size }: ListedObject,
   byte: number,
   lengthMax = objectRangeBytes,

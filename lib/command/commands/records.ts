@@ -28,12 +28,6 @@ export const recordCommands: readonly Command[] = [
     flags: [
       ...addressFlags,
       {
-        name: "tables",
-        value: "A,B",
-        repeated: true,
-        help: "copy these tables, such as 'shop.*'",
-      },
-      {
         name: "into",
         value: "NAME",
         help: "another name for the table, or a schema for --tables",

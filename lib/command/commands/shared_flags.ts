@@ -30,7 +30,13 @@ export const formatFlags: readonly Flag[] = [
 
 /** For `copy` and `peek`. */
 export const addressFlags: readonly Flag[] = [
-  { name: "table", value: "NAME", help: "the table of a database" },
+  { name: "table", value: "NAME", help: "the table of a database or of a set" },
+  {
+    name: "tables",
+    value: "A,B",
+    repeated: true,
+    help: "these tables, sheets, files or arrays, such as '*' or 'shop.*'",
+  },
   { name: "query", value: "SQL", help: "read the result of this select" },
   ...formatFlags,
   {

@@ -2,8 +2,19 @@
 import { notAccepted } from "../../base/errors.ts";
 import type { Flags } from "../../cli/flags.ts";
 import type { Address } from "../../connector/address.ts";
-import { givenOptions, type Options, readingOptions } from "./given_options.ts";
-import { listIn, partsOf, sqlName, tableAfter } from "./table_names.ts";
+import {
+  givenOptions,
+  type Options,
+  readingOptions,
+  setOptions,
+} from "./given_options.ts";
+import {
+  listIn,
+  mayBeSet,
+  partsOf,
+  sqlName,
+  tableAfter,
+} from "./table_names.ts";
 
 export interface Copy {
   readonly source: Stage;
@@ -41,7 +52,13 @@ const isObject = (value) =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 `;
 
-export function copyOf(from: Address, to: Address, flags: Flags): Copy {
+/** With `choosesTable`, `--table` also names a table of a set, if it could be only the name of the target. */
+export function copyOf(
+  from: Address,
+  to: Address,
+  flags: Flags,
+  choosesTable = false,
+): Copy {
   if (typeof to.sink === "string") throw notAccepted("TO", to.sink);
   checkFlags(from, to, flags);
   const table = to.database && targetTable(from, to, flags);
@@ -55,7 +72,17 @@ export function copyOf(from: Address, to: Address, flags: Flags): Copy {
   }
   const sink = table ? tableSink(to, table, flags) : fileSink(to, flags);
   return {
-    source: { name: from.connector, options: sourceOptions(from, to, flags) },
+    source: {
+      name: from.connector,
+      options: {
+        ...sourceOptions(from, to, flags),
+        ...setOptions(
+          from,
+          flags,
+          choosesTable || !to.database || !!flags.text("into"),
+        ),
+      },
+    },
     sink: {
       name: to.sinkConnector ?? to.connector,
       options: {
@@ -90,6 +117,7 @@ function earlierData(flags: Flags): Options {
 function checkFlags(from: Address, to: Address, flags: Flags): void {
   const has = (name: string) =>
     flags.isSet(name) || flags.texts(name).length > 0;
+  const hasTables = from.database || mayBeSet(from);
   const rules: [flag: string, isBroken: unknown, reason: string][] = [
     ["data-dir", true, "copy keeps no state. Give the file of --print to once"],
     ["replace", has("append"), "it does not go with --append"],
@@ -98,7 +126,11 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
       has("table") || has("query"),
       "it does not go with --table or --query",
     ],
-    ["tables", !from.database, "FROM is no database"],
+    [
+      "tables",
+      !hasTables,
+      "FROM is no database, folder, workbook or JSON document",
+    ],
     [
       "tables",
       !to.database && !to.sinkOfTables,
@@ -107,7 +139,7 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
     ["query", !from.database, "FROM is no database"],
     [
       "table",
-      !to.database && (!from.database || has("query")),
+      !to.database && (!hasTables || has("query")),
       "TO is no database",
     ],
     [
@@ -171,7 +203,7 @@ function targetTable(from: Address, to: Address, flags: Flags): string[] {
   const database = to.database!, into = flags.text("into");
   const patterns = flags.texts("tables"), given = flags.text("table");
   const keepsSchema = database.schemas === "kept" &&
-    from.database?.schemas !== "none";
+    !!from.database && from.database.schemas !== "none";
   if (patterns.length > 0) {
     const hasSchema = keepsSchema &&
       patterns.some((each) => each.includes("."));

@@ -6,6 +6,7 @@ import type { Address } from "../../connector/address.ts";
 import { isMapping } from "../../../clients/forms/short_forms.ts";
 import { formatFlags } from "../commands/shared_flags.ts";
 import { integerFlag } from "../integer_flag.ts";
+import { listIn, mayBeSet } from "./table_names.ts";
 
 export type Options = Readonly<Record<string, unknown>>;
 
@@ -28,6 +29,17 @@ export function readingOptions(flags: Flags, from?: Address): Options {
     ...headers.length > 0 && { headers: Object.fromEntries(headers) },
     ...givenOptions(flags, "read"),
   };
+}
+
+/** The tables of a set of files. `--table` names one only with `choosesTable`. */
+export function setOptions(
+  from: Address,
+  flags: Flags,
+  choosesTable: boolean,
+): Options {
+  const table = choosesTable && flags.text("table");
+  const tables = table ? [table] : flags.texts("tables").flatMap(listIn);
+  return mayBeSet(from) && tables.length > 0 ? { tables } : {};
 }
 
 export function givenOptions(flags: Flags, flag: string): Options {

@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** The names of tables in the flags of `copy` and `peek`. They are as the server has them, with or without quotes. */
-import type { Database } from "../../connector/address.ts";
+import type { Address, Database } from "../../connector/address.ts";
 
 export function partsOf(name: string, { schemas }: Database): string[] {
   if (schemas === "none") return [name];
@@ -31,4 +31,14 @@ export function listIn(text: string): string[] {
 export function tableAfter(file: string): string {
   return file.replace(/\.(gz|zstd?|zip)$/i, "").replace(/\.[a-z]\w*$/i, "")
     .normalize().toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu)?.join("_") ?? "";
+}
+
+/** False if the name of a file shows that it has only one table. */
+export function mayBeSet(
+  { hasFiles, name = "", place, sinkOfTables }: Address,
+): boolean {
+  const isPlain = /\.([ct]sv|jsonl|ndjson|parquet|avro|txt|log)(\.\w+)?$/i.test(
+    name,
+  );
+  return !!hasFiles && (!isPlain || !!sinkOfTables || place.includes("*"));
 }

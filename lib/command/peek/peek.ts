@@ -1,5 +1,5 @@
 /** `peek`: prints the first records of a source, and the types that a load would give their fields. Only Deno can import this file. */
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { peekRecordsMax } from "../../connector/limits.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
@@ -11,22 +11,32 @@ import { integerFlag } from "../integer_flag.ts";
 import { rowsOf } from "../output.ts";
 import { peekedSource } from "./peeked_source.ts";
 import { Sample } from "./sample.ts";
+import { firstTables } from "./set_tables.ts";
 
 export async function peek(call: Call): Promise<void> {
   const { flags, session, say, show, note, fail } = call;
   const limit = integerFlag(flags, "limit", 0, peekRecordsMax) ?? 5;
   const around = await surroundings(call.words),
     secrets = new HiddenSecrets(around.variables);
-  const { connector, lists } = await peekedSource(call, around, secrets);
+  const { connector, lists, isFolder } = await peekedSource(
+    call,
+    around,
+    secrets,
+  );
   using _variables = withVariables(secrets);
   const sample = await Sample.of(
     connector,
     session.patient.timeoutMs!,
     note,
     lists ? catalogRowsMax : peekRecordsMax,
+    lists,
   );
   if (lists) {
-    const tables = sample.rows<{ table: string; columns: number }>();
+    const tables = sample.rows<{ table: string; columns: number | string[] }>()
+      .map(({ table, columns }) => ({
+        table,
+        columns: Array.isArray(columns) ? columns.length : columns,
+      }));
     const table = () =>
       rowsOf([["TABLE", "table"], ["COLUMNS", "columns"]], tables);
     return show({ forms: { tables }, table });
@@ -55,6 +65,15 @@ export async function peek(call: Call): Promise<void> {
   if (sample.isFull && fields.length > 0) {
     note(
       `These are the types of the first ${read} records. Later ones can widen them`,
+    );
+  }
+  const tables = isFolder
+    ? await firstTables(connector, "*", session.patient.timeoutMs!)
+    : [];
+  if (new Set(tables.map(({ columns }) => `${columns}`)).size > 1) {
+    const names = tables.map(({ table }) => quote(table)).join(", ");
+    note(
+      `The folder has tables such as ${names}. --tables '*' lists all, and --table NAME shows one`,
     );
   }
   if (unreadable.length === 0) return;

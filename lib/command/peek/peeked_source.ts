@@ -10,25 +10,33 @@ import { peekRecordsMax } from "../../connector/limits.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";
-import { givenOptions, readingOptions } from "../copy/given_options.ts";
+import {
+  givenOptions,
+  readingOptions,
+  setOptions,
+} from "../copy/given_options.ts";
 import type { HiddenSecrets } from "../copy/hidden_secrets.ts";
-import { partsOf } from "../copy/table_names.ts";
+import { mayBeSet, partsOf } from "../copy/table_names.ts";
 
 interface Source {
   readonly name: string;
   readonly options: object;
 }
 
-/** `lists` is true if the records are the tables of a database. */
+/** `lists` is true if the records are the tables of a database or a set. `isFolder` is true for a whole folder. */
 export async function peekedSource(
   call: Call,
   around: Surroundings,
   secrets: HiddenSecrets,
-): Promise<{ connector: NamedConnector; lists: boolean }> {
+): Promise<{ connector: NamedConnector; lists: boolean; isFolder: boolean }> {
   const { flags } = call, place = call.words[0]!;
   const isPipeline = /\.ya?ml$/.test(place) && !place.includes("://");
-  for (const flag of isPipeline ? ["table", "query"] : ["pipeline", "source"]) {
-    if (flags.text(flag) === undefined) continue;
+  for (
+    const flag of isPipeline
+      ? ["table", "tables", "query"]
+      : ["pipeline", "source"]
+  ) {
+    if (flags.texts(flag).length === 0) continue;
     throw notAccepted(
       `--${flag}`,
       `it is ${isPipeline ? "not" : "only"} for the file of a pipeline`,
@@ -42,11 +50,18 @@ export async function peekedSource(
     ...source.options,
     ...readingOptions(flags, address),
   }, "FROM"));
-  const lists = !!address?.database && !["table", "query"].some(flags.text);
+  const lists = !["table", "query"].some(flags.text) &&
+    (!!address?.database || flags.texts("tables").length > 0);
   const connector = { name: source.name, role: "source", options } as const;
   const faults = new Faults();
   readOptions(connector, "", faults);
-  if (faults.none) return { connector, lists };
+  if (faults.none) {
+    return {
+      connector,
+      lists,
+      isFolder: !!address?.sinkOfTables && !flags.text("table"),
+    };
+  }
   const reasons = faults.list().map(({ field, description }) =>
     `${field.slice(1)} ${description}`
   );
@@ -58,16 +73,26 @@ export async function peekedSource(
 
 /** A table is read by a query, which needs only the right `SELECT`. */
 function sourceAt(
-  { connector: name, source, database }: Address,
+  address: Address,
   flags: Flags,
 ): Source {
+  const { connector: name, source, database } = address;
   const table = flags.text("table"), given = flags.text("query");
   if (!database) {
-    if (!table && !given) return { name, options: source };
-    throw notAccepted(
-      table ? "--table" : "--query",
-      "it is only for a database",
-    );
+    if (given) throw notAccepted("--query", "it is only for a database");
+    if (!mayBeSet(address) && (table || flags.texts("tables")[0])) {
+      throw notAccepted(
+        table ? "--table" : "--tables",
+        "it is only for a database, a folder, a workbook or a JSON document",
+      );
+    }
+    return {
+      name,
+      options: { ...source, ...setOptions(address, flags, true) },
+    };
+  }
+  if (flags.texts("tables").some((pattern) => pattern !== "*")) {
+    throw notAccepted("--tables", "for a database, peek takes only '*'");
   }
   const from = table && partsOf(table, database).map(database.quoted).join(".");
   const query = given ??

@@ -41,6 +41,7 @@ export class Sample implements PipelineTypes {
     timeoutMs: number,
     note: (text: string) => void,
     recordsMax: number = peekRecordsMax,
+    listsTables = false,
   ): Promise<Sample> {
     const { stage, secrets } = await resolveConnector(source, new Grants(true));
     const options = resolvedOptions(stage, secrets),
@@ -64,6 +65,7 @@ export class Sample implements PipelineTypes {
         countValues: () => {},
         run: {
           id: "peek",
+          listsTables,
           outputClosed: () => Promise.resolve(),
           awsKeys: runKeys(),
           input: new InputShare(),

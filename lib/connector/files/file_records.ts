@@ -29,6 +29,7 @@ import { joined } from "../../table/widening.ts";
 import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
 import { CellWatch } from "./cell_watch.ts";
+import { noteDocument } from "./document_note.ts";
 import {
   type FolderColumns,
   FolderTypes,
@@ -214,8 +215,14 @@ export class FileRecords implements PartOutput {
     return { file: this.#file, ...this.#part };
   }
 
+  /** As in the records of a database. */
+  get #ofTable(): Record<string, string> | undefined {
+    const { table } = this.#stage;
+    return table && { schema: table.schema, table: table.name };
+  }
+
   #newFields(): NumberedFields {
-    const metadata = this.#place;
+    const metadata = { ...this.#place, ...this.#ofTable };
     return new NumberedFields(
       { recordType: this.#recordType, metadata },
       "line",
@@ -241,6 +248,13 @@ export class FileRecords implements PartOutput {
 
   columns(names: readonly string[]): void {
     this.#table = { names };
+    for (const name of names) if (name) this.#stage.table?.columns.add(name);
+  }
+
+  get document(): PartOutput["document"] {
+    const stage = this.#stage;
+    return stage.run &&
+      ((outline, isAuto) => noteDocument(outline, isAuto, this.#place, stage));
   }
 
   #compare(table: InputTable): void {
@@ -292,7 +306,8 @@ export class FileRecords implements PartOutput {
     this.#watch?.settle();
     if (!this.#typing?.hasRows) return;
     this.#type = joined(this.#type ?? unknownType, this.#typing.typeOver());
-    if (this.#hasCheckedColumns) return;
+    // In a set, another table can have the column.
+    if (this.#hasCheckedColumns || this.#stage.table) return;
     this.#hasCheckedColumns = true;
     warnOfMissingColumns(this.#typing, this.#stage.log, this.#place);
   }
@@ -324,6 +339,7 @@ export class FileRecords implements PartOutput {
       metadata: {
         file,
         ...this.#part,
+        ...this.#ofTable,
         ...!!line && { line: `${line}` },
         ...!!line && this.#header,
         ...!!line && this.#folders && { folders: this.#folders.text },

@@ -139,6 +139,17 @@ export const lakeFields = {
   ),
 };
 
+export const tablesField = optional(
+  list(text()),
+  'Under `once`: reads these [tables of a folder, a workbook or a JSON document](../copy.md#sets-of-tables), such as `["*"]`.',
+  { unset: "all rows are one table", since: 6 },
+);
+
+/** A set has an end, so its sinks can treat it as the snapshot of a database. */
+export function setFacts({ tables }: { readonly tables: unknown }): Facts {
+  return tables ? { describes: "tables" } : {};
+}
+
 export type LakeOptions = Partial<ValuesOf<typeof lakeFields>>;
 
 export const writeFields = {

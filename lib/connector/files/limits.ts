@@ -55,3 +55,5 @@ export const lakeTablesMax = 1_000;
 export const deltaFilesMax = 200_000;
 /** Warnings of one source about inputs with other columns. Further inputs are not named. */
 export const unlikeTablesMax = 10;
+/** Tables of a set that a message names, and that a command looks into unasked. */
+export const namedTablesMax = 20;

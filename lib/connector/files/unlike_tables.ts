@@ -38,6 +38,9 @@ export function compareTable(
     guess(
       ofSource("To read them apart, narrow the path,", "members"),
       ofSource("or", "sheet"),
+      ...stage.run && !stage.table
+        ? [ofSource("For a table of each, set", "tables", ["*"])]
+        : [],
     ),
   );
 }

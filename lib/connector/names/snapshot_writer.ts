@@ -15,7 +15,12 @@ import type { BatchView } from "../../data/batch_view.ts";
 import { viewOfRecords } from "../../data/record_view.ts";
 import { unknownType } from "../../table/data_type.ts";
 import type { SinkDriver, StageContext, Writer } from "../contract.ts";
-import { labelOf, snapshotOf, type SnapshotTable } from "../snapshot.ts";
+import {
+  labelOf,
+  snapshotOf,
+  type SnapshotTable,
+  typeOf,
+} from "../snapshot.ts";
 import { type NameOf, namesFor } from "./record_names.ts";
 import { nameKey } from "./table_patterns.ts";
 import type { TargetSet, TargetSetup } from "./target_set.ts";
@@ -170,8 +175,11 @@ function nameByTable(
   };
 }
 
-function stageFor(stage: StageContext, { type }: SnapshotTable): StageContext {
-  const known = Promise.resolve({ atSource: type, earlier: unknownType });
-  const types = { announce: () => Promise.resolve(), load: () => known };
+function stageFor(stage: StageContext, table: SnapshotTable): StageContext {
+  const load = async () => ({
+    atSource: await typeOf(table, stage),
+    earlier: unknownType,
+  });
+  const types = { announce: () => Promise.resolve(), load };
   return { ...stage, types };
 }

@@ -79,10 +79,7 @@ async function firstSheet(
   out: PartOutput,
 ): Promise<readonly Sheet[]> {
   if (book.sheets.length < 2) return book.sheets;
-  const filled: Sheet[] = [];
-  for (const sheet of book.sheets) {
-    if (await hasData(archive, book, sheet)) filled.push(sheet);
-  }
+  const filled = await filledSheets(archive, book);
   const first = filled.find(({ isHidden }) => !isHidden) ?? filled[0];
   if (filled.length > 1) {
     out.keepFile();
@@ -92,10 +89,31 @@ async function firstSheet(
         read: first!.name,
         unread: namesOf(filled.filter((each) => each !== first)),
       },
-      guess(ofSource("Name one, or read all with", "sheet", "*")),
+      guess(
+        ofSource("Name one, or read all with", "sheet", "*"),
+        ofSource("For a table of each, set", "tables", ["*"]),
+      ),
     );
   }
   return first ? [first] : [];
+}
+
+/** The sheets with data. Throws DamagedFile. */
+export async function sheetNames(
+  archive: Archive,
+  packedBytes: number,
+): Promise<string[]> {
+  Archive.requireUsualSize(archive.members, packedBytes);
+  const sheets = await filledSheets(archive, await readBook(archive));
+  return sheets.map(({ name }) => name);
+}
+
+async function filledSheets(archive: Archive, book: Book): Promise<Sheet[]> {
+  const filled: Sheet[] = [];
+  for (const sheet of book.sheets) {
+    if (await hasData(archive, book, sheet)) filled.push(sheet);
+  }
+  return filled;
 }
 
 async function hasData(

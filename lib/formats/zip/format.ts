@@ -31,6 +31,16 @@ export const format: BinaryReader = {
       0,
     );
   },
+  async parts(input, options) {
+    const archive = await Archive.open(input);
+    if (isDocument(archive)) {
+      const { sheetNames } = await import(workbookModule.href);
+      return { sheets: await sheetNames(archive, input.size) };
+    }
+    const start = (member: Member) => startOf(archive, member, input.size);
+    const members = await dataMembers(archive, options, start);
+    return { members: Array.from(members, ({ name }) => name) };
+  },
   async *read(input, out, skipped, reading) {
     const archive = await Archive.open(input);
     if (isDocument(archive)) {

@@ -42,12 +42,14 @@ export async function dataMembers(
   return new Set(data.length > 0 ? data : files);
 }
 
+/** A name after "/" is exact, so it matches in no subfolder. */
 function matching(
   files: readonly Member[],
   patterns: readonly string[],
 ): ReadonlySet<Member> {
   const tests = patterns.map(textPattern);
   const chosen = files.filter(({ name }) =>
+    patterns.includes(`/${name}`) ||
     tests.some((test) => test(name) || test(name.replace(/.*\//s, "")))
   );
   if (chosen.length > 0 || files.length === 0) return new Set(chosen);

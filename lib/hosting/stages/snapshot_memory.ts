@@ -4,7 +4,7 @@ import type { StageMemory } from "../../connector/contract.ts";
 import { snapshotName } from "../../connector/snapshot.ts";
 
 export class SnapshotMemory {
-  #tables: string | undefined;
+  readonly #texts = new Map<string, string>();
 
   /** `isRead` is true if the run reads a snapshot. */
   constructor(private readonly isRead: () => boolean) {}
@@ -12,12 +12,14 @@ export class SnapshotMemory {
   around(memory: StageMemory): StageMemory {
     return {
       load: async (name) => {
-        if (name !== snapshotName) return await memory.load(name);
-        if (this.#tables || !this.isRead()) return this.#tables;
+        if (!name.startsWith(snapshotName)) return await memory.load(name);
+        if (this.#texts.size > 0 || !this.isRead()) {
+          return this.#texts.get(name);
+        }
         throw new ConveyorError(Code.Unavailable, "The snapshot has not begun");
       },
       save: async (name, text) => {
-        if (name === snapshotName) this.#tables = text;
+        if (name.startsWith(snapshotName)) this.#texts.set(name, text);
         else await memory.save(name, text);
       },
     };

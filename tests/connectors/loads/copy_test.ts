@@ -158,6 +158,19 @@ testOrSkip(
     await minio.ask("PUT", "lake/sales_2026.csv", sales);
     await folder.sh("conveyor copy s3://lake/sales_2026.csv shop.db");
     assertEquals(folder.rows("shop.db", extremes), [["1234.5 2024-02-01"]]);
+
+    folder.rows("shop.db", 'create table "No Rows" (photo blob, n integer)');
+    const { stdout } = await folder.sh(
+      `conveyor copy shop.db s3://lake/set --tables '*' --format parquet
+      conveyor copy s3://lake/set back.db --tables '*'
+      conveyor peek s3://lake/set --tables '*'`,
+    );
+    assertMatch(stdout, /No Rows +2\nsales_2026 +3\n$/);
+    assertEquals(folder.rows("back.db", extremes), [["1234.5 2024-02-01"]]);
+    assertEquals(
+      folder.rows("back.db", "select type from pragma_table_info('No Rows')"),
+      [["BLOB"], ["INTEGER"]],
+    );
   },
 );
 
