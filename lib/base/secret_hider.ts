@@ -118,7 +118,12 @@ function replaced(message: string, found: Finding[]): string {
   found.sort((a, b) => a.start - b.start || b.end - a.end);
   let result = "", done = 0;
   for (const { start, end, reference } of found) {
-    if (start >= done) result += message.slice(done, start) + reference;
+    if (start >= done) {
+      result += message.slice(done, start);
+      // Behind a server, the reference would read as a part of its name.
+      const isPath = message[start] === "/" && /:\/\/[^\s/"']+$/.test(result);
+      result += isPath ? "/…" : reference;
+    }
     done = Math.max(done, end);
   }
   return result + message.slice(done);

@@ -29,6 +29,9 @@ export function addressOf(
   given: Readonly<Record<string, unknown>> = {},
 ): Address {
   if (text === "-") return standardStreams;
+  if (seemsLogin.test(text) && around.fileAt(text).kind === undefined) {
+    throw notAccepted("…", `it seems to have a login, but is none of ${forms}`);
+  }
   const database = databaseAt(text, around);
   if (database) return database;
   const [, scheme, host = "", rest = ""] =
@@ -60,15 +63,15 @@ export function needsAwsProfiles(address: string | undefined): boolean {
   return address?.startsWith("s3://") === true;
 }
 
+/** Such as `ada:s3cret@host/shop`, or `Server=host;Pwd=s3cret`. */
+const seemsLogin = /^(?![\w+:]+:\/\/|sqlite:).*(:.*@|(password|pwd)\s*=)/is;
+
 const forms =
   "a path, -, postgres://USER:PASSWORD@HOST/DATABASE, mysql://…, s3://BUCKET/KEY, https://… and kafka://HOST:PORT/TOPIC";
 
 function pathAt(path: string, { fileAt }: Surroundings): Address {
   const { real: place, kind, start } = fileAt(path);
   const isPipe = kind === "file" && start === "";
-  if (kind === undefined && /:.*@|password\s*=/is.test(path)) {
-    throw notAccepted("…", `it seems to have a login, but is none of ${forms}`);
-  }
   const name = place.split("/").findLast((part) => /^[^*.]/.test(part));
   const file = { ...files, place, source: { path }, name };
   if (path.includes("*")) {

@@ -1,7 +1,10 @@
 /** The addresses of databases, and how each lists its columns. */
+import { dirname } from "node:path";
 import type { Address, Database, Surroundings } from "../connector/address.ts";
 import { serverOf } from "../connector/place.ts";
 import { identifier } from "../sql/clauses.ts";
+import { databasesOf } from "./postgres/definition.ts";
+import { withVariables } from "./postgres/login/variables.ts";
 
 const postgres: Database = {
   schemas: "kept",
@@ -57,7 +60,7 @@ function only(column: string, value: string | undefined): string {
 /** Undefined if the text names no database. */
 export function databaseAt(
   text: string,
-  { fileAt }: Surroundings,
+  { fileAt, variables }: Surroundings,
 ): Address | undefined {
   const at = (
     connector: string,
@@ -66,16 +69,35 @@ export function databaseAt(
     options: object,
   ) => ({ connector, database, place, source: options, sink: options });
   if (/^(jdbc:)?postgres[\w+]*:\/\//.test(text)) {
-    return at("postgres", postgres, serverOf(text, 5432), { url: text });
+    const url = withVariables(text, variables);
+    return at("postgres", postgres, databasesOf(url)[0]!, { url });
   }
   if (/^(jdbc:)?(mysql|mariadb)[\w+]*:\/\//.test(text)) {
     return at("mysql", mysql, serverOf(text, 3306), { url: text });
   }
-  const path = text.replace(/^sqlite:(\/\/)?/, "");
+  const { path, warning } = sqlitePath(text, fileAt);
   if (/:\/\/|\*|\/$/.test(path)) return undefined;
   const { real, kind, start } = fileAt(path);
   const isNamed = kind !== "folder" && /\.(db3?|sqlite3?)$/i.test(path);
   return path !== text || isNamed || start.startsWith("SQLite format 3\0")
-    ? at("sqlite", sqlite, real, { path })
+    ? { ...at("sqlite", sqlite, real, { path }), warning }
     : undefined;
+}
+
+/** `sqlite:///shop.db` is relative for SQLAlchemy, and absolute for others. So the disk decides. */
+function sqlitePath(
+  text: string,
+  fileAt: Surroundings["fileAt"],
+): { path: string; warning?: string | undefined } {
+  const path = text.replace(/^(jdbc:)?sqlite(\+\w+)?:(\/\/)?/, "");
+  if (!/^sqlite[\w+]*:\/\/\/[^/]/.test(text)) return { path };
+  const relative = path.slice(1), has = (path: string) => !!fileAt(path).kind;
+  const hasFolder = dirname(path) !== "/" && has(dirname(path));
+  const isRelative = !has(path) &&
+    (has(relative) || !hasFolder && has(dirname(relative)));
+  const [taken, other] = isRelative ? [relative, path] : [path, relative];
+  const isClear = isRelative ? has(relative) && !hasFolder : !has(relative);
+  const warning =
+    `"${text}" is taken as the file "${taken}". For "${other}", write sqlite:${other}`;
+  return { path: taken, warning: isClear ? undefined : warning };
 }

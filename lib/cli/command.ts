@@ -38,6 +38,7 @@ import {
   readEnvironment,
 } from "./resolve_config.ts";
 import type { Setting } from "./setting.ts";
+import { passwordHider } from "./typed_passwords.ts";
 
 /** The server that a command runs. */
 export interface Served {
@@ -103,7 +104,7 @@ export async function runCommand<Options>(
     using _trims = (await import("./heap_trim.ts")).keepHeapTrimmed();
     return await serve(name, served);
   } catch (error) {
-    return failed(config?.inOperatorsWords(error) ?? error);
+    return failed(config?.inOperatorsWords(error) ?? error, args);
   }
 }
 
@@ -209,11 +210,11 @@ async function readText(path: string, place: string): Promise<string> {
   }
 }
 
-function failed(error: unknown): number {
+function failed(error: unknown, args: readonly string[]): number {
   const text = error instanceof ConveyorError
     ? error.message
     : `Cannot start: ${messageOf(error)}`;
-  print("stderr", `${text}\n`);
+  print("stderr", `${passwordHider(args)(text)}\n`);
   return exitCodeOf(error);
 }
 

@@ -7,6 +7,7 @@ import { answers } from "../base/released_texts.ts";
 import { setOptionFlags } from "../base/option_words.ts";
 import { subcommandHelp } from "../cli/help_text.ts";
 import { readCommandLine } from "../cli/subcommands.ts";
+import { passwordHider } from "../cli/typed_passwords.ts";
 import type { Call, Command } from "./command.ts";
 import { globalFlags, serviceFlags } from "./global_flags.ts";
 import { load } from "./load.ts";
@@ -24,8 +25,15 @@ export async function runCtl(
   program: string,
   commands: readonly Command[],
   args: readonly string[],
-  { print, variable }: Terminal = processTerminal,
+  terminal: Terminal = processTerminal,
 ): Promise<number> {
+  const { variable } = terminal, hide = passwordHider(args);
+  // Standard output has data, which must not change.
+  const print: Terminal["print"] = (to, text) =>
+    terminal.print(
+      to,
+      to === "stderr" && typeof text === "string" ? hide(text) : text,
+    );
   // A router may have sent control characters.
   const tell = (to: StandardStream, text: string): void =>
     void print(to, `${printable(text)}\n`);

@@ -23,6 +23,8 @@ export interface Address {
   /** True if, as a target, its name has no format. */
   readonly lacksFormat?: boolean;
   readonly database?: Database;
+  /** Set if the argument could also mean another place. */
+  readonly warning?: string | undefined;
 }
 
 export interface Database {

@@ -64,7 +64,7 @@ const url = checked(text(), (url, path, faults) => {
 
 const server = {
   url: required(
-    since(4, url, urlOfLevel4),
+    since(6, since(4, url, urlOfLevel4), /^\s*(jdbc:|\w+\+)/),
     '`postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`.',
   ),
   tls: optional(tls, "Requires TLS and verifies the server. `{}` is enough.", {
@@ -342,7 +342,7 @@ function uses(url: string): Uses {
 }
 
 /** A reference to a secret stands for itself. */
-function databasesOf(url: string): readonly string[] {
+export function databasesOf(url: string): readonly string[] {
   const plan = planOf(url);
   return plan?.servers.map((server) =>
     `${serverAt(addressOf(server))}/${plan.database}`

@@ -24,7 +24,7 @@ export async function copyCommand(
   workers: ConnectorWorkers,
 ): Promise<void> {
   const around = await surroundings(call.words),
-    secrets = new HiddenSecrets(around.variables);
+    secrets = new HiddenSecrets(around.variables, call.words);
   const [from, to] = call.words.map((word, at) =>
     addressOf(
       word!,
@@ -44,6 +44,9 @@ export async function copyCommand(
     sink: { ...sink, options: secrets.hide(sink.options, "TO") },
   };
   const { flags, note } = call;
+  for (const { warning } of [from!, to!]) {
+    if (warning) note(`Warning: ${warning}`);
+  }
   const fail = (error: unknown) => call.fail(copyError(error));
   // JSON leaves out the options without a value.
   const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));

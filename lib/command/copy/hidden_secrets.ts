@@ -12,13 +12,22 @@ const plainHeader =
 const urlWithSecret =
   /^https?:\/\/([^/]*@|.*\?)|^[\w+:]+:\/\/(.*:.*@|.*(pass|pwd|secret|token)\w*=)/is;
 
+const passwordInUrl =
+  /(?<=:\/\/(?:\$\{[^}]*\}|[^:/@$])*:)[^/]+(?=@)|(?<=[?&]\w*(?:password|pwd|secret|token)=)[^&]+/gi;
+
 export class HiddenSecrets {
   /** The variables that the environment lacks. */
   readonly added: Map<string, string> = new Map();
   readonly #variables: Readonly<Record<string, string>>;
+  readonly #addresses: readonly (string | undefined)[];
 
-  constructor(variables: Readonly<Record<string, string>>) {
+  /** `addresses` are the arguments as they were typed. */
+  constructor(
+    variables: Readonly<Record<string, string>>,
+    addresses: readonly (string | undefined)[] = [],
+  ) {
     this.#variables = variables;
+    this.#addresses = addresses;
   }
 
   /** The name of a new variable begins with `side`. */
@@ -30,20 +39,46 @@ export class HiddenSecrets {
         if (isMapping(value)) {
           return [name, this.hide(value, side, name === "headers")];
         }
-        const text = `${value}`, isUrl = urlWithSecret.test(text);
-        if (
-          value === undefined || hasReference(text) ||
-          !isUrl &&
-            !(areHeaders ? !plainHeader.test(name) : secretName.test(name))
-        ) {
-          return [name, value];
-        }
-        const wanted = `${side}_${
-          isUrl ? "URL" : name.toUpperCase().replace(/\W/g, "_")
-        }`;
-        return [name, `\${env:${this.#variableFor(text, wanted)}}`];
+        if (value === undefined) return [name, value];
+        const text = `${value}`;
+        if (urlWithSecret.test(text)) return [name, this.#url(text, side)];
+        const isSecret = areHeaders
+          ? !plainHeader.test(name)
+          : secretName.test(name);
+        if (!isSecret || hasReference(text)) return [name, value];
+        return [
+          name,
+          this.#reference(
+            text,
+            `${side}_${name.toUpperCase().replace(/\W/g, "_")}`,
+          ),
+        ];
       }),
     );
+  }
+
+  /** The typed address stays one variable, without the parameters that were added to it. */
+  #url(url: string, side: string): string {
+    const typed = this.#addresses.includes(url)
+      ? url
+      : this.#addresses.find((each) =>
+        url.startsWith(`${each}?`) || url.startsWith(`${each}&`)
+      ) ?? url;
+    const start = urlWithSecret.test(typed) && !hasReference(typed)
+      ? this.#reference(typed, `${side}_URL`)
+      : typed;
+    // The value of a variable cannot refer to another one.
+    return (start + url.slice(typed.length)).replace(
+      passwordInUrl,
+      (text) =>
+        hasReference(text)
+          ? text
+          : this.#reference(text, `${side}_ENCODED_PASSWORD`),
+    );
+  }
+
+  #reference(value: string, wanted: string): string {
+    return `\${env:${this.#variableFor(value, wanted)}}`;
   }
 
   /** Prefers a variable that has the value already, so that the printed file runs in the same shell. */

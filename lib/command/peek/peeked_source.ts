@@ -45,6 +45,7 @@ export async function peekedSource(
   const address = isPipeline
     ? undefined
     : addressOf(place, around, givenOptions(flags, "read"));
+  if (address?.warning) call.note(`Warning: ${address.warning}`);
   const source = address ? sourceAt(address, flags) : await stageIn(call);
   const options = JSON.stringify(secrets.hide({
     ...source.options,

@@ -72,6 +72,8 @@ const withoutEffect = new Set([
   ...["max", "min", "max_lifetime", "max_pipeline", "queue_timeout"],
   ...["cancel_timeout", "backoff", "scheduler", "prepare", "debug"],
   ...["fetch_types", "infer", "publications", "slot"],
+  ...["loginTimeout", "socketTimeout", "tcpKeepAlive", "stringtype"],
+  ...["prepareThreshold", "reWriteBatchedInserts", "defaultRowFetchSize"],
 ]);
 
 const unsupported =
@@ -89,6 +91,8 @@ const spellings = new Map([
   ["keep_alive", "keepalives_idle"],
   ["max_idle_connection_lifetime", "idle_timeout"],
   ["currentSchema", "search_path"],
+  ["ApplicationName", "application_name"],
+  ["connectTimeout", "connect_timeout"],
 ]);
 
 export interface Parameters {
@@ -113,7 +117,7 @@ export function sorted(given: ReadonlyMap<string, string>): Parameters {
   return { known, settings: Object.fromEntries(settings) };
 }
 
-function inLibpqWords(name: string, value: string): [string, string] {
+export function inLibpqWords(name: string, value: string): [string, string] {
   const other = spellings.get(`${name}=${value}`) ?? spellings.get(name);
   const [otherName, otherValue = value] = other?.split("=") ?? [];
   return otherName ? inLibpqWords(otherName, otherValue) : [name, value];

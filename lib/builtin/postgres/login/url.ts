@@ -5,9 +5,15 @@
  */
 import { decoded, UrlFault } from "../../../connector/login/url_fault.ts";
 
-/** The parts of the URL have the names `user`, `password`, `host`, `port` and `dbname`. The query wins. */
-export function parametersOf(url: string): Map<string, string> {
-  const [, rest] = /^postgres(?:ql)?:\/\/(.*)$/s.exec(url.trim()) ?? [];
+/** Nothing is decoded yet. The scheme can also be that of JDBC or SQLAlchemy. */
+export function partsOf(
+  url: string,
+): Record<
+  "user" | "password" | "hosts" | "dbname" | "query",
+  string | undefined
+> {
+  const [, rest] =
+    /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:\/\/(.*)$/s.exec(url.trim()) ?? [];
   if (rest === undefined) {
     throw new UrlFault(
       'must be a URL such as "postgres://user:password@host:5432/database"',
@@ -19,8 +25,14 @@ export function parametersOf(url: string): Map<string, string> {
     ? hasQueryFirst[1] ?? ""
     : /^[^/]*@/.exec(rest)?.[0] ?? "";
   const [, user, password] = /^([^:]*):?(.*)@$/s.exec(login) ?? [];
-  const [, hosts, dbname, query] = /^([^/?]*)\/?([^?]*)\??(.*)$/s
+  const [, hosts, dbname, query] = /^([^/?]*)\/?([^?]*)(?:\?(.*))?$/s
     .exec(rest.slice(login.length))!;
+  return { user, password, hosts, dbname, query };
+}
+
+/** The parts of the URL have the names `user`, `password`, `host`, `port` and `dbname`. The query wins. */
+export function parametersOf(url: string): Map<string, string> {
+  const { user, password, hosts, dbname, query = "" } = partsOf(url);
   const addresses = hosts!.split(",").map(addressOf);
   const parts = {
     user,
@@ -33,7 +45,7 @@ export function parametersOf(url: string): Map<string, string> {
   for (const [name, value] of Object.entries(parts)) {
     if (value) parameters.set(name, decoded(value));
   }
-  for (const pair of query!.split("&").filter(Boolean)) {
+  for (const pair of query.split("&").filter(Boolean)) {
     const [, name, value] = /^([^=]*)=?(.*)$/s.exec(pair)!;
     parameters.delete(decoded(name!));
     parameters.set(decoded(name!), decoded(withSpaces(name!, value!)));
