@@ -2,6 +2,24 @@
 import type { Mutant } from "./mutant.ts";
 
 export const connectorMutants: readonly Mutant[] = [{
+  name: "a pattern in a bucket also reads the folders below it",
+  job: "lib/builtin/",
+  filter: "stays in its folder",
+  edits: [{
+    file: "lib/builtin/file/path_pattern.ts",
+    from: "below.below(steps, folder, false)",
+    to: "folder ? steps : []",
+  }],
+}, {
+  name: "an address that matches no object counts as empty",
+  job: "connectors/loads/copy",
+  filter: "asks a bucket",
+  edits: [{
+    file: "lib/builtin/s3/source.ts",
+    from: "until && !hasMatch",
+    to: "until && hasMatch === undefined",
+  }],
+}, {
   // Undoes a fix of 2c2fb67e.
   name: "csv splits a quoted cell of TSV whose second line has a tab",
   job: "lib/formats/csv_parser",

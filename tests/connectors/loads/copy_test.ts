@@ -1,5 +1,6 @@
 /** Goal: `copy` with servers gives what its printed pipeline gives. Method: its own process, on real servers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { element } from "../../../lib/connector/login/aws_xml.ts";
 import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
@@ -51,8 +52,16 @@ testOrSkip(
       ),
       [["id"]],
     );
-    const listed = await folder.sh('conveyor peek "$PG_URL"');
-    assertEquals(listed.stdout, "TABLE       COLUMNS\nraw.orders  2\n");
+    const { port, username, password, pathname } = new URL(server.url);
+    const listed = await folder.sh(
+      `PGHOST=127.0.0.1 PGPORT=${port} PGUSER=${username} PGPASSWORD=${password} conveyor copy jdbc:postgresql://${pathname} - --table raw.orders
+      conveyor peek "$PG_URL"`,
+    );
+    assertEquals(
+      listed.stdout,
+      '{"id":1,"total":9.9}\n{"id":2,"total":60}\n' +
+        "TABLE       COLUMNS\nraw.orders  2\n",
+    );
 
     await server
       .sql`create table docs (doc jsonb, n int generated always as (1) stored)`;
@@ -170,6 +179,71 @@ testOrSkip(
     assertEquals(
       folder.rows("back.db", "select type from pragma_table_info('No Rows')"),
       [["BLOB"], ["INTEGER"]],
+    );
+  },
+);
+
+testOrSkip(
+  minioMissing,
+  "copy asks a bucket what an address is, and needs only the usual rights",
+  async () => {
+    await using minio = await MinioServer.start();
+    await minio.ask("PUT", "lake");
+    for (const key of ["t.csv/part-0.csv", "t.csv/old/part-0.csv", "plain"]) {
+      await minio.ask("PUT", `lake/${key}`, orders);
+    }
+    const keysWith = async (...rights: string[]) => {
+      const Action = rights.map((right) => `s3:${right}`);
+      const Policy = JSON.stringify({
+        Version: "2012-10-17",
+        Statement: [{ Effect: "Allow", Action, Resource: ["arn:aws:s3:::*"] }],
+      });
+      const query = { Action: "AssumeRole", Version: "2011-06-15", Policy };
+      const xml = await minio.ask(
+        "POST",
+        "",
+        `${new URLSearchParams(query)}`,
+        "sts",
+      );
+      const [id, secret, token] = [
+        "AccessKeyId",
+        "SecretAccessKey",
+        "SessionToken",
+      ].map((name) => element(xml, name));
+      return `AWS_ACCESS_KEY_ID=${id} AWS_SECRET_ACCESS_KEY=${secret} AWS_SESSION_TOKEN=${token} conveyor`;
+    };
+    const reader = await keysWith("GetObject");
+    const writer = await keysWith(
+      "ListBucket",
+      "GetObject",
+      "PutObject",
+      "DeleteObject",
+    );
+    using folder = new CopyFolder({ AWS_ENDPOINT_URL: minio.url });
+    const { stdout } = await folder.sh(
+      `${writer} copy 's3://lake/t.csv/*.csv' s3://lake/all.jsonl
+      ${reader} copy s3://lake/all.jsonl -`,
+    );
+    assertEquals(stdout, lines);
+    const read = async (command: string) =>
+      JSON.parse((await folder.sh(`${command} -o json`)).stdout).read;
+    assertEquals(await read(`${writer} peek s3://lake/t.csv`), 4);
+    assertEquals(await read(`${reader} peek s3://lake/plain --format csv`), 2);
+    await folder.sh(
+      `${reader} peek s3://lake/t.csv/`,
+      78,
+      /grant s3:ListBucket/,
+    );
+    await folder.sh(
+      `${writer} peek s3://lake/none.csv`,
+      78,
+      /no object matches/,
+    );
+    await folder.sh(`${writer} peek '*.none'`, 78, /no file matches/);
+    await folder.sh(
+      `${writer} copy s3://lake/all.jsonl s3://lake/t.csv`,
+      78,
+      /is a folder/,
     );
   },
 );

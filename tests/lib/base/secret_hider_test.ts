@@ -96,5 +96,6 @@ Deno.test("secretHider() leaves the server of a URL, and the references that it 
   ]);
   const hidden = hide("https://hooks.example.com answered: /services/abcdef");
   assertEquals(hidden, "https://hooks.example.com answered: ${env:HOOK}");
+  assertEquals(hide('"http://proxy/services/abcdef"'), '"http://proxy/…"');
   assertEquals(hide(hidden), hidden);
 });

@@ -35,3 +35,18 @@ Deno.test("a header of any name can be a secret", () => {
     headers: { "X-Auth": "${env:FROM_X_AUTH}", Accept: "text/csv" },
   });
 });
+
+Deno.test("a URL with a reference, or with added parameters, shows no password", () => {
+  const typed = "postgres://ada:x@host/shop";
+  const secrets = new HiddenSecrets({ PG_URL: typed }, [typed, "postgres://"]);
+  const urls = {
+    [`${typed}?sslmode=require`]: "${env:PG_URL}?sslmode=require",
+    "postgres://?password=y": "postgres://?password=${env:TO_ENCODED_PASSWORD}",
+    "mysql://${env:U}:y@host":
+      "mysql://${env:U}:${env:TO_ENCODED_PASSWORD}@host",
+    "mysql://ada:${file:/run/key}@host": "mysql://ada:${file:/run/key}@host",
+  };
+  for (const [url, hidden] of Object.entries(urls)) {
+    assertEquals(secrets.hide({ url }, "TO"), { url: hidden });
+  }
+});

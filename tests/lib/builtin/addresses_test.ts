@@ -1,0 +1,110 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { addressOf } from "../../../lib/builtin/addresses.ts";
+import { bucketUrl, s3Source } from "../../../lib/builtin/s3/definition.ts";
+import { selectionOf } from "../../../lib/builtin/s3/key_selection.ts";
+import type { Surroundings } from "../../../lib/connector/address.ts";
+import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
+
+function around(paths: readonly string[] = [], more = {}): Surroundings {
+  const fileAt = (real: string) => ({
+    real,
+    kind: [".", "/", ...paths].includes(real) ? "file" as const : undefined,
+    start: "",
+  });
+  return { variables: {}, fileAt, ...more };
+}
+
+const bucketAt = (address: string, more = {}, given = {}) =>
+  optionsOf(
+    s3Source,
+    JSON.parse(
+      JSON.stringify(addressOf(address, around([], more), given).source),
+    ),
+  );
+
+Deno.test("in a bucket, * stays in its folder, as on a disk", () => {
+  const keys = [
+    "s/a.csv",
+    "s/a.csv.gz",
+    "s/old/b.csv",
+    "s/.tmp/c.csv",
+    "s2/d.csv",
+  ];
+  const found = {
+    "s/*.csv": "s/a.csv",
+    "s*/*.csv": "s/a.csv s2/d.csv",
+    "s/**/*.csv": "s/a.csv s/old/b.csv",
+    "s/*/": "s/old/b.csv",
+    "s": "s/a.csv s/a.csv.gz s/old/b.csv",
+    "s/.tmp/": "s/.tmp/c.csv",
+    "s/a.csv": "s/a.csv",
+    "": "s/a.csv s/a.csv.gz s/old/b.csv s2/d.csv",
+  };
+  for (const [path, expected] of Object.entries(found)) {
+    const { fits } = selectionOf(bucketAt(`s3://shop/${path}`));
+    assertEquals(keys.filter(fits).join(" "), expected, path);
+  }
+  const { fits } = selectionOf({
+    path: undefined,
+    prefix: "s",
+    suffix: ".csv",
+  });
+  assertEquals(keys.filter(fits).length, 4);
+});
+
+Deno.test("a bucket gets the server of its profile, unless a variable names one", () => {
+  const awsProfiles = {
+    "default": { endpoint_url: "https://oss-eu.aliyuncs.com" },
+    "own": {
+      services: "s",
+      "s3.addressing_style": "virtual",
+      sso_session: "s",
+    },
+    "services.s": { "s3.endpoint_url": "http://store:9000" },
+  };
+  const url = (variables = {}, given = {}) =>
+    bucketUrl(bucketAt("s3://shop", { awsProfiles, variables }, given));
+  assertEquals(url(), "https://shop.oss-eu.aliyuncs.com");
+  assertEquals(url({ AWS_PROFILE: "own" }), "http://shop.store:9000");
+  assertEquals(
+    url({ AWS_ACCESS_KEY_ID: "a" }, { profile: "own" }),
+    "http://shop.store:9000",
+  );
+  assertEquals(url({ AWS_ENDPOINT_URL: "http://other" }), "http://other/shop");
+  assertThrows(() => url({ AWS_PROFILE: "none" }), Error, "no profile");
+});
+
+Deno.test("the disk decides what three slashes of SQLite mean, and a doubt gives a warning", () => {
+  const cases: [
+    address: string,
+    existing: string[],
+    path: string,
+    warns: boolean,
+  ][] = [
+    ["sqlite:///a.db", ["a.db"], "a.db", false],
+    ["sqlite:///a.db", ["/a.db"], "/a.db", false],
+    ["sqlite:///a.db", ["a.db", "/a.db"], "/a.db", true],
+    ["sqlite:///a.db", [], "a.db", true],
+    ["sqlite:///tmp/a.db", ["/tmp", "tmp"], "/tmp/a.db", false],
+    ["sqlite:///new/a.db", [], "/new/a.db", false],
+    ["sqlite+pysqlite:////a.db", ["a.db"], "//a.db", false],
+    ["jdbc:sqlite:a", [], "a", false],
+    ["sqlite:/a.db", ["a.db"], "/a.db", false],
+  ];
+  for (const [address, existing, path, warns] of cases) {
+    const { source, warning } = addressOf(address, around(existing));
+    assertEquals([source, !!warning], [{ path }, warns], address);
+  }
+});
+
+Deno.test("a connection string is no file", () => {
+  for (
+    const text of [
+      "Server=x;Pwd=y",
+      "password=y dbname=a.db",
+      "s3://id:se/cret@shop",
+    ]
+  ) {
+    assertThrows(() => addressOf(text, around()), Error, "none of");
+  }
+});
