@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const connectorMutants: readonly Mutant[] = [{
   name: "a pattern in a bucket also reads the folders below it",
-  job: "lib/builtin/",
+  job: "lib/builtin/addresses",
   filter: "stays in its folder",
   edits: [{
     file: "lib/builtin/file/path_pattern.ts",

@@ -13,7 +13,7 @@ const urlWithSecret =
   /^https?:\/\/([^/]*@|.*\?)|^[\w+:]+:\/\/(.*:.*@|.*(pass|pwd|secret|token)\w*=)/is;
 
 const passwordInUrl =
-  /(?<=:\/\/(?:\$\{[^}]*\}|[^:/@$])*:)[^/]+(?=@)|(?<=[?&]\w*(?:password|pwd|secret|token)=)[^&]+/gi;
+  /(?<=:\/\/(?:\$\{[^}]*\}|[^:/@$])*:)(?:[^/]+|(?!\d+\/)[^@]+)(?=@)|(?<=[?&][\w-]*(?:password|pwd|secret|token|api_?key|sig|signature)=)[^&]+/gi;
 
 export class HiddenSecrets {
   /** The variables that the environment lacks. */

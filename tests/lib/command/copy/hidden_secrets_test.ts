@@ -44,6 +44,8 @@ Deno.test("a URL with a reference, or with added parameters, shows no password",
     "postgres://?password=y": "postgres://?password=${env:TO_ENCODED_PASSWORD}",
     "mysql://${env:U}:y@host":
       "mysql://${env:U}:${env:TO_ENCODED_PASSWORD}@host",
+    "mysql://ada:a/b@${env:H}":
+      "mysql://ada:${env:TO_ENCODED_PASSWORD_2}@${env:H}",
     "mysql://ada:${file:/run/key}@host": "mysql://ada:${file:/run/key}@host",
   };
   for (const [url, hidden] of Object.entries(urls)) {
