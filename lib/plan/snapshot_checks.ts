@@ -16,7 +16,7 @@ export function snapshotFaults(plan: Plan): readonly FieldViolation[] {
     field: `stages[${index}]`,
     description: `(${
       quote(id)
-    }) has "snapshot", so it must be the only source of its pipeline`,
+    }) has "snapshot" or a set of "tables", so it must be the only source of its pipeline`,
   }));
 }
 

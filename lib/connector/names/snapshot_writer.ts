@@ -149,7 +149,11 @@ function targetNames<Options>(
       } would both go to the ${naming.noun} ${
         quote(name)
       }. Put {{metadata.schema}} and {{metadata.table}} into its name`,
-      advice: [ofSource("Or give the source", "exclude")],
+      advice: [
+        table.findsType
+          ? ofSource("Or rename one, or choose one with", "tables")
+          : ofSource("Or give the source", "exclude"),
+      ],
     });
   });
 }

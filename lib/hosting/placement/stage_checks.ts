@@ -36,7 +36,7 @@ const refusals: ReadonlySet<Code> = new Set([
 ]);
 
 const onlyOnce =
-  '"snapshot" reads its tables only once. Run the pipeline with "conveyor once", or use a mirror to follow their changes';
+  'A "snapshot" or a set of files reads its tables only once. Run the pipeline with "conveyor once", or use a mirror to follow a database';
 
 /** `before` is the version that the plan replaces. Stages that name only other routers are left out. */
 export function checkStages(
