@@ -1174,6 +1174,8 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
+    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source. Default: `false`. */
+    definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
     /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
@@ -1458,6 +1460,8 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
+    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source. Default: `false`. */
+    definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
     /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
@@ -1944,6 +1948,8 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
+    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source. Default: `false`. */
+    definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
     /** The columns that identify a row. They become the key of its record. `cursor` needs them. */

@@ -4,6 +4,7 @@
  */
 import type { DataType } from "../table/data_type.ts";
 import type { StageContext, TableName } from "./contract.ts";
+import type { TableDefinition } from "./table_definition.ts";
 
 /** Each of its records has the metadata `schema` and `table`. */
 export interface SnapshotTable extends TableName {
@@ -12,6 +13,8 @@ export interface SnapshotTable extends TableName {
   readonly type: DataType;
   /** True if the source finds the type while it reads, and saves it under `typeName`. */
   readonly findsType?: boolean;
+  /** Set if the source has `definitions: true`. */
+  readonly definition?: TableDefinition | undefined;
 }
 
 export interface TableRows extends TableName {

@@ -6,3 +6,5 @@ export const createdColumnsMax = 1_000;
 export const columnStemBytesMax = 54;
 /** Times that a sink reads and changes its table for one batch. If the batch needs more, it is tried again. */
 export const tableChangesMax = 20;
+/** Length of the name of a copied index or foreign key. A longer name is cut. */
+export const ruleNameBytesMax = 63;

@@ -18,6 +18,8 @@ import {
   optional,
   text,
 } from "../connector/option.ts";
+import type { SnapshotTable } from "../connector/snapshot.ts";
+import type { CopiedTable } from "./definitions/copied_table.ts";
 import type { FormerTypes } from "./replace/former_types.ts";
 
 export interface RowOptions {
@@ -37,15 +39,17 @@ export interface TableOptions extends RowOptions {
   readonly formerTypes?: FormerTypes;
   /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
   readonly sourceKey?: readonly string[] | undefined;
+  /** No option: set if the source has sent the definition of the table. */
+  readonly copied?: CopiedTable | undefined;
 }
 
 /** The options for one of the tables of a sink. Throws FailedPrecondition if a `key` for all would merge its rows. */
 export function optionsForTable<Options extends TableOptions>(
   options: Options,
   table: string,
-  { key }: { readonly key?: readonly string[] } = {},
+  source?: SnapshotTable,
 ): Options {
-  const sourceKey = options.columns ? undefined : key;
+  const sourceKey = options.columns ? undefined : source?.key;
   const given = options.key?.map((name) => name.toLowerCase());
   if (
     given && hasPlaceholder(options.table) &&
@@ -60,7 +64,9 @@ export function optionsForTable<Options extends TableOptions>(
       }) could merge them. Name no key: on_conflict: update then uses that of each table`,
     );
   }
-  return { ...options, table, sourceKey };
+  const copied = sourceKey && source?.definition &&
+    { schema: source.schema, name: source.name, definition: source.definition };
+  return { ...options, table, sourceKey, copied };
 }
 
 export const rowFields: {

@@ -3,6 +3,7 @@ import type { Log } from "../base/log.ts";
 import { type DataType, isFloat, isSameType } from "../table/data_type.ts";
 import { staysText } from "../table/usual_type.ts";
 import type { NameRules } from "./column_names.ts";
+import type { CopiedTable, Declared } from "./definitions/copied_table.ts";
 import type { TableOptions } from "./options.ts";
 import type { Catalog, ChosenType, StoredColumn } from "./table.ts";
 
@@ -11,6 +12,11 @@ export interface TableStore<C extends StoredColumn> {
   /** The type of the column that the database has for this type. A text column holds all values. */
   columnType(type: DataType): DataType;
   typeName(type: DataType): string;
+  /** The type for each column of a definition, in a new table with this primary key. */
+  declare(
+    source: CopiedTable,
+    key: readonly string[],
+  ): Promise<readonly Declared[]>;
   /** Undefined if the table does not exist. */
   read(): Promise<Catalog<C> | undefined>;
   /**
@@ -43,6 +49,8 @@ export interface NewColumn extends FirstType {
   readonly name: string;
   /** The name of the field, which can differ. */
   readonly field: string;
+  /** The type as SQL, if the source has decided it. Such a column gets no mark. */
+  readonly declared?: string;
 }
 
 export interface Widening extends FirstType {
@@ -50,8 +58,15 @@ export interface Widening extends FirstType {
   readonly from: ChosenType;
 }
 
-/** The database cannot change the type of a column, as when a view uses it, or cannot add a key. The message is its reason. */
+/** The database refuses a key or a declared type, or cannot change a type, as when a view uses it. The message is its reason. */
 export class FixedColumn extends Error {}
+
+/** True if the sink can go on after `FixedColumn`. */
+export function canBeRefused(
+  { added, widened, addedKey }: TableChange,
+): boolean {
+  return widened.length > 0 || !!addedKey || added.some((it) => it.declared);
+}
 
 export const textType: DataType = { kind: "string" };
 

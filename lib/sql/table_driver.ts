@@ -11,10 +11,12 @@ import type { SinkDriver, Writer } from "../connector/contract.ts";
 import { withSnapshot } from "../connector/names/snapshot_writer.ts";
 import {
   openTargetSet,
+  type TargetSet,
   type TargetSetup,
 } from "../connector/names/target_set.ts";
 import { type Targets, withTargets } from "../connector/names/target_writer.ts";
 import { hasPlaceholder } from "../connector/names/template.ts";
+import { type OpenBuilder, withCompletion } from "./definitions/completion.ts";
 import { optionsForTable } from "./options.ts";
 import {
   checkDrafts,
@@ -27,6 +29,7 @@ import { draftOption, type ReplaceOptions } from "./replace/options.ts";
 export function tableDriver<Options extends ReplaceOptions>(
   oneTable: SinkDriver<Options>,
   drafts: Drafts<Options>,
+  openBuilder: OpenBuilder<Options>,
   own: Required<Pick<Targets<Options>, "naming" | "checkServer" | "share">>,
 ): SinkDriver<Options> {
   const targets: Targets<Options> = {
@@ -39,11 +42,13 @@ export function tableDriver<Options extends ReplaceOptions>(
     const open = (each: readonly TargetSetup<Options>[]) =>
       openTargetSet(own.share(options, stage), each);
     const tables = setups.map((it) => it.options);
+    const completed = (set: TargetSet) =>
+      withCompletion(set, tables, openBuilder, stage);
     if (draftOption(options)) {
       await checkDrafts(drafts, tables, stage);
-      return await openDrafts(drafts, setups, open);
+      return completed(await openDrafts(drafts, setups, open));
     }
-    const set = await open(setups);
+    const set = completed(await open(setups));
     if (options.on_conflict !== "error") return set;
     // Before the run, `once` could ask only about a table without placeholders.
     const full = options.require_empty === undefined &&

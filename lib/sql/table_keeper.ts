@@ -15,6 +15,11 @@ import { hasRouterBelow } from "../connector/sink/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
 import { ColumnValues, ruleFor } from "./column_types.ts";
+import {
+  type CopiedTable,
+  type Declared,
+  withDeclared,
+} from "./definitions/copied_table.ts";
 import { castJsonTexts } from "./json_texts.ts";
 import { tableChangesMax } from "./limits.ts";
 import {
@@ -173,7 +178,7 @@ export class TableKeeper<C extends StoredColumn> {
         }
       }
       // Only a change needs the cluster's answer.
-      if (!hasHints && (catalog?.isTyped ?? this.#options.infer_types)) {
+      if (!hasHints && (this.#isTyped(catalog) ?? this.#options.infer_types)) {
         await this.#loadHints();
         hasHints = true;
       }
@@ -310,7 +315,7 @@ export class TableKeeper<C extends StoredColumn> {
     const options = this.#options;
     const key = catalog ? undefined : primaryKeyOf(this.#forNew);
     const isTyped = options.infer_types &&
-      (catalog?.isTyped ?? await this.#mayCreateTyped());
+      (this.#isTyped(catalog) ?? await this.#mayCreateTyped());
     const draft = this.#tableOf(draftOf(catalog, names, key ?? []));
     const rows = new Rows(batch, { ...draft, unknownFields: "ignore" });
     // Without a value, such a column would be text for good. So the values of refused records count too.
@@ -321,7 +326,28 @@ export class TableKeeper<C extends StoredColumn> {
         const type = isTyped ? values.firstType() : { type: values.jsonType() };
         return { name, field: names.get(name)!, ...type };
       });
-    await this.#change({ ...key && { key }, isTyped, added, widened: [] });
+    const change = { ...key && { key }, isTyped, added, widened: [] };
+    if (key && isTyped && options.copied) {
+      await this.#createCopy(change, options.copied);
+    } else await this.#change(change);
+  }
+
+  /** If the server refuses the declared types, as for a row that is too wide, the values decide. */
+  async #createCopy(change: TableChange, copied: CopiedTable): Promise<void> {
+    const store = this.#store;
+    const create = (types?: readonly Declared[]) =>
+      this.#change({
+        ...change,
+        added: withDeclared(copied, change.added, types, store.typeName),
+      });
+    await create(await store.declare(copied, change.key!)).catch((error) =>
+      error instanceof FixedColumn ? create() : Promise.reject(error)
+    );
+  }
+
+  /** A copied table can have only declared types, which have no mark. */
+  #isTyped(catalog: Catalog | undefined): boolean | undefined {
+    return catalog && (catalog.isTyped || !!this.#options.copied);
   }
 
   /** An earlier version does not widen typed columns, so the database would cast or refuse its values. */

@@ -14,6 +14,7 @@ import type { SinkOptions } from "./definition.ts";
 import { isServerError } from "./faults.ts";
 import { mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
+import { openBuilder } from "./sink/builder.ts";
 import { checkKeyless } from "./sink/created_table.ts";
 import { withDatabases } from "./sink/databases.ts";
 import { drafts } from "./sink/drafts.ts";
@@ -36,7 +37,7 @@ const oneTable: SinkDriver<SinkOptions> = {
 };
 
 export const driver: SinkDriver<SinkOptions> = withDatabases(
-  tableDriver(oneTable, drafts, {
+  tableDriver(oneTable, drafts, openBuilder, {
     naming: tableNaming,
     checkServer: (options) =>
       withConnection(options, (each) => each.query("do 1")),

@@ -3,6 +3,9 @@
 import { decimalType } from "../../table/data_type.ts";
 import { nameOfType, withSize } from "../../table/postgres_types.ts";
 
+/** The name of MySQL and MariaDB in the definitions of tables. */
+export const mysqlFamily = "mysql";
+
 export const typeNames = {
   short: nameOfType({ kind: "short" }),
   int: nameOfType({ kind: "int" }),

@@ -16,6 +16,9 @@ export type Sql = postgres.Sql;
 export type Queries = postgres.ISql;
 export type Settings = { readonly [name: string]: string };
 
+/** Its name in the definitions of tables. */
+export const postgresFamily = "postgres";
+
 const textType = 25;
 const textsType = 1009;
 const same = (value: string): string => value;
@@ -133,6 +136,13 @@ const ofHandshake = /CERT|SIGNATURE|^(SSL|SASL|AUTH|CHANNEL_BINDING)_/;
 
 export function isTemporary({ code }: postgres.PostgresError): boolean {
   return temporary.test(code);
+}
+
+/** True if the server has refused a statement, and would do so again. */
+export function isRefusal(error: unknown): error is postgres.PostgresError {
+  return error instanceof postgres.PostgresError &&
+    error.severity !== "FATAL" &&
+    !isTemporary(error);
 }
 
 /** Converts an error for which no record is to blame. */

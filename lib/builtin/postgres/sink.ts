@@ -5,15 +5,21 @@ import { tableDriver } from "../../sql/table_driver.ts";
 import { withDatabase } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { drafts } from "./replace/drafts.ts";
+import { openBuilder } from "./sink/builder.ts";
 import { requirePrimary } from "./sink/rights.ts";
 import { driver as oneTable, share } from "./sink/writer.ts";
 import { tableNaming } from "./sink/table_names.ts";
 
-export const driver: SinkDriver<SinkOptions> = tableDriver(oneTable, drafts, {
-  naming: tableNaming,
-  checkServer,
-  share,
-});
+export const driver: SinkDriver<SinkOptions> = tableDriver(
+  oneTable,
+  drafts,
+  openBuilder,
+  {
+    naming: tableNaming,
+    checkServer,
+    share,
+  },
+);
 
 /** With `create`, a name that stands for all shows if the options and the rights allow a new table. */
 function checkServer(

@@ -3,8 +3,11 @@
  * chosen. Files store these definitions, so their form never changes.
  */
 import { type DataType, isFloat, isInteger } from "../../table/data_type.ts";
+import { typeNamed } from "../../table/postgres_types.ts";
 import { noteIn, noteOf } from "../../table/usual_type.ts";
+import type { DefinedColumn } from "../../connector/table_definition.ts";
 import { identifier } from "../../sql/clauses.ts";
+import type { Declared } from "../../sql/definitions/copied_table.ts";
 import type { ChosenType, StoredColumn } from "../../sql/table.ts";
 import { type NewColumn, textType } from "../../sql/table_change.ts";
 
@@ -41,6 +44,31 @@ export function typeName(type: DataType): string {
 
 export function columnType(type: DataType): DataType {
   return declared.get(typeName(type))!;
+}
+
+/** Its name in the definitions of tables. */
+export const sqliteFamily = "sqlite";
+
+/** SQLite has few types, so the values decide for another database. RTRIM ignores the padding of `character`. */
+export function declaredType(
+  { name, own, type = "", isLoose, next }: DefinedColumn,
+  family: string,
+  key: readonly string[],
+): Declared {
+  if (family === sqliteFamily) return { sql: own, isLoose: !own && isLoose };
+  const named = typeNamed(type);
+  if (
+    next && `${key}` === name &&
+    (isInteger(named) || "scale" in named && !named.scale)
+  ) {
+    return { sql: "INTEGER" };
+  }
+  if (named.kind === "other" && named.name === "character") {
+    return { sql: `CHAR(${named.size}) COLLATE RTRIM` };
+  }
+  const isExact = named.kind === "bigDecimal" ||
+    "scale" in named && named.scale > 0;
+  return { isLoose: isLoose || isExact || /^(list|other)$/.test(named.kind) };
 }
 
 /** The name, the mark and the type of a column. A note comes last, where earlier versions pass over it. */

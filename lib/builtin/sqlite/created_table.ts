@@ -14,6 +14,7 @@ import {
 } from "../../sql/table_change.ts";
 import {
   columnType,
+  declaredType,
   plainDefinition,
   redefined,
   typedDefinition,
@@ -49,6 +50,8 @@ export function tableStore(
     names,
     columnType,
     typeName,
+    declare: ({ definition: { family, columns } }, key) =>
+      Promise.resolve(columns.map((it) => declaredType(it, family, key))),
     read: async () =>
       create && !database.exists
         ? undefined
@@ -78,7 +81,9 @@ function add(
 ): void {
   const columns = added.map((column) => {
     const isKey = key?.includes(column.name) ?? false;
-    const definition = isTyped
+    const definition = column.declared
+      ? `${identifier(column.name)} ${column.declared}`
+      : isTyped
       ? typedDefinition(column.name, column, isKey)
       : plainDefinition(column, column.name === version);
     return isKey ? `${definition} not null` : definition;

@@ -107,7 +107,7 @@ export class Database {
    * As `write`, for work that replaces a table. Foreign keys do not act, and views and other tables keep
    * the name of a table that is renamed.
    */
-  async rebuild<T>(work: () => T): Promise<T> {
+  async rebuild<T>(work: () => T | Promise<T>): Promise<T> {
     const connection = await this.#whenFree(() => this.#connect(false));
     connection.function(
       numberTextFunction,
@@ -138,6 +138,27 @@ export class Database {
   /** As `exec` for one statement, but its error has SQLite's code. */
   run(sql: string): void {
     this.#connection!.prepare(sql).run();
+  }
+
+  /** Gives a table another CREATE statement. SQLite allows that for a change that leaves the stored rows as they are. */
+  redefine(table: string, sql: string): void {
+    const connection = this.#connection as DatabaseSync & {
+      enableDefensive(on: boolean): void;
+    };
+    const [row] = this.all<{ schema_version: bigint }>("pragma schema_version");
+    connection.enableDefensive(false);
+    try {
+      this.exec("pragma writable_schema = on");
+      connection.prepare(
+        "update sqlite_schema set sql = ? where type = 'table' and name = ? collate nocase",
+      ).run(sql, table);
+      this.exec(`pragma schema_version = ${row!.schema_version + 1n}`);
+    } finally {
+      this.exec("pragma writable_schema = reset");
+      connection.enableDefensive(true);
+    }
+    // A statement that SQLite cannot read fails here, before the commit.
+    this.all("select 1 from pragma_table_info(?)", table);
   }
 
   /** Gives the connection an SQL function with one argument, whose result depends on nothing else. */

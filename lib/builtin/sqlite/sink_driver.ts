@@ -4,6 +4,7 @@ import type { SinkDriver, StageContext } from "../../connector/contract.ts";
 import type { TargetDriver } from "../../connector/names/target_writer.ts";
 import { tableDriver } from "../../sql/table_driver.ts";
 import { sharedConnections } from "../../sql/shared_connections.ts";
+import { openBuilder } from "./builder.ts";
 import { Database, labelOf } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { sqliteLockWaitMs } from "./limits.ts";
@@ -17,11 +18,16 @@ import {
 import { tableNaming } from "./table_names.ts";
 import { tryWrite } from "./write_trial.ts";
 
-export const driver: SinkDriver<SinkOptions> = tableDriver(oneTable, drafts, {
-  naming: tableNaming,
-  checkServer,
-  share,
-});
+export const driver: SinkDriver<SinkOptions> = tableDriver(
+  oneTable,
+  drafts,
+  openBuilder,
+  {
+    naming: tableNaming,
+    checkServer,
+    share,
+  },
+);
 
 async function checkServer(
   options: SinkOptions,

@@ -14,7 +14,7 @@ export interface SqliteColumn extends StoredColumn {
   readonly affinity: Affinity;
 }
 
-interface ColumnInfo {
+export interface ColumnInfo {
   readonly name: string;
   readonly type: string;
   readonly notnull: bigint;
@@ -152,7 +152,7 @@ function columnOf(
   };
 }
 
-function affinityOf(type: string): Affinity {
+export function affinityOf(type: string): Affinity {
   if (/int/i.test(type)) return "integer";
   if (/char|clob|text/i.test(type)) return "text";
   if (/blob|^$/i.test(type)) return "blob";

@@ -188,6 +188,7 @@ function sourceOptions(from: Address, to: Address, flags: Flags): Options {
     snapshot: table
       ? [sqlName(partsOf(table, from.database))]
       : flags.texts("tables").flatMap(listIn),
+    ...to.database && !flags.isSet("flatten") && { definitions: true },
   });
   // If the target has no format by its name, `--format` is for the target.
   const text = (name: string) =>

@@ -31,7 +31,7 @@ import { usableName } from "../../builtin/postgres/mirror/usable_names.ts";
 import { numberColumn } from "../../builtin/mysql/backfill/keyless.ts";
 import { misfit } from "../../builtin/mysql/faults.ts";
 import type { SourceOptions } from "../../builtin/mysql/source_definition.ts";
-import { type Sequence, sequencesOf } from "./counters.ts";
+import { type Sequence, sequencesOf } from "../../builtin/postgres/counters.ts";
 import { coverageOf } from "./coverage.ts";
 import { freezingOf, setFrozen } from "./freeze.ts";
 import { SchemaComparer } from "./schema/compare.ts";

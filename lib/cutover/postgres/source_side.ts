@@ -5,6 +5,10 @@ import {
   serverFault,
   type Sql,
 } from "../../builtin/postgres/database.ts";
+import {
+  type SequenceValue,
+  unionOf,
+} from "../../builtin/postgres/counters.ts";
 import type { SourceOptions } from "../../builtin/postgres/definition.ts";
 import { cutoverLockTimeoutMs, cutoverPieceBytes } from "./limits.ts";
 
@@ -22,12 +26,6 @@ export interface SourceRelation {
   readonly isPublished: boolean;
   readonly hasFilter: boolean;
   readonly hasColumnList: boolean;
-}
-
-export interface SequenceValue {
-  readonly name: string;
-  readonly value: string;
-  readonly isCalled: boolean;
 }
 
 /** These make the text of a value mean the same on both servers. */
@@ -60,8 +58,6 @@ export const ownRelations = `
 } and not exists(
     select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
 const sqlName = "format('%I.%I', nspname, relname)";
-/** A query can have 1,664 columns, and deep unions are slow. */
-const partsPerQuery = 200;
 
 export class SourceSide {
   readonly sql: Sql;
@@ -233,16 +229,4 @@ export async function sequenceValues(sql: Sql): Promise<SequenceValue[]> {
     from ${ownRelations} and relkind = 'S' order by 1`,
   );
   return await unionOf(sql, queries.map(({ text }) => text));
-}
-
-export async function unionOf<Row extends object>(
-  sql: Sql,
-  queries: readonly string[],
-): Promise<Row[]> {
-  const rows: Row[] = [];
-  for (let at = 0; at < queries.length; at += partsPerQuery) {
-    const text = queries.slice(at, at + partsPerQuery).join(" union all ");
-    rows.push(...await sql.unsafe<Row[]>(text));
-  }
-  return rows;
 }

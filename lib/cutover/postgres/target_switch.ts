@@ -7,7 +7,7 @@ import { misfit, wordsOf } from "../../builtin/postgres/database.ts";
 import { postgresLockTimeoutMs } from "../../builtin/postgres/limits.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import type { Step } from "./schema/types.ts";
-import type { SequenceValue } from "./source_side.ts";
+import type { SequenceValue } from "../../builtin/postgres/counters.ts";
 import { differenceOf, runStep } from "./steps.ts";
 import { settingsSql, type TargetSide } from "./target_side.ts";
 import { failures, takenBack, type Trial, viewTrial } from "./trials.ts";

@@ -7,6 +7,7 @@ import type { ByteWriter } from "../../data/byte_writer.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { TableName } from "../../connector/contract.ts";
 import type { LetterCase } from "../../connector/names/table_patterns.ts";
+import type { TableDefinition } from "../../connector/table_definition.ts";
 
 export interface Dialect {
   /** How patterns match the names of tables. */
@@ -27,6 +28,8 @@ export interface Dialect {
 export interface QuerySession {
   /** The first call of a session for a snapshot. */
   tables(): Promise<readonly ListedTable[]>;
+  /** Reads the definition of each table, before the snapshot. */
+  define(tables: readonly ListedTable[]): Promise<readonly TableDefinition[]>;
   /** Takes one snapshot of some of these tables, and returns the type of the rows of each. */
   beginSnapshot(tables: readonly ChosenTable[]): Promise<readonly DataType[]>;
   /** The rows of all of them, for a server that lists no estimates. */

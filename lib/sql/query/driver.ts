@@ -21,10 +21,10 @@ export function selectDriver<Options extends SelectOptions>(
       return await checkQuery(dialectOf(options, stage), options);
     },
     open(given, stage) {
-      const options = withQuery(given), { snapshot, exclude } = given;
+      const options = withQuery(given), { snapshot } = given;
       const dialect = dialectOf(options, stage);
       return snapshot
-        ? new SnapshotReader(dialect, { snapshot, exclude }, stage)
+        ? new SnapshotReader(dialect, { ...given, snapshot }, stage)
         : new QueryReader(dialect, options, stage);
     },
   };

@@ -6,6 +6,7 @@ import { hasParts } from "../../connector/names/table_patterns.ts";
 import {
   duration,
   type Field,
+  flag,
   integer,
   list,
   type Option,
@@ -33,6 +34,7 @@ export type Overlap = { readonly ms: number } | { readonly rows: number };
 export interface SnapshotOptions {
   readonly snapshot: readonly string[];
   readonly exclude: readonly string[] | undefined;
+  readonly definitions?: boolean | undefined;
 }
 
 /** A source can have another mode, so `query` and `snapshot` may be missing. */
@@ -41,6 +43,7 @@ export type SelectOptions = GivenOptions & Pick<SnapshotOptions, "exclude">;
 type GivenOptions = Omit<QueryOptions, "query"> & {
   readonly query: string | undefined;
   readonly snapshot: readonly string[] | undefined;
+  readonly definitions: boolean | undefined;
 };
 
 const dayMs = 86_400_000;
@@ -92,6 +95,11 @@ export const queryFields: {
     "The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text.",
     { since: 5 },
   ),
+  definitions: optional(
+    flag,
+    "With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source.",
+    { unset: "`false`", since: 6 },
+  ),
   cursor: optional(
     text(),
     "A column of the result whose value grows with each change. The source then takes only new and changed rows.",
@@ -129,7 +137,9 @@ export function queryConflict(
   const { query, cursor, key, overlap } = options;
   const given = (["cursor", "key", "every", "overlap"] as const)
     .find((name) => options[name] !== undefined);
-  return query === undefined
+  return options.definitions && !options.snapshot
+    ? 'has "definitions", which needs "snapshot"'
+    : query === undefined
     ? given && `has "${given}", which needs "query"`
     : options.snapshot
     ? 'must have either "query" or "snapshot"'

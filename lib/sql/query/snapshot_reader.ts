@@ -65,9 +65,12 @@ export class SnapshotReader implements Reader {
     const { log, memory, types } = this.#stage, { letters } = this.#dialect;
     const listed = await session.tables();
     const chosen = chosenTables(listed, this.#options, letters);
+    const defined = this.#options.definitions
+      ? await session.define(chosen)
+      : [];
     const found = await session.beginSnapshot(chosen);
     const tables = chosen.map(({ schema, name, key }, n) => (
-      { schema, name, key, type: found[n]! }
+      { schema, name, key, type: found[n]!, definition: defined[n] }
     ));
     this.#stage.run?.input.expect(
       await session.snapshotRows?.() ??

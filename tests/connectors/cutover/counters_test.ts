@@ -1,6 +1,6 @@
 /** The numbers at which the target's sequences go on after a move from MySQL. */
 import { assertEquals } from "@std/assert";
-import { sequencesOf } from "../../../lib/cutover/mysql/counters.ts";
+import { sequencesOf } from "../../../lib/builtin/postgres/counters.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 

@@ -5,6 +5,7 @@ import type { DataType } from "../../../table/data_type.ts";
 import { takeTurn } from "../../../connector/connection/dial_turns.ts";
 import { poolConnectionsMax } from "../../../connector/connection/limits.ts";
 import { subquery } from "../../../connector/lookup/lookup_query.ts";
+import type { TableDefinition } from "../../../connector/table_definition.ts";
 import type {
   Described,
   Dialect,
@@ -21,6 +22,7 @@ import { misfit, serverFault, serverOf } from "../faults.ts";
 import { mysqlQueryHeldMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
 import { placeOf } from "../server_options.ts";
+import { readDefinitions } from "./definitions.ts";
 import {
   columnsOf,
   isZeroDate,
@@ -100,6 +102,15 @@ class Session implements QuerySession {
   async tables(): Promise<readonly ListedTable[]> {
     await this.#logIn();
     return await this.#orFault(listTables(this.#connection));
+  }
+
+  define(tables: readonly ListedTable[]): Promise<readonly TableDefinition[]> {
+    return withConnection(
+      this.options,
+      (db) => readDefinitions(db, tables),
+      {},
+      true,
+    );
   }
 
   async beginSnapshot(

@@ -69,7 +69,7 @@ export async function openTables(
 }
 
 /** The rows that a view of the catalog has for each table. */
-async function entriesIn(
+export async function entriesIn(
   connection: Connection,
   selected: string,
   clauses: string,

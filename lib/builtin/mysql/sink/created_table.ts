@@ -3,6 +3,10 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { isSameType } from "../../../table/data_type.ts";
 import { digest } from "../../../connector/digest.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
+import type {
+  CopiedTable,
+  Declared,
+} from "../../../sql/definitions/copied_table.ts";
 import { primaryKeyOf } from "../../../sql/new_columns.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import {
@@ -12,6 +16,7 @@ import {
 } from "../../../sql/spelling.ts";
 import type { Catalog, ChosenType } from "../../../sql/table.ts";
 import {
+  canBeRefused,
   FixedColumn,
   isStillDue,
   type TableChange,
@@ -31,6 +36,7 @@ import {
   typeName,
   unfinishedMark,
 } from "./column_types.ts";
+import { declaredTypes, exactText } from "./declared_types.ts";
 import { stringOf } from "./literals.ts";
 import { type MySqlColumn, nameOf, readCatalog } from "./table.ts";
 import { isName } from "./table_names.ts";
@@ -77,6 +83,13 @@ export class CreatedTable implements TableStore<MySqlColumn> {
     });
   }
 
+  declare(
+    { definition }: CopiedTable,
+    key: readonly string[],
+  ): Promise<readonly Declared[]> {
+    return declaredTypes(this.connection, definition, key);
+  }
+
   change(wanted: TableChange): Promise<TableChange | undefined> {
     return this.#locked(async (catalog) => {
       if (!isStillDue(wanted, catalog, this.names)) return undefined;
@@ -88,8 +101,7 @@ export class CreatedTable implements TableStore<MySqlColumn> {
       await this.connection.query(this.#statementOf(change, catalog)).catch(
         (error) => {
           if (keyErrors.includes(error.errno)) throw keyMisfit(this.#table);
-          const isFixed = (widened.length > 0 || change.addedKey) &&
-            isServerError(error) &&
+          const isFixed = canBeRefused(change) && isServerError(error) &&
             !isTemporary(error);
           throw isFixed ? new FixedColumn(wordsOf(error)) : error;
         },
@@ -157,7 +169,9 @@ export class CreatedTable implements TableStore<MySqlColumn> {
       ]}`;
     }
     const columns = added.map((each) =>
-      this.#definition(each.name, each, key, isTyped ? commentOf(each) : "")
+      each.declared
+        ? `${quoted(each.name)} ${each.declared}`
+        : this.#definition(each.name, each, key, isTyped ? commentOf(each) : "")
     );
     if (key) {
       const primary = key.length > 0
@@ -185,7 +199,7 @@ export class CreatedTable implements TableStore<MySqlColumn> {
     ]}`;
   }
 
-  /** These collations merge no two texts. A column without a mark is never widened, so its numbers get the widest decimal. */
+  /** A column without a mark is never widened, so its numbers get the widest decimal. */
   #definition(
     name: string,
     { type }: ChosenType,
@@ -194,14 +208,11 @@ export class CreatedTable implements TableStore<MySqlColumn> {
   ): string {
     const isKey = key.includes(name),
       chars = Math.floor(mysqlKeyChars / key.length);
-    const collation = this.connection.isMariaDb ? "nopad_bin" : "0900_bin";
     const own = !comment && type.kind === "bigDecimal"
       ? "decimal(65,30)"
       : sqlTypeOf(type);
     const sql = isKey && own === "longblob" ? `varbinary(${chars})` : own ??
-      `${
-        isKey ? `varchar(${chars})` : "longtext"
-      } character set utf8mb4 collate utf8mb4_${collation}`;
+      exactText(isKey ? `varchar(${chars})` : "longtext", this.connection);
     return `${quoted(name)} ${sql}${isKey ? " not null" : ""} comment ${
       stringOf(comment)
     }`;

@@ -17,6 +17,7 @@ import {
   type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
+import type { TableOptions } from "../../../sql/options.ts";
 import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
 import { notEmpty } from "../../../sql/replace/swap_steps.ts";
@@ -98,7 +99,7 @@ async function hasRows(
 
 async function checkDraft(
   connection: Connection,
-  options: SinkOptions,
+  options: SinkOptions & TableOptions,
   all: readonly SinkOptions[],
 ): Promise<void> {
   const trial = `create table ${
@@ -111,7 +112,7 @@ async function checkDraft(
   const other = await referringTable(
     connection,
     placeOf(options),
-    all.length > 1 ? all.map(placeOf) : [],
+    all.length > 1 || options.copied ? all.map(placeOf) : [],
   );
   if (!other) return;
   throw tableMisfit(
@@ -139,7 +140,7 @@ class MySqlDrafts implements OpenDrafts {
   readonly #names: string[] = [];
   #lost: ConveyorError | undefined;
 
-  constructor(readonly options: SinkOptions, readonly log: Log) {
+  constructor(readonly options: SinkOptions & TableOptions, readonly log: Log) {
     this.#connection = new Connection(options, {
       ...strictSettings,
       wait_timeout: mysqlDraftIdleMs / 1_000,
@@ -164,7 +165,11 @@ class MySqlDrafts implements OpenDrafts {
         `show tables from ${quoted(database)} like '${prefix}%'`,
       )
     ) {
-      await connection.query(`drop table if exists ${quoted(database, name!)}`);
+      await connection.query(
+        `set foreign_key_checks = 0; drop table if exists ${
+          quoted(database, name!)
+        }; set foreign_key_checks = 1`,
+      );
     }
     const name = `${quoted(database)}.${newDraftName(table)}`;
     const draft = { name, keepsEachRow: true, formerTypes: new FormerTypes() };
@@ -254,6 +259,7 @@ class MySqlDrafts implements OpenDrafts {
             this.#names.map((name) => `${name}, ${name}_old`)
           }`,
         ),
+      { foreign_key_checks: 0 },
     ).catch(() => {});
   }
 
@@ -344,7 +350,7 @@ class MySqlDrafts implements OpenDrafts {
     const removal = isNew
       ? ""
       : `set foreign_key_checks = 0; delete from ${target};`;
-    const unchecked = this.drafts.length > 1 &&
+    const unchecked = (this.drafts.length > 1 || !!this.options.copied) &&
       before.version.includes("FOREIGN KEY") && place;
     const script = `${removal} set foreign_key_checks = ${
       Number(!unchecked)

@@ -57,7 +57,7 @@ export function literalFor(name: string, type: string): Literal {
   if (base === "year") {
     return checked(
       "a year of four digits",
-      (text) => /^[12]\d{3}$/.test(text) && text,
+      (text) => /^([12]\d{3}|0)$/.test(text) && text,
     );
   }
   if (base === "enum" || base === "set") {

@@ -1,6 +1,6 @@
 /** Names the types of columns, and describes user-defined types so that a target can create them. */
 import type { SourceColumn, SourceType } from "../../../data/table_change.ts";
-import { type Sql, textParameter } from "../database.ts";
+import { type Queries, textParameter } from "../database.ts";
 import type { EnumColumn } from "./enum_values.ts";
 
 export interface TypeUse {
@@ -37,7 +37,10 @@ export class CatalogTypes {
   }
 
   /** The session must have no schema on its search path but pg_catalog. */
-  static async read(sql: Sql, used: readonly TypeUse[]): Promise<CatalogTypes> {
+  static async read(
+    sql: Queries,
+    used: readonly TypeUse[],
+  ): Promise<CatalogTypes> {
     const distinct = new Map(
       used.map((
         { type, modifier },

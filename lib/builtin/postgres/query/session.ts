@@ -10,6 +10,7 @@ import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { takeTurn } from "../../../connector/connection/dial_turns.ts";
 import { labelOf } from "../../../connector/snapshot.ts";
+import type { TableDefinition } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../connector/lookup/lookup_query.ts";
 import type {
@@ -23,11 +24,12 @@ import type {
   Writers,
 } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
-import { serverFault, serverOf } from "../database.ts";
+import { serverFault, serverOf, withDatabase } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { sqlNull } from "../wire/pgoutput.ts";
 import { poolSizeOf } from "../pool.ts";
 import { writeCell } from "../changes/row_json.ts";
+import { readDefinitions } from "./definitions.ts";
 import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
 import { tablesSql } from "./tables.ts";
@@ -150,6 +152,12 @@ class Session implements QuerySession {
 
   async tables(): Promise<readonly PostgresTable[]> {
     return JSON.parse((await this.#row(tablesSql))[0]!);
+  }
+
+  define(
+    tables: readonly PostgresTable[],
+  ): Promise<readonly TableDefinition[]> {
+    return withDatabase(this.#options, (sql) => readDefinitions(sql, tables));
   }
 
   /**

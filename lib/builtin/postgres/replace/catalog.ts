@@ -1,4 +1,5 @@
 /** Reads what `replace` must know of a table, or of its draft. */
+import { keyMark } from "../../../sql/definitions/rules.ts";
 import type { Reference } from "../../../sql/replace/swap_steps.ts";
 import { type Sql, textParameter } from "../database.ts";
 
@@ -43,7 +44,7 @@ export interface UniqueIndex {
 }
 
 /** The names of columns, in the order of an array of their numbers. */
-const namesSql = (table: string, numbers: string): string => `
+export const namesSql = (table: string, numbers: string): string => `
   array(select attname from unnest(${numbers}) with ordinality as key (number, place)
     join pg_attribute on attrelid = ${table} and attnum = number order by place)`;
 
@@ -144,6 +145,26 @@ export function locate(
   return sql.unsafe<Location[]>(query, [
     textParameter(sql, JSON.stringify(tables)),
   ]);
+}
+
+/**
+ * The statements that drop the copied foreign keys among these tables, and those that add them again. With the keys,
+ * the server would search a child for each deleted row, and a new row could not take the unique value of an old one.
+ */
+export function copiedKeys(
+  sql: Pick<Sql, "unsafe" | "typed">,
+  tables: readonly string[],
+): Promise<readonly Record<"drop" | "add", string>[]> {
+  return sql.unsafe(
+    `with given as (select to_regclass(json_array_elements_text($1::json)))
+    select format('alter table %s drop constraint %I', c.oid::regclass, conname) as drop,
+      format('alter table %s add constraint %I %s; comment on constraint %2$I on %1$s is %4$L',
+        c.oid::regclass, conname, pg_get_constraintdef(k.oid), '${keyMark}') as add
+    from pg_constraint k join pg_class c on c.oid = conrelid
+    where conrelid in (table given) and confrelid in (table given) and pg_has_role(relowner, 'usage')
+      and obj_description(k.oid, 'pg_constraint') = '${keyMark}'`,
+    [textParameter(sql, JSON.stringify(tables))],
+  );
 }
 
 /** The drafts of the user in these schemas, of this run and of others. */

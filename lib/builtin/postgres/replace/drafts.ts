@@ -39,7 +39,7 @@ import {
   postgresLockTimeoutMs,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
-import { readRelation, type Relation } from "./catalog.ts";
+import { copiedKeys, readRelation, type Relation } from "./catalog.ts";
 import {
   checkTables,
   firstTaken,
@@ -157,8 +157,15 @@ class PostgresDrafts implements OpenDrafts {
     let emptied: TableColumns;
     try {
       await sql.unsafe(swapSql).simple();
+      const others = await renameForMissing(sql, all);
+      const keys = others.length === 0
+        ? []
+        : await copiedKeys(sql, others.map(({ table }) => table));
+      if (keys.length > 0) {
+        await sql.unsafe(keys.map(({ drop }) => drop).join(";")).simple();
+      }
       emptied = await swapRows(
-        await this.#lockedTables(await renameForMissing(sql, all)),
+        await this.#lockedTables(others),
         (text, input) =>
           input
             ? copyIn(sql, text, this.#piecesOf(input)).then(() => [])
@@ -166,9 +173,11 @@ class PostgresDrafts implements OpenDrafts {
         "overriding system value",
       );
       await sql.unsafe(
-        `set constraints all immediate; drop table if exists ${
-          all.map(({ name }) => name)
-        } cascade`,
+        [
+          "set constraints all immediate",
+          ...keys.map(({ add }) => add),
+          `drop table if exists ${all.map(({ name }) => name)} cascade`,
+        ].join(";"),
       ).simple();
     } catch (error) {
       if (!/^(55P03|40P01)$/.test(Object(error).code)) throw this.#fault(error);

@@ -1,5 +1,4 @@
 /** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
-import postgres from "postgres";
 import { quote } from "../../../base/errors.ts";
 import { nameOfType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
@@ -7,6 +6,7 @@ import type { NameRules } from "../../../sql/column_names.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import {
+  canBeRefused,
   FixedColumn,
   isStillDue,
   type TableChange,
@@ -23,7 +23,7 @@ import {
   printSettings,
   withinRow,
 } from "./column_types.ts";
-import { isTemporary, type Sql, textParameter, wordsOf } from "../database.ts";
+import { isRefusal, type Sql, textParameter, wordsOf } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import {
   postgresLockTimeoutMs,
@@ -31,6 +31,7 @@ import {
   postgresSetupTimeoutMs,
 } from "../limits.ts";
 import { locate, type Location } from "../replace/catalog.ts";
+import { declaredTypes } from "./declared_types.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
 
 const reserved = ["", "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"];
@@ -61,6 +62,7 @@ export function tableStore(
     names,
     columnType,
     typeName: nameOfType,
+    declare: ({ definition }) => declaredTypes(sql, definition),
     read: () => readCatalog(sql, options),
     change: (change) => makeChange(sql, options, change),
   };
@@ -126,10 +128,7 @@ async function makeChange(
     return change;
   } catch (error) {
     await sql`rollback`.catch(() => {});
-    const isFixed = wanted.isTyped &&
-      (wanted.widened.length > 0 || wanted.addedKey) &&
-      error instanceof postgres.PostgresError && error.severity !== "FATAL" &&
-      !isTemporary(error);
+    const isFixed = wanted.isTyped && canBeRefused(wanted) && isRefusal(error);
     throw isFixed ? new FixedColumn(wordsOf(error)) : error;
   }
 }
@@ -153,8 +152,8 @@ function statementsOf(
   table: string,
   { key, addedKey, isTyped, added, widened }: TableChange,
 ): readonly string[] {
-  const columns = added.map(({ name, type }) =>
-    `${identifier(name)} ${nameOfType(type)}`
+  const columns = added.map(({ name, type, declared }) =>
+    `${identifier(name)} ${declared ?? nameOfType(type)}`
   );
   const primary = key?.length ? [`primary key (${key.map(identifier)})`] : [];
   const changes = [
@@ -168,7 +167,8 @@ function statementsOf(
       } using ${conversionOf(each)}`
     ),
   ];
-  const comments = [...added, ...widened].map((column) => {
+  const chosen = [...added.filter((it) => !it.declared), ...widened];
+  const comments = chosen.map((column) => {
     const comment = isTyped
       ? commentOf(column)
       : canWiden(column.type) && madeComment;

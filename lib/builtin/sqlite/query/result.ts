@@ -6,10 +6,13 @@ import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import type { Code, ConveyorError } from "../../../base/errors.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import type { StageContext } from "../../../connector/contract.ts";
+import type { TableDefinition } from "../../../connector/table_definition.ts";
+import type { ListedTable } from "../../../sql/query/dialect.ts";
 import { queryEventBytes, queryEventRows } from "../../../sql/query/limits.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
 import { Database, resultColumns } from "../database.ts";
 import { exactNumber } from "../numbers.ts";
+import { definitionOf } from "./definitions.ts";
 import {
   cellOf,
   chain,
@@ -91,6 +94,12 @@ export class Result {
     const [type] = await this.#copy([from], () => this.#columns);
     this.start(0);
     return type!;
+  }
+
+  define(tables: readonly ListedTable[]): Promise<readonly TableDefinition[]> {
+    return this.#read((database) =>
+      tables.map((table) => definitionOf(database, table))
+    );
   }
 
   /** Copies the rows of each FROM clause from one state of the file. */

@@ -4,6 +4,7 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import type { StageContext } from "../../../connector/contract.ts";
+import type { TableDefinition } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../connector/lookup/lookup_query.ts";
 import type {
@@ -79,6 +80,10 @@ class Session implements QuerySession {
   async tables(): Promise<readonly ListedTable[]> {
     await this.describe();
     return JSON.parse(JSON.parse((await this.#own.call("value", tablesSql))!));
+  }
+
+  define(tables: readonly ListedTable[]): Promise<readonly TableDefinition[]> {
+    return this.#own.call("define", tables);
   }
 
   beginSnapshot(tables: readonly ListedTable[]): Promise<readonly DataType[]> {

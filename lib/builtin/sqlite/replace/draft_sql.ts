@@ -69,7 +69,10 @@ export function resolvesConflicts(tableSql: string): boolean {
   return /\bon\s+conflict\b/i.test(masked(tableSql));
 }
 
-function partsOf(tableSql: string): { definitions: string[]; end: string } {
+/** `end` follows the bracket after the definitions. */
+export function partsOf(
+  tableSql: string,
+): { definitions: string[]; end: string } {
   const definitions: string[] = [];
   let depth = 0, start = 0;
   for (const { 0: sign, index } of masked(tableSql).matchAll(/[(),]/g)) {
@@ -83,7 +86,7 @@ function partsOf(tableSql: string): { definitions: string[]; end: string } {
 }
 
 /** The same text with spaces for each comment, and with quotes for each quoted name or text. */
-function masked(sql: string): string {
+export function masked(sql: string): string {
   return sql.replace(
     opaque,
     (part) => (/^[-/]/.test(part) ? " " : '"').repeat(part.length),

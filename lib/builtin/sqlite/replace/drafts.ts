@@ -29,10 +29,12 @@ import { tableNaming } from "../table_names.ts";
 import { resolvesConflicts } from "./draft_sql.ts";
 import {
   becameTable,
+  checkForeignKeys,
   draftedTable,
   makeDraft,
   schemaEntry,
   widenForDraft,
+  withCopiedKeys,
 } from "./tables.ts";
 
 export const drafts: Drafts<SinkOptions> = {
@@ -143,14 +145,18 @@ class SqliteDrafts implements OpenDrafts {
       for (const draft of all) {
         await widenForDraft(database, this.#options, draft);
       }
-      const emptied = await database.write(async () => {
-        database.exec("pragma defer_foreign_keys = on");
-        const tables = all.filter((draft) => !becameTable(database, draft))
-          .map((draft) => draftedTable(database, draft));
-        const emptied = await swapRows(tables, (sql) => database.all(sql));
-        for (const { draft } of tables) database.exec(`drop table ${draft}`);
-        return emptied;
-      });
+      const lifted = await database.read(() => withCopiedKeys(database, all));
+      const emptied = await database[lifted[0] ? "rebuild" : "write"](
+        async () => {
+          database.exec("pragma defer_foreign_keys = on");
+          const tables = all.filter((draft) => !becameTable(database, draft))
+            .map((draft) => draftedTable(database, draft, lifted));
+          const emptied = await swapRows(tables, (sql) => database.all(sql));
+          for (const { draft } of tables) database.exec(`drop table ${draft}`);
+          if (lifted[0]) all.forEach((it) => checkForeignKeys(database, it));
+          return emptied;
+        },
+      );
       reportEmptied(emptied, this.#stage.log);
       return true;
     } catch (error) {

@@ -1,13 +1,14 @@
 /** Makes the draft of a table, and gives the table the columns of its draft. */
 import type { Draft } from "../../../connector/contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { keyMark } from "../../../sql/definitions/rules.ts";
 import { lostDraft } from "../../../sql/replace/draft_writer.ts";
 import type { FormerTypes } from "../../../sql/replace/former_types.ts";
 import type {
   DraftedTable,
   Reference,
 } from "../../../sql/replace/swap_steps.ts";
-import { quote } from "../../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { unknownType } from "../../../table/data_type.ts";
 import { noteOf } from "../../../table/usual_type.ts";
 import { redefined, typeName } from "../column_types.ts";
@@ -104,7 +105,38 @@ export function becameTable(database: Database, draft: Draft): boolean {
   return true;
 }
 
-export function draftedTable(database: Database, draft: Draft): DraftedTable {
+/** The tables with copied foreign keys, quoted. The swap checks those keys at its end, as one query does that faster. */
+export function withCopiedKeys(
+  database: Database,
+  all: readonly Draft[],
+): readonly string[] {
+  return all.flatMap(({ table }) => {
+    const entry = schemaEntry(database, table);
+    return entry?.sql.includes(keyMark) ? identifier(entry.name) : [];
+  });
+}
+
+/** Throws Aborted if a row refers to a missing row. */
+export function checkForeignKeys(database: Database, { table }: Draft): void {
+  const [orphan] = database.all<{ parent: string }>(
+    "select parent from pragma_foreign_key_check(?) limit 1",
+    table,
+  );
+  if (!orphan) return;
+  throw new ConveyorError(
+    Code.Aborted,
+    `New rows of ${quote(table)} refer to rows that ${
+      quote(orphan.parent)
+    } lacks. Correct the input, or replace both tables in one run`,
+  );
+}
+
+/** The foreign keys of the tables `lifted` do not count. */
+export function draftedTable(
+  database: Database,
+  draft: Draft,
+  lifted: readonly string[],
+): DraftedTable {
   const { sql: draftSql } = entryOf(database, draft.name);
   const { name: stored, sql } = entryOf(database, draft.table);
   const name = identifier(stored);
@@ -112,7 +144,8 @@ export function draftedTable(database: Database, draft: Draft): DraftedTable {
   const { names, columns } = readCatalog(database, draft.name)!;
   const added = definitionsOf(draftSql).slice(0, names.length)
     .filter((_, n) => draft.create && !table.names.includes(names[n]!));
-  const references = referencesTo(database, stored);
+  const references = referencesTo(database, stored)
+    .filter(({ table }) => !lifted.includes(table));
   const changed = retyped(database, draft).filter(({ type }) =>
     type.kind !== "null"
   );

@@ -1,8 +1,8 @@
 /** Warns of what will behave in another way at the target, once for each kind. */
 import { listed } from "../../../mirror/name_list.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
-import { hasZeroDefault } from "./defaults.ts";
-import type { Index } from "./definition.ts";
+import { hasZeroDefault } from "../../../builtin/mysql/shown_table.ts";
+import type { Index } from "../../../connector/table_definition.ts";
 import { isCut } from "./key_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 

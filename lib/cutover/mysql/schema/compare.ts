@@ -14,7 +14,7 @@ import { numberColumn } from "../../../builtin/mysql/backfill/keyless.ts";
 import type { SourceSide } from "../source_side.ts";
 import { behaviourWarnings, listings } from "./behaviour.ts";
 import { brokenRows } from "./broken_rows.ts";
-import type { Definition } from "./definition.ts";
+import type { Definition } from "../../../builtin/mysql/shown_table.ts";
 import { planSchema, type SchemaPlan } from "./plan.ts";
 import { readSchema, type SourceSchema } from "./source_schema.ts";
 import { readTargetSchema, type TargetTable } from "./target_schema.ts";

@@ -3,15 +3,11 @@ import { isNumeric } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { isDate, zeroSign } from "../../../builtin/mysql/changed_values.ts";
-import type { Column } from "./definition.ts";
+import {
+  type Column,
+  hasZeroDefault,
+} from "../../../builtin/mysql/shown_table.ts";
 import type { ColumnPair } from "./types.ts";
-
-/** The mirror writes NULL for a zero date, so NULL also takes its place as a default. */
-export function hasZeroDefault(column: Column): boolean {
-  const given = column.default;
-  return isDate(column) && typeof given === "object" && "text" in given &&
-    /^0000|-00/.test(given.text);
-}
 
 /** True if the column gets NOT NULL. The target would not fill a generated one. */
 export function isRequired(column: Column): boolean {

@@ -9,7 +9,14 @@ import { identifier } from "../../../sql/clauses.ts";
 import { lateKey } from "../../postgres/late_objects.ts";
 import { ruleId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { mysqlWholeIndexCharsMax } from "../../../builtin/mysql/limits.ts";
-import type { Check, ForeignKey, Index, IndexPart } from "./definition.ts";
+import type { Check } from "../../../builtin/mysql/shown_table.ts";
+import type {
+  ForeignKey,
+  Index,
+  IndexPart,
+} from "../../../connector/table_definition.ts";
+import { partSql } from "../../../sql/definitions/rules.ts";
+import { indexStatement } from "../../../builtin/postgres/rule_sql.ts";
 import type { TargetColumn } from "./target_schema.ts";
 import type { ColumnPair, Part, TablePair } from "./types.ts";
 
@@ -52,30 +59,19 @@ export function indexPart(
   }
   const columns = columnsOf(table, index.parts.map((it) => it.column));
   if (!columns) return { object };
-  const parts = index.parts.map((part, n) => {
-    const { sql } = columns[n]!.target;
-    return (isCut(table, index, part)
-      ? `substr(${sql}, 1, ${part.prefix})`
-      : sql) +
-      (part.isDescending ? " DESC" : "");
-  });
+  const parts = index.parts.map((part, n) =>
+    partSql(part, columns[n]!.target.sql, isCut(table, index, part))
+  );
   const found = target.indexes.find((it) =>
     it.isUnique === isUnique &&
     `${it.parts}`.replaceAll("::text, 1, ", ", 1, ") === `${parts}`
   );
   if (found) return { object, id: ruleId("index", target.id, found.name) };
-  const own = freeName(), sql = identifier(own), list = parts.join(", ");
-  const isWhole = parts.every((it, n) => it === columns[n]!.target.sql);
-  // The later migrations of Django drop a unique key as a constraint.
-  const statement = isUnique && isWhole
-    ? `ALTER TABLE ${target.sql} ADD CONSTRAINT ${sql} UNIQUE (${list})`
-    : `CREATE ${
-      isUnique ? "UNIQUE " : ""
-    }INDEX ${sql} ON ${target.sql} (${list})`;
+  const own = freeName(), names = columns.map((it) => it.target.sql);
   return {
     object,
     id: ruleId("index", target.id, own),
-    statements: [statement],
+    statements: [indexStatement(target.sql, own, isUnique, parts, names)],
   };
 }
 

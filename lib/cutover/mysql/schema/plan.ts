@@ -13,7 +13,7 @@ import { allowNullSql } from "../../../builtin/postgres/mirror/columns.ts";
 import { shortName } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { listings } from "./behaviour.ts";
 import { columnParts, defaultId } from "./column_parts.ts";
-import type { Index } from "./definition.ts";
+import type { Index } from "../../../connector/table_definition.ts";
 import { checkPart, indexPart, keyPart } from "./key_parts.ts";
 import type { Program, SourceSchema } from "./source_schema.ts";
 import type { TargetName } from "./target_schema.ts";

@@ -4,7 +4,11 @@ import { digest } from "../../../connector/digest.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { grantsOf } from "../../../builtin/mysql/changes/grants.ts";
 import { type Connection, quoted } from "../../../builtin/mysql/connection.ts";
-import { type Definition, definitionOf } from "./definition.ts";
+import {
+  type Definition,
+  definitionOf,
+  shownTables,
+} from "../../../builtin/mysql/shown_table.ts";
 
 export interface SourceSchema {
   readonly tables: readonly Definition[];
@@ -41,12 +45,9 @@ export async function readSchema(
     return { tables: [], programs: [], hidden: [], sum: "" };
   }
   const schemas = [...new Set(names.map(({ schema }) => schema))];
-  const [, ...texts] = await db.lists<[[string, string]]>([
-    "set sql_quote_show_create = 1",
-    ...names.map((it) => `show create table ${quoted(it.schema, it.name)}`),
-  ].join(";"));
+  const texts = await shownTables(db, names);
   const tables = names.map((it, n) =>
-    definitionOf(it, texts[n]![0][1], db.isMariaDb)
+    definitionOf(it, texts[n]!, db.isMariaDb)
   );
   const keys = new Set(names.map(nameKey));
   const programs =
@@ -65,7 +66,7 @@ export async function readSchema(
     return lacking.length > 0 ? [[schema, grant] as const] : [];
   });
   const stable = [
-    texts.map(([[, it]]) => it.replace(/ AUTO_INCREMENT=\d+/, "")),
+    texts.map((it) => it.replace(/ AUTO_INCREMENT=\d+/, "")),
     programs,
   ];
   return { tables, programs, hidden, sum: digest([JSON.stringify(stable)]) };

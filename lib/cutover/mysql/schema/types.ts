@@ -1,7 +1,7 @@
 // Pure
 /** What the decisions about a schema from MySQL share. */
 import type { Step } from "../../postgres/schema/types.ts";
-import type { Column, Definition } from "./definition.ts";
+import type { Column, Definition } from "../../../builtin/mysql/shown_table.ts";
 import type { TargetColumn, TargetTable } from "./target_schema.ts";
 
 export interface TablePair {

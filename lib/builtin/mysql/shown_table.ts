@@ -2,8 +2,11 @@
  * Takes the text of SHOW CREATE TABLE apart. It has one line for each column, index and constraint. The catalog
  * of MariaDB would hide constraints from a user who may only read.
  */
-import type { TableName } from "../../../connector/contract.ts";
-import { table, Words } from "../../../builtin/mysql/binlog/words.ts";
+import type { TableName } from "../../connector/contract.ts";
+import type { ForeignKey, Index } from "../../connector/table_definition.ts";
+import { table, Words } from "./binlog/words.ts";
+import { isDate } from "./changed_values.ts";
+import { type Connection, quoted } from "./connection.ts";
 
 export interface Definition extends TableName {
   readonly columns: readonly Column[];
@@ -35,30 +38,6 @@ export type Default =
   | "now"
   | "unknown";
 
-export interface Index {
-  readonly name: string;
-  readonly isUnique: boolean;
-  /** False for a full-text, spatial, vector or functional index. */
-  readonly isPlain: boolean;
-  readonly parts: readonly IndexPart[];
-}
-
-export interface IndexPart {
-  readonly column: string;
-  /** 0 for the whole value. */
-  readonly prefix: number;
-  readonly isDescending: boolean;
-}
-
-export interface ForeignKey {
-  readonly name: string;
-  readonly columns: readonly string[];
-  readonly parent: TableName;
-  readonly referenced: readonly string[];
-  /** Such as "ON DELETE CASCADE", which both databases write alike. */
-  readonly actions: string;
-}
-
 export interface Check {
   readonly name: string;
   readonly columns: readonly string[];
@@ -78,6 +57,25 @@ const escapes: Record<string, string> = {
   r: "\r",
   Z: "\x1a",
 };
+
+/** A source sends NULL for a zero date, so NULL also takes its place as a default. */
+export function hasZeroDefault(column: Column): boolean {
+  const given = column.default;
+  return isDate(column) && typeof given === "object" && "text" in given &&
+    /^0000|-00/.test(given.text);
+}
+
+/** The connection must take scripts. */
+export async function shownTables(
+  db: Connection,
+  names: readonly TableName[],
+): Promise<readonly string[]> {
+  const [, ...texts] = await db.lists<[[string, string]]>([
+    "set sql_quote_show_create = 1",
+    ...names.map((it) => `show create table ${quoted(it.schema, it.name)}`),
+  ].join(";"));
+  return texts.map(([[, text]]) => text);
+}
 
 export function definitionOf(
   { schema, name }: TableName,

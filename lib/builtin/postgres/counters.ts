@@ -1,6 +1,14 @@
 /** Gives the sequences of the target's tables the counters of the source. */
-import { type SequenceValue, unionOf } from "../postgres/source_side.ts";
-import type { Sql } from "../../builtin/postgres/database.ts";
+import type { Sql } from "./database.ts";
+
+/** A query can have 1,664 columns, and deep unions are slow. */
+const partsPerQuery = 200;
+
+export interface SequenceValue {
+  readonly name: string;
+  readonly value: string;
+  readonly isCalled: boolean;
+}
 
 /** A table, or a sequence of MariaDB. */
 export interface Counted {
@@ -48,4 +56,16 @@ export async function sequencesOf(
       format('%I.%I', nspname, relname) as name
     group by name, seqmin order by name`;
   return await unionOf(sql, queries.map(({ text }) => text));
+}
+
+export async function unionOf<Row extends object>(
+  sql: Sql,
+  queries: readonly string[],
+): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (let at = 0; at < queries.length; at += partsPerQuery) {
+    const text = queries.slice(at, at + partsPerQuery).join(" union all ");
+    rows.push(...await sql.unsafe<Row[]>(text));
+  }
+  return rows;
 }

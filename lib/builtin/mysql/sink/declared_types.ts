@@ -1,0 +1,88 @@
+/** The types of a copied table. If only some values have a type here, as NaN has none, the values decide. */
+import { type DataType, fitsDigits } from "../../../table/data_type.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
+import type {
+  DefinedColumn,
+  TableDefinition,
+} from "../../../connector/table_definition.ts";
+import type { Declared } from "../../../sql/definitions/copied_table.ts";
+import type { Connection } from "../connection.ts";
+import { mysqlKeyChars, mysqlVarcharMax } from "../limits.ts";
+import { mysqlFamily } from "../type_names.ts";
+import { stringOf } from "./literals.ts";
+
+export async function declaredTypes(
+  connection: Connection,
+  { family, columns }: TableDefinition,
+  key: readonly string[],
+): Promise<readonly Declared[]> {
+  if (family !== mysqlFamily) {
+    return columns.map((it) =>
+      nearest(
+        it,
+        key.includes(it.name) ? mysqlKeyChars / key.length : mysqlVarcharMax,
+        connection,
+      )
+    );
+  }
+  const known = (await connection.lists<string[]>("show collation")).map((
+    [name],
+  ) => name);
+  // MySQL and MariaDB have some collations and types that the other lacks.
+  return columns.map(({ own }) => {
+    const [, type, collation] = /^(.*) collate (\w+)$/s.exec(own ?? "") ?? [];
+    if (!own || /^(uuid|inet)/.test(own) && !connection.isMariaDb) {
+      return { isLoose: true };
+    }
+    if (!collation || known.includes(collation)) return { sql: own };
+    const near = collation.endsWith("_ci") ? "unicode_520_ci" : "bin";
+    return { sql: `${type} collate utf8mb4_${near}`, isLoose: true };
+  });
+}
+
+/** These collations merge no two texts. */
+export function exactText(type: string, { isMariaDb }: Connection): string {
+  return `${type} character set utf8mb4 collate utf8mb4_${
+    isMariaDb ? "nopad_bin" : "0900_bin"
+  }`;
+}
+
+function nearest(
+  { type = "", types, isLoose }: DefinedColumn,
+  charsMax: number,
+  connection: Connection,
+): Declared {
+  const named: DataType = typeNamed(type), [first] = types ?? [];
+  if (
+    first?.kind === "enum" && named.kind === "string" &&
+    types!.every((it) => it === first || it.kind === "domain") &&
+    first.labels.every((it) => /^[^\ud800-\udfff]*(?<! )$/.test(it))
+  ) {
+    return {
+      sql: exactText(`enum(${first.labels.map(stringOf)})`, connection),
+    };
+  }
+  if (named.kind === "string" && named.length! <= charsMax) {
+    return { sql: exactText(`varchar(${named.length})`, connection), isLoose };
+  }
+  // This collation ignores the padding, and CHAR would cut it.
+  if (
+    named.kind === "other" && named.name === "character" &&
+    named.size! <= charsMax
+  ) {
+    return {
+      sql: `varchar(${named.size}) character set utf8mb4 collate utf8mb4_bin`,
+    };
+  }
+  if (named.kind === "uuid") return { sql: exactText("char(36)", connection) };
+  if (named.kind === "short") return { sql: "smallint" };
+  if (named.kind === "decimal") {
+    const fits = fitsDigits(named, 65) && named.scale <= 30;
+    return fits
+      ? { sql: `decimal(${named.digits + named.scale},${named.scale})` }
+      : { isLoose: true };
+  }
+  return {
+    isLoose: isLoose || /^(bigDecimal|list|other|zonedClock)$/.test(named.kind),
+  };
+}

@@ -1,0 +1,131 @@
+/**
+ * Gives copied tables their rules. ALTER TABLE cannot add them, so the builder checks the rows itself, and then
+ * changes the text of the table. A foreign key has the later name of its parent from the start.
+ */
+import { messageOf } from "../../base/errors.ts";
+import type { StageContext } from "../../connector/contract.ts";
+import type { DefinedColumn } from "../../connector/table_definition.ts";
+import { identifier } from "../../sql/clauses.ts";
+import type { Builder } from "../../sql/definitions/completion.ts";
+import {
+  indexSql,
+  keyMark,
+  type KeyRule,
+  keySql,
+  partSql,
+  type Rule,
+} from "../../sql/definitions/rules.ts";
+import { sqliteFamily } from "./column_types.ts";
+import { type Database, isFailedExpression, rowFault } from "./database.ts";
+import type { SinkOptions } from "./definition.ts";
+import { partsOf } from "./replace/draft_sql.ts";
+import { connect } from "./sink.ts";
+import { readLayout, type SqliteColumn, tableSqlOf } from "./table.ts";
+
+class Refusal extends Error {}
+
+export function openBuilder(
+  options: SinkOptions,
+  stage: StageContext,
+): Promise<Builder> {
+  const database = connect(options, stage);
+  const fail = (error: unknown) => Promise.reject(database.fault(error));
+  let names: Set<string> | undefined;
+  return Promise.resolve({
+    family: sqliteFamily,
+    sharesNames: "index",
+    namesBeside: () =>
+      database.read(() =>
+        names ??= new Set(
+          database.all<{ name: string }>("select name from sqlite_schema").map((
+            { name },
+          ) => name.toLowerCase()),
+        )
+      ).catch(fail),
+    add: ({ current }, rules) =>
+      database.write(() => void add(database, current, rules)).catch((error) =>
+        error instanceof Refusal || rowFault(error) || isFailedExpression(error)
+          ? messageOf(error)
+          : fail(error)
+      ),
+    [Symbol.asyncDispose]: () => Promise.resolve(database.close()),
+  });
+}
+
+function add(database: Database, table: string, rules: readonly Rule[]): void {
+  const { name, columns } = readLayout(database, table)!;
+  const { definitions, end } = partsOf(tableSqlOf(database, table));
+  const before = `${definitions}`;
+  for (const rule of rules) {
+    const sql = identifier(rule.name);
+    const n = columns.findIndex((each) => each.name === rule.name);
+    if ("column" in rule && n < 0) {
+      throw new Refusal("the table has no such column");
+    }
+    if (rule.kind === "index") {
+      const parts = rule.parts.map((it) =>
+        partSql(it, identifier(it.column), rule.isUnique && it.prefix > 0)
+      );
+      database.run(indexSql(name, sql, rule.isUnique, parts));
+    } else if (rule.kind === "foreign key") {
+      checkKey(database, name, rule);
+      definitions.push(
+        ` ${keySql(rule, identifier(rule.parent.table))} /* ${keyMark} */`,
+      );
+    } else if (rule.kind === "default") {
+      definitions[n] += ` default ${defaultSql(rule.column, columns[n]!)}`;
+    } else if (rule.kind === "counter") {
+      if (!columns[n]!.isIdentity) {
+        throw new Refusal("only a primary key of one integer can count");
+      }
+    } else if (!columns[n]!.isNotNull) {
+      if (
+        database.all(`select 1 from ${name} where ${sql} is null limit 1`)[0]
+      ) throw new Refusal("a row has NULL");
+      definitions[n] += " not null";
+    }
+  }
+  if (`${definitions}` === before) return;
+  database.redefine(table, `CREATE TABLE ${name} (${definitions})${end}`);
+}
+
+function checkKey(
+  database: Database,
+  table: string,
+  { columns, parent, referenced }: KeyRule,
+): void {
+  const { name, keys } = readLayout(database, parent.current)!;
+  const wanted = `${referenced.toSorted()}`;
+  if (
+    !keys.some((key) => key.isPlain && `${key.columns.toSorted()}` === wanted)
+  ) {
+    throw new Refusal("its parent has no unique index on these columns");
+  }
+  const own = columns.map((it) => `child.${identifier(it)}`);
+  const [orphan] = database.all(
+    `select 1 from ${table} as child where ${
+      own.map((it) => `${it} is not null`).join(" and ")
+    } and not exists (
+      select 1 from ${name} as parent where (${
+      referenced.map((it) => `parent.${identifier(it)}`)
+    }) = (${own})) limit 1`,
+  );
+  if (orphan) throw new Refusal("a row refers to a row that the parent lacks");
+}
+
+function defaultSql(
+  { default: given, type = "" }: DefinedColumn,
+  { isText, isBytes }: SqliteColumn,
+): string {
+  if (given === "now") {
+    return type === "date" ? "current_date" : "current_timestamp";
+  }
+  if (typeof given !== "object" || type.endsWith("[]") && given.text !== "{}") {
+    throw new Refusal("SQLite has no such value");
+  }
+  const text = type.endsWith("[]") ? "[]" : given.text;
+  if (isBytes && /^\\x([\da-f]{2})*$/i.test(text)) return `x'${text.slice(2)}'`;
+  return !isText && /^(-?\d+(\.\d+)?|true|false)$/.test(text)
+    ? text
+    : `'${text.replaceAll("'", "''")}'`;
+}

@@ -1,0 +1,73 @@
+/** What a table has at its source besides rows, in a form that each SQL sink can build. It holds no expression. */
+import type { SourceType } from "../data/table_change.ts";
+import type { TableName } from "./contract.ts";
+
+export interface TableDefinition {
+  /** The same for the servers that understand each other's types. */
+  readonly family: string;
+  readonly columns: readonly DefinedColumn[];
+  /** The primary key is not among them. */
+  readonly indexes: readonly Index[];
+  readonly keys: readonly ForeignKey[];
+  /** What no sink can build, by the name of a column or of the part itself. */
+  readonly leftOut: readonly (readonly [kind: LeftOutKind, name: string])[];
+}
+
+export type LeftOutKind =
+  | "check"
+  | "collation"
+  | "default"
+  | "generated"
+  | "index"
+  | "partitioning"
+  | "policy"
+  | "trigger"
+  | "update time";
+
+export interface DefinedColumn {
+  readonly name: string;
+  /** The type as the source shows it. */
+  readonly shown: string;
+  /** The type for a server of the same family. Absent if the values would change in it. */
+  readonly own?: string | undefined;
+  /** The types that `own` needs. */
+  readonly types?: readonly SourceType[];
+  /** The built-in type that a mirror would have. If it is absent, the values decide. */
+  readonly type?: string | undefined;
+  /** True if `type` says less than `shown`, as a text does for an enum. */
+  readonly isLoose?: boolean;
+  readonly isRequired: boolean;
+  /** True if "a" equals "A" by a collation that only `own` has. */
+  readonly ignoresCase?: boolean;
+  /** Set for a counter: its next number, or "1" if the largest value decides. */
+  readonly next?: string | undefined;
+  /** A text is the value as a record has it. */
+  readonly default?: { readonly text: string } | "now" | "uuid" | undefined;
+}
+
+export interface Index {
+  /** Empty if the source has no name for it. The same goes for a foreign key. */
+  readonly name: string;
+  readonly isUnique: boolean;
+  /** False for a full-text, spatial, vector, partial or functional index. */
+  readonly isPlain: boolean;
+  readonly parts: readonly IndexPart[];
+}
+
+export interface IndexPart {
+  readonly column: string;
+  /** 0 for the whole value. */
+  readonly prefix: number;
+  readonly isDescending: boolean;
+}
+
+export interface ForeignKey {
+  readonly name: string;
+  readonly columns: readonly string[];
+  readonly parent: TableName;
+  readonly referenced: readonly string[];
+  /** Such as "ON DELETE CASCADE", which all databases write alike. */
+  readonly actions: string;
+  /** True if only the commit checks it. */
+  readonly isDeferred?: boolean;
+}

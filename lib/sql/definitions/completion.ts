@@ -1,0 +1,264 @@
+/**
+ * Gives the tables that a run has created the rules of their sources, after the rows. A draft gets them before
+ * the swap, so a killed run leaves no table without its rules.
+ *
+ *   source:  lines (id: counter, price: not null, order_id: refers to orders, check "positive")
+ *   1. the draft of lines gets NOT NULL and its counter, and all drafts get their indexes
+ *   2. it gets its foreign key, to the draft of orders. If orders was there before, that waits for the swap.
+ *   3. after the swap, the counters of the older tables pass their largest ids
+ *   4. a warning names "lines.positive", and another each rule that the server has refused
+ */
+import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import type { Log } from "../../base/log.ts";
+import { leftOut } from "../../base/problem.ts";
+import type { StageContext } from "../../connector/contract.ts";
+import { nameKey } from "../../connector/names/table_patterns.ts";
+import type { TargetSet } from "../../connector/names/target_set.ts";
+import type { LeftOutKind } from "../../connector/table_definition.ts";
+import type { TableOptions } from "../options.ts";
+import type { CopiedTable } from "./copied_table.ts";
+import {
+  columnsOf,
+  freeName,
+  type Place,
+  type Rule,
+  rulesOf,
+} from "./rules.ts";
+
+/** A connection that changes tables. Its statements may take any time. */
+export interface Builder extends AsyncDisposable {
+  /** As in a definition. */
+  readonly family: string;
+  /** The kind of rule whose name must differ from those of other tables' rules. */
+  readonly sharesNames: "index" | "foreign key";
+  /** The names in use beside a table, in lower case. The tables of one schema get the same set. */
+  namesBeside(table: string): Promise<Set<string>>;
+  /** Adds all rules or none. Returns the reason if the server refuses them. */
+  add(target: Target, rules: readonly Rule[]): Promise<string | undefined>;
+  /** For a server whose counters do not follow the ids of new rows. */
+  raiseCounters?(tables: readonly Target[]): Promise<string | undefined>;
+}
+
+export interface Target extends Place {
+  readonly source: CopiedTable;
+}
+
+export type OpenBuilder<Options> = (
+  options: Options,
+  stage: StageContext,
+) => Promise<Builder>;
+
+const leftOutTexts: Record<LeftOutKind, string> = {
+  check: "Checks are left out",
+  collation: "Collations are left out, so texts can compare in another way",
+  default: "Defaults that are expressions are left out",
+  generated: "Generated columns have their values, but not their expressions",
+  index:
+    "Indexes with an expression, a condition or a special method are left out",
+  partitioning: "Partitioned tables have become plain tables",
+  policy: "Policies of row security are left out",
+  trigger: "Triggers are left out",
+  "update time":
+    "Columns do not get the time of an update, as ON UPDATE is left out",
+};
+
+export function withCompletion<Options extends TableOptions>(
+  set: TargetSet,
+  tables: readonly Options[],
+  open: OpenBuilder<Options>,
+  stage: StageContext,
+): TargetSet {
+  if (!tables.every(({ copied }) => copied)) return set;
+  const completion = new Completion(tables, () => open(tables[0]!, stage));
+  const { draft, swap, finish } = set;
+  if (!draft || !swap) {
+    return {
+      ...set,
+      async finish(waitMs) {
+        await finish?.(waitMs);
+        await completion.buildNew([]);
+        await completion.end(stage.log);
+      },
+    };
+  }
+  return {
+    ...set,
+    async draft(written) {
+      const found = await draft(written);
+      await completion.buildNew(found.parts!.map(({ name }) => name));
+      return found;
+    },
+    async swap(drafts) {
+      if (!await swap(drafts)) return false;
+      await completion.end(stage.log).catch((error) => {
+        throw new ConveyorError(
+          Code.Unknown,
+          `The tables have their new rows, but can lack counters and foreign keys: ${
+            messageOf(error)
+          }`,
+        );
+      });
+      return true;
+    },
+  };
+}
+
+class Completion {
+  readonly #tables: readonly TableOptions[];
+  readonly #open: () => Promise<Builder>;
+  /** The place of each table of the source in `#tables`. */
+  readonly #order: ReadonlyMap<string, number>;
+  /** The names for each warning. */
+  readonly #notes = new Map<string, string[]>();
+  #drafts: readonly string[] = [];
+  #family = "";
+
+  constructor(tables: readonly TableOptions[], open: () => Promise<Builder>) {
+    this.#tables = tables;
+    this.#open = open;
+    this.#order = new Map(tables.map((it, n) => [nameKey(it.copied!), n]));
+  }
+
+  /** `drafts` is empty if the rows are in the tables themselves. */
+  async buildNew(drafts: readonly string[]): Promise<void> {
+    const all = this.#targets(this.#drafts = drafts),
+      created = all.filter(isCreated);
+    if (created.length === 0) return;
+    await using builder = await this.#open();
+    this.#family = builder.family;
+    for (const target of created) {
+      await this.#add(builder, target, rulesOf(target.source.definition));
+    }
+    for (const target of created) {
+      await this.#add(builder, target, this.#keysOf(target, all, true));
+    }
+    await this.#raise(builder, created);
+  }
+
+  async end(log: Log): Promise<void> {
+    const all = this.#targets([]), created = all.filter(isCreated);
+    if (created.length < all.length) {
+      await using builder = await this.#open();
+      for (const target of created) {
+        await this.#add(builder, target, this.#keysOf(target, all, false));
+      }
+      await this.#raise(builder, all.filter((it) => !isCreated(it)));
+    }
+    for (const { source: { name, definition, retyped } } of created) {
+      this.#note("Columns have another type than at the source", ...retyped!);
+      const folded = definition.family === this.#family
+        ? []
+        : definition.columns
+          .filter((it) => it.ignoresCase).map((it) =>
+            ["collation", it.name] as const
+          );
+      for (const [kind, part] of [...definition.leftOut, ...folded]) {
+        this.#note(leftOutTexts[kind], part ? `${name}.${part}` : name);
+      }
+    }
+    for (const [text, names] of this.#notes) {
+      if (names.length > 0) {
+        log.warn(text, {
+          names: names.join(text === refusedText ? "; " : ", "),
+        }, leftOut);
+      }
+    }
+  }
+
+  #targets(drafts: readonly string[]): readonly Target[] {
+    return this.#tables.map(({ table, copied }, n) => (
+      { table, current: drafts[n] ?? table, source: copied! }
+    ));
+  }
+
+  /** The foreign keys whose parent is new too, or the others. */
+  #keysOf({ source }: Target, all: readonly Target[], ofNew: boolean): Rule[] {
+    const own = this.#order.get(nameKey(source))!;
+    const isUpdated = this.#tables[own]!.on_conflict !== "error" &&
+      all[own]!.current === all[own]!.table;
+    return source.definition.keys.flatMap((key) => {
+      const n = this.#order.get(nameKey(key.parent)) ?? -1, parent = all[n];
+      if ((!parent || isCreated(parent)) !== ofNew) return [];
+      if (parent && !(isUpdated && n >= own)) {
+        return { ...key, kind: "foreign key", parent };
+      }
+      this.#note(
+        parent
+          ? "Foreign keys that form a cycle are left out, because a later update could send a row before its parent"
+          : "Foreign keys to tables outside of the copy are left out",
+        `${source.name} (${key.columns.join(", ")}) to ${key.parent.name}`,
+      );
+      return [];
+    });
+  }
+
+  /** The server reads the table once for all rules. If it refuses them, each is tried alone. */
+  async #add(builder: Builder, target: Target, rules: readonly Rule[]) {
+    const { source } = target;
+    const shares = ({ kind }: Rule) => kind === builder.sharesNames;
+    const taken = rules.some(shares)
+      ? await this.#namesBeside(builder, target)
+      : undefined;
+    const named = rules.map((rule) =>
+      "column" in rule ? rule : {
+        ...rule,
+        name: freeName(source.name, rule, shares(rule) ? taken : undefined),
+      }
+    );
+    if (named.length > 1 && !await builder.add(target, named)) return;
+    for (const rule of named) {
+      const reason = await builder.add(target, [rule]);
+      if (!reason) continue;
+      const columns = columnsOf(rule);
+      const kind = "isUnique" in rule && rule.isUnique
+        ? "unique index"
+        : rule.kind;
+      this.#note(
+        refusedText,
+        `${kind} of ${source.name} (${columns.join(", ")}): ${
+          this.#withoutDrafts(reason)
+        }`,
+      );
+    }
+  }
+
+  /** Users know only their tables. */
+  #withoutDrafts(text: string): string {
+    return this.#drafts.reduce(
+      (text, draft, n) =>
+        text.replaceAll(
+          draft.split(".").at(-1)!,
+          () => this.#tables[n]!.copied!.name,
+        ),
+      text,
+    );
+  }
+
+  /** The drafts do not have the names of their tables and primary keys yet. */
+  async #namesBeside(builder: Builder, { table }: Target) {
+    const taken = await builder.namesBeside(table);
+    for (const { copied } of this.#tables) {
+      const name = copied!.name.toLowerCase();
+      taken.add(name).add(`${name}_pkey`);
+    }
+    return taken;
+  }
+
+  async #raise(builder: Builder, targets: readonly Target[]): Promise<void> {
+    const reason = await builder.raiseCounters?.(targets);
+    if (reason) {
+      this.#note(refusedText, `the next numbers of counters: ${reason}`);
+    }
+  }
+
+  #note(text: string, ...names: readonly string[]): void {
+    this.#notes.getOrInsert(text, []).push(...names);
+  }
+}
+
+const refusedText =
+  "The target has refused these, so the rows stay without them";
+
+function isCreated({ source }: Target): boolean {
+  return source.retyped !== undefined;
+}

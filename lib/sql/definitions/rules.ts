@@ -1,0 +1,116 @@
+/** The rules that a copied table gets after its rows, and the SQL that the databases write alike for them. */
+import type {
+  DefinedColumn,
+  ForeignKey,
+  Index,
+  IndexPart,
+  TableDefinition,
+} from "../../connector/table_definition.ts";
+import { identifier } from "../clauses.ts";
+import { ruleNameBytesMax } from "../limits.ts";
+
+export type Rule = ColumnRule | IndexRule | KeyRule;
+
+export interface ColumnRule {
+  readonly kind: "not null" | "default" | "counter";
+  readonly name: string;
+  readonly column: DefinedColumn;
+}
+
+export interface IndexRule extends Index {
+  readonly kind: "index";
+}
+
+export interface KeyRule extends Omit<ForeignKey, "parent"> {
+  readonly kind: "foreign key";
+  readonly parent: Place;
+}
+
+/** Both names are as the option `table` has them. */
+export interface Place {
+  readonly table: string;
+  /** The table that has the new rows now, which can be a draft. */
+  readonly current: string;
+}
+
+/** Marks a foreign key that `replace` may lift while it changes both tables. Tables store it, so it never changes. */
+export const keyMark = "copied by Conveyor";
+
+/** A counter comes last, because it can need an index. */
+export function rulesOf({ columns, indexes }: TableDefinition): Rule[] {
+  const of = (kind: ColumnRule["kind"], has: (it: DefinedColumn) => unknown) =>
+    columns.filter(has).map((column) => ({ kind, name: column.name, column }));
+  return [
+    ...of("not null", (it) => it.isRequired),
+    ...of("default", (it) => it.default),
+    ...indexes.map((index) => ({ ...index, kind: "index" as const })),
+    ...of("counter", (it) => it.next),
+  ];
+}
+
+/**
+ * An index or a key keeps its name, so that later migrations find it. `taken` has the names in lower case that it
+ * competes with, and gets the new one. A name that is taken, or is that of a column, begins with its table's.
+ */
+export function freeName(
+  table: string,
+  rule: Rule,
+  taken?: Set<string>,
+): string {
+  const columns = columnsOf(rule);
+  const own = taken && rule.name === columns[0] ? "" : rule.name;
+  const ending = rule.kind !== "index" ? "fkey" : rule.isUnique ? "key" : "idx";
+  const stem = [table, ...own ? [own] : [...columns, ending]].join("_");
+  for (let count = own ? 0 : 1;; count++) {
+    const suffix = count > 1 ? `_${count}` : "", text = count ? stem : own;
+    const room = new Uint8Array(ruleNameBytesMax - suffix.length);
+    const { read } = new TextEncoder().encodeInto(text, room);
+    const name = text.slice(0, read) + suffix;
+    if (taken?.has(name.toLowerCase())) continue;
+    taken?.add(name.toLowerCase());
+    return name;
+  }
+}
+
+export function columnsOf(rule: Rule): readonly string[] {
+  if ("column" in rule) return [rule.column.name];
+  return rule.kind === "index"
+    ? rule.parts.map(({ column }) => column)
+    : rule.columns;
+}
+
+/** With `isCut`, the index has only the start of the value. */
+export function partSql(
+  { prefix, isDescending }: IndexPart,
+  column: string,
+  isCut: boolean,
+): string {
+  return (isCut ? `substr(${column}, 1, ${prefix})` : column) +
+    (isDescending ? " DESC" : "");
+}
+
+/** All names are quoted. */
+export function indexSql(
+  table: string,
+  name: string,
+  isUnique: boolean,
+  parts: readonly string[],
+): string {
+  const kind = isUnique ? "UNIQUE INDEX" : "INDEX";
+  return `CREATE ${kind} ${name} ON ${table} (${parts.join(", ")})`;
+}
+
+export function keySql(
+  { name, columns, referenced, actions, isDeferred }: KeyRule,
+  parent: string,
+  quoted: (name: string) => string = identifier,
+): string {
+  const [own, others] = [columns, referenced]
+    .map((names) => names.map((it) => quoted(it)).join(", "));
+  return [
+    `CONSTRAINT ${quoted(name)} FOREIGN KEY (${own})`,
+    `REFERENCES ${parent} (${others})`,
+    actions,
+    isDeferred && "DEFERRABLE INITIALLY DEFERRED",
+  ].filter(Boolean).join(" ");
+}
