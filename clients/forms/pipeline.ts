@@ -439,6 +439,10 @@ export type PipelineConnector = {
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
+    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column. `copy --append` sets them. */
+    target_types?: { [name: string]: string } | undefined;
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    keep_values?: boolean | undefined;
     /** `container` reads the logs of container runtimes. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
@@ -451,6 +455,8 @@ export type PipelineConnector = {
     quote_escape?: "quote" | "backslash" | undefined;
     /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
     columns?: ReadonlyArray<string> | undefined;
+    /** A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL. Default: `false`. */
+    short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
     /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
@@ -459,6 +465,8 @@ export type PipelineConnector = {
       type?: string | undefined;
       /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
       format?: string | undefined;
+      /** The `format` of a `timestamptz` has no `%z`, and means UTC. Default: `false`. */
+      utc?: boolean | undefined;
       /** Numbers look like `1,5`. Default: `false`. */
       decimal_comma?: boolean | undefined;
       /** The comma, point, space or apostrophe between groups of three digits. */
@@ -545,6 +553,8 @@ export type PipelineConnector = {
     } | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
+    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder). Default: in a new folder, up to 1 GiB. */
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
@@ -619,6 +629,8 @@ export type PipelineConnector = {
     quote_escape?: "quote" | "backslash" | undefined;
     /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
     columns?: ReadonlyArray<string> | undefined;
+    /** A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL. Default: `false`. */
+    short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
     /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
@@ -627,6 +639,8 @@ export type PipelineConnector = {
       type?: string | undefined;
       /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
       format?: string | undefined;
+      /** The `format` of a `timestamptz` has no `%z`, and means UTC. Default: `false`. */
+      utc?: boolean | undefined;
       /** Numbers look like `1,5`. Default: `false`. */
       decimal_comma?: boolean | undefined;
       /** The comma, point, space or apostrophe between groups of three digits. */
@@ -1184,6 +1198,29 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
+    /** [Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
+    types?: { [name: string]: {
+      /** The type of the column. @default "infer" */
+      type?: string | undefined;
+      /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
+      format?: string | undefined;
+      /** The `format` of a `timestamptz` has no `%z`, and means UTC. Default: `false`. */
+      utc?: boolean | undefined;
+      /** Numbers look like `1,5`. Default: `false`. */
+      decimal_comma?: boolean | undefined;
+      /** The comma, point, space or apostrophe between groups of three digits. */
+      thousands?: string | undefined;
+      /** The sign or word beside each number, such as `%`. */
+      unit?: string | undefined;
+      /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
+      accounting?: boolean | undefined;
+      /** The texts that mean NULL, such as `[NA]`. */
+      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
+      keep_empty?: boolean | undefined;
+    } | string } | string | undefined;
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    keep_values?: boolean | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
@@ -1206,6 +1243,8 @@ export type PipelineConnector = {
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
+    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
     /** If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter. @default "error" */
@@ -1470,6 +1509,29 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
+    /** [Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
+    types?: { [name: string]: {
+      /** The type of the column. @default "infer" */
+      type?: string | undefined;
+      /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
+      format?: string | undefined;
+      /** The `format` of a `timestamptz` has no `%z`, and means UTC. Default: `false`. */
+      utc?: boolean | undefined;
+      /** Numbers look like `1,5`. Default: `false`. */
+      decimal_comma?: boolean | undefined;
+      /** The comma, point, space or apostrophe between groups of three digits. */
+      thousands?: string | undefined;
+      /** The sign or word beside each number, such as `%`. */
+      unit?: string | undefined;
+      /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
+      accounting?: boolean | undefined;
+      /** The texts that mean NULL, such as `[NA]`. */
+      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
+      keep_empty?: boolean | undefined;
+    } | string } | string | undefined;
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    keep_values?: boolean | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
@@ -1510,6 +1572,8 @@ export type PipelineConnector = {
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
+    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
     /** If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter. @default "error" */
@@ -1522,6 +1586,8 @@ export type PipelineConnector = {
     tombstones?: "dead_letter" | "delete" | undefined;
     /** What happens to a field without a column. @default "warn" */
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** Removes the zero bytes of a text, which PostgreSQL cannot store. Otherwise its record is a dead letter. Default: `false`. */
+    remove_zero_bytes?: boolean | undefined;
     /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
     /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
@@ -1770,6 +1836,10 @@ export type PipelineConnector = {
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
+    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column. `copy --append` sets them. */
+    target_types?: { [name: string]: string } | undefined;
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    keep_values?: boolean | undefined;
     /** The format of the files. With `auto`, [their content decides](formats.md#reading). Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
@@ -1782,6 +1852,8 @@ export type PipelineConnector = {
     quote_escape?: "quote" | "backslash" | undefined;
     /** The names, for CSV, TSV or a sheet without a header. Default: the header. */
     columns?: ReadonlyArray<string> | undefined;
+    /** A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL. Default: `false`. */
+    short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
     /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
@@ -1790,6 +1862,8 @@ export type PipelineConnector = {
       type?: string | undefined;
       /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
       format?: string | undefined;
+      /** The `format` of a `timestamptz` has no `%z`, and means UTC. Default: `false`. */
+      utc?: boolean | undefined;
       /** Numbers look like `1,5`. Default: `false`. */
       decimal_comma?: boolean | undefined;
       /** The comma, point, space or apostrophe between groups of three digits. */
@@ -1925,6 +1999,8 @@ export type PipelineConnector = {
     } | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
+    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder). Default: in a new folder, up to 1 GiB. */
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
@@ -1958,6 +2034,29 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
+    /** [Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
+    types?: { [name: string]: {
+      /** The type of the column. @default "infer" */
+      type?: string | undefined;
+      /** The form of a date or a time, such as `%d.%m.%Y`. Default: ISO 8601. */
+      format?: string | undefined;
+      /** The `format` of a `timestamptz` has no `%z`, and means UTC. Default: `false`. */
+      utc?: boolean | undefined;
+      /** Numbers look like `1,5`. Default: `false`. */
+      decimal_comma?: boolean | undefined;
+      /** The comma, point, space or apostrophe between groups of three digits. */
+      thousands?: string | undefined;
+      /** The sign or word beside each number, such as `%`. */
+      unit?: string | undefined;
+      /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
+      accounting?: boolean | undefined;
+      /** The texts that mean NULL, such as `[NA]`. */
+      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
+      keep_empty?: boolean | undefined;
+    } | string } | string | undefined;
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    keep_values?: boolean | undefined;
     /** Tables that `snapshot` does not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
@@ -1977,6 +2076,8 @@ export type PipelineConnector = {
     create?: boolean | undefined;
     /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
+    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
     /** If the row exists, `nothing` keeps it, `update` changes it, and `error` makes a dead letter. @default "error" */

@@ -80,7 +80,7 @@ export function databaseAt(
   const { real, kind, start } = fileAt(path);
   const isNamed = kind !== "folder" && /\.(db3?|sqlite3?)$/i.test(path);
   return path !== text || isNamed || start.startsWith("SQLite format 3\0")
-    ? { ...at("sqlite", sqlite, real, { path }), warning }
+    ? { ...at("sqlite", sqlite, real, { path }), warning, hasLooseTypes: true }
     : undefined;
 }
 

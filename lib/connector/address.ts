@@ -20,6 +20,8 @@ export interface Address {
   readonly hasFiles?: boolean;
   /** True if it can be read only once, or only at a cost: a pipe or a download. */
   readonly isStream?: boolean;
+  /** True if a column can have values of several kinds, so that it is read with `types: auto`. */
+  readonly hasLooseTypes?: boolean;
   /** True if, as a target, its name has no format. */
   readonly lacksFormat?: boolean;
   readonly database?: Database;

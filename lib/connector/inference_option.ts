@@ -7,4 +7,9 @@ export const inferenceFields = {
     "Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells.",
     { default: true, since: 4 },
   ),
+  keep_types: optional(
+    flag,
+    "Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows.",
+    { unset: "`false`", since: 6 },
+  ),
 };

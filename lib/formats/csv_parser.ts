@@ -9,14 +9,13 @@
 import { quote } from "../base/errors.ts";
 import { guess, ofSource } from "../base/problem.ts";
 import type { Log } from "../base/log.ts";
-import { optionText } from "../base/option_words.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { CsvDoubts } from "./csv_doubts.ts";
+import { headerHint, shortFault, titleFault } from "./csv_faults.ts";
 import type { CsvFields, Dialect, QuoteEscape } from "./csv_fields.ts";
 import { CsvLines } from "./csv_lines.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
-import { headerDelimiter, isTitle } from "./csv_title.ts";
 import type { ReadOptions } from "./format.ts";
 import { uniqueNames } from "./header_names.ts";
 import {
@@ -36,6 +35,7 @@ const openQuote = "has a quote that is not closed";
 export class CsvParser implements LineParser {
   readonly #out: RowOutput;
   readonly #refuseLine: Refuse;
+  readonly #options: ReadOptions;
   readonly #isTsv: boolean;
   readonly #fromByte: number;
   readonly #dialect: Dialect;
@@ -67,9 +67,11 @@ export class CsvParser implements LineParser {
     format: "csv" | "tsv",
     out: RowOutput,
     refuse: Refuse,
-    { delimiter, columns, quote_escape, isOfSpark = false }: ReadOptions,
+    options: ReadOptions,
     from: Position,
   ) {
+    const { delimiter, columns, quote_escape, isOfSpark = false } = options;
+    this.#options = options;
     this.#out = out;
     this.#refuseLine = refuse;
     this.#isTsv = format === "tsv";
@@ -175,18 +177,12 @@ export class CsvParser implements LineParser {
     const text = line.toString();
     if (text.trim() === "") return this.#isSetOff = true;
     this.#mayHaveTitle = false;
-    const delimiter = headerDelimiter(text);
-    if (delimiter !== undefined) {
-      this.#headerFault = `is in a table with the delimiter ${
-        quote(delimiter)
-      }, which is not ${headerHint(this.#names!)}, and otherwise ${
-        optionText("source", "delimiter")
-      }`;
-    } else if (isTitle(this.#names![0]!, this.#isSetOff, text)) {
-      this.#headerFault = `seems to have a title ${
-        headerHint(this.#names!)
-      }, and otherwise ${optionText("source", "delimiter")}`;
-    }
+    this.#headerFault = titleFault(
+      this.#names!,
+      this.#isSetOff,
+      text,
+      this.#options,
+    );
     if (this.#headerFault !== undefined) this.#form = undefined;
     return line.byte <= this.#fromByte;
   }
@@ -321,10 +317,12 @@ export class CsvParser implements LineParser {
     if (fields.length > 1 && fields.every((field) => field === "")) {
       return void (this.#doubts!.isAfterGap = true);
     }
-    if (fields.length < this.#required) {
-      return `has only ${fields.length} of the ${this.#required} fields ${
-        headerHint(names)
-      }`;
+    const lacking = this.#required - fields.length;
+    if (lacking > 0) {
+      if (!this.#options.short_rows) {
+        return shortFault(names, fields.length, this.#required, this.#options);
+      }
+      fields = [...fields, ...Array(lacking).fill("")];
     }
     // A single name is rather a title, and a row with surplus fields may be shifted.
     const mayHaveUnnamed = fields.length <= names.length &&
@@ -339,7 +337,9 @@ export class CsvParser implements LineParser {
         const name = JSON.parse(this.#members[at]!.slice(0, -1));
         empty.push([name, !emptyTexts.has(at)]);
       } else if (fields[at]) {
-        return `has a field ${at + 1} without a name ${headerHint(names)}`;
+        return `has a field ${at + 1} without a name ${
+          headerHint(names, this.#options)
+        }`;
       }
     }
     this.#doubts!.add(fields.map((field) => field.trim()), end.line);
@@ -355,6 +355,7 @@ export class CsvParser implements LineParser {
     );
     this.#required = names.findLastIndex((name) => name !== "") + 1;
     this.#doubts = new CsvDoubts(this.#out, names, header, this.#fromByte);
+    this.#doubts.titleLines = this.#options.titleLines;
     this.#out.columns?.(names);
     this.#typers = this.#out.typersFor?.(uniqueNames(names));
     const delimiter = this.#dialect.delimiter!.charCodeAt(0);
@@ -379,11 +380,4 @@ export class CsvParser implements LineParser {
 function startKind(line: string): "empty" | "number" | "text" {
   if (line.startsWith("\t")) return "empty";
   return /^-?\d/.test(line) ? "number" : "text";
-}
-
-function headerHint(names: readonly string[]): string {
-  const header = quote(names.slice(0, 80).join());
-  return `in the header ${header}; if that is not the header, set ${
-    optionText("source", "skip_lines")
-  } or ${optionText("source", "columns")}`;
 }

@@ -63,6 +63,41 @@ export function delimiterBelow(
   return isTable && name.includes(" ") ? delimiter : undefined;
 }
 
+/** The number of lines above the header. Undefined if the first line is the header, or if no line looks like one. */
+export function titleLines(
+  start: Uint8Array,
+  options: ReadOptions,
+): number | undefined {
+  const lines: { text: string; number: number }[] = [];
+  new LineSplitter(options.encoding, (line) => {
+    const text = line.toString().replace(
+      /"[^"]+"/g,
+      (cell) => cell.replace(/[^\p{L}\d]/gu, ""),
+    );
+    if (line.line > options.skip_lines && !/^[\s,;]*$|^sep=.$/i.test(text)) {
+      lines.push({ text, number: line.line });
+    }
+    return lines.length < 2 * csvTitleLines;
+  }).push(start, true);
+  const at = lines.findIndex(({ text }, at) => {
+    const delimiter = options.delimiter ?? delimiterOf(text);
+    return isHeaderAt(at, lines.map(({ text }) => text.split(delimiter)));
+  });
+  return at > 0 ? lines[at]!.number - 1 : undefined;
+}
+
+/** A header has more names than each line above it, and ends where most rows below it end. */
+function isHeaderAt(at: number, rows: readonly string[][]): boolean {
+  const filled = (row: string[]) => row.filter((cell) => cell.trim()).length;
+  const end = (row: string[]) => row.findLastIndex((cell) => cell.trim());
+  const names = rows[at]!, below = rows.slice(at + 1);
+  const above = Math.max(0, ...rows.slice(0, at).map(filled));
+  const alike = below.filter((row) => row.length > 1 && end(row) <= end(names));
+  const hasNumbers = names.some((name) => /^[\d\s.,:/+-]*\d$/.test(name));
+  return filled(names) > Math.max(1, above) && !(hasNumbers && above > 1) &&
+    2 * alike.length > below.length;
+}
+
 /**
  * True if the only name of a header is rather a code fence, a comment or a title. A title has several
  * words, a blank line sets it off, and the next line could be a name.

@@ -1,5 +1,5 @@
 /**
- * Reads the start of an input a second time, ahead of its reader, for the sample of `types: infer`. It
+ * Reads the start of an input a second time, ahead of its reader, for the sample of `types`. It
  * also does so if that reader continues in the middle, so a restart infers the same types.
  */
 import { typeSampleBytes } from "./limits.ts";
@@ -7,6 +7,8 @@ import type { FormatReader, RowOutput } from "./row.ts";
 import { RowList } from "./row_list.ts";
 
 export class FirstRows {
+  /** The reader sets it if rows without cells count too. */
+  isJson = false;
   readonly #rows = new RowList();
   readonly #reader: FormatReader;
   readonly #sample: (payload: Uint8Array) => void;
@@ -41,8 +43,8 @@ export class FirstRows {
   }
 
   #take(): void {
-    for (const { payload, cells } of this.#rows.take()) {
-      if (cells) this.#sample(payload);
+    for (const { payload, cells, fault } of this.#rows.take()) {
+      if (cells || this.isJson && !fault) this.#sample(payload);
     }
   }
 }

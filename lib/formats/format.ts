@@ -22,6 +22,10 @@ export interface ReadOptions {
   readonly quote_escape?: QuoteEscape | undefined;
   /** True if the name of a CSV file is that of a part that Spark has written. It is no option of users. */
   readonly isOfSpark?: boolean;
+  /** The `skip_lines` that would pass over a title, if the start of a CSV file seems to have one. It is no option of users. */
+  readonly titleLines?: number | undefined;
+  /** For CSV: a row may end early. */
+  readonly short_rows?: boolean | undefined;
   /** For CSV without a header. */
   readonly columns?: readonly string[] | undefined;
   /** For JSON: the names that lead to the array of records, with dots between them. */

@@ -48,7 +48,9 @@ export interface RowOutput {
   readonly isFull: boolean;
   /** A row of CSV or TSV has `cells`, a mark of `cell_marks.ts`. */
   endRow(end: RowEnd, fault?: string, cells?: string): void;
-  /** If set, it gets the payloads of the first rows of CSV or TSV before `endRow` does. */
+  /** Says before the sample and the first row that the input is JSON. Returns true if it wants a sample of that. */
+  json?(): boolean;
+  /** If set, it gets the payloads of the first rows of CSV, TSV or JSON before `endRow` does. */
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
   /** A row that all of these have typed ends without `cells`. */
   typersFor?(names: readonly string[]): readonly CellTyper[] | undefined;

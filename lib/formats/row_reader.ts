@@ -1,6 +1,6 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
 import { hasBackslashes } from "./csv_escape.ts";
-import { delimiterBelow } from "./csv_title.ts";
+import { delimiterBelow, titleLines } from "./csv_title.ts";
 import { binaryFault, westernWord } from "./encoding.ts";
 import { FirstRows } from "./first_rows.ts";
 import {
@@ -30,6 +30,8 @@ import {
 import { guess, ofSource } from "../base/problem.ts";
 
 export class RowReader {
+  /** The first chunk must have this many bytes, or the whole input, so that all rows get the same types. */
+  readonly firstBytesMin: number;
   #rows: FormatReader;
   /** Returns the reader for an input with these first bytes. */
   #probe: ((start: Uint8Array) => FormatReader) | undefined;
@@ -46,14 +48,18 @@ export class RowReader {
   ) {
     this.#encoding = options.encoding;
     this.#parser = typeof format === "string" ? undefined : format;
-    const mayBeTable = typeof format === "string" &&
-      (/[ct]sv/.test(format) || options.format === "auto");
+    const named = options.records_at === undefined ? format : "json";
+    const mayBeTable = typeof named === "string" &&
+      (/[ct]sv|json/.test(named) || options.format === "auto");
     if (out.sample && mayBeTable) {
       const readerFor = (rows: RowOutput) =>
         new RowReader(format, options, rows);
       this.#first = new FirstRows(readerFor, out.sample);
     }
-    const named = options.records_at === undefined ? format : "json";
+    // The lines of a slow pipe must not wait for a sample.
+    this.firstBytesMin = this.#first && options.format !== "jsonl"
+      ? typeSampleBytes
+      : 0;
     this.#rows = named === "json"
       ? new JsonRows(options, out, from)
       : new LineRows(this.#parser ?? "text", options, out, from);
@@ -65,6 +71,8 @@ export class RowReader {
       const found = options.format === "auto" && !options.records_at
         ? formatOfContent(start, named, given)
         : named;
+      const isJudged = found.startsWith("json") && out.json?.();
+      if (isJudged && this.#first) this.#first.isJson = true;
       return readerOf(found, start, given, out, from);
     };
   }
@@ -72,11 +80,6 @@ export class RowReader {
   /** The position of the byte that `push` expects next. After a stray quote in CSV, it goes back. */
   get nextByte(): number {
     return Math.min(this.#rows.nextByte, this.#first?.nextByte ?? Infinity);
-  }
-
-  /** The first chunk must have this many bytes, or the whole input, so that all rows get the same types. */
-  get firstBytesMin(): number {
-    return this.#first ? typeSampleBytes : 0;
   }
 
   /** The earliest position that `nextByte` can go back to. */
@@ -101,13 +104,11 @@ export class RowReader {
 
   /** Reads some of the bytes: `nextByte` says how many. The caller may then reuse their memory. */
   push(bytes: Uint8Array): void {
-    const start = this.nextByte;
-    this.#first?.push(bytes, start);
-    if (start < this.#rows.nextByte) return;
-    const chunk = bytes.subarray(0, readChunkBytes);
+    const start = this.nextByte, chunk = bytes.subarray(0, readChunkBytes);
     this.#rows = this.#probe?.(chunk) ?? this.#rows;
     this.#probe = undefined;
-    this.#rows.push(chunk);
+    this.#first?.push(bytes, start);
+    if (start >= this.#rows.nextByte) this.#rows.push(chunk);
   }
 
   /** Reads a chunk whose first byte has the position `start`. At each step, the output may be full. */
@@ -147,7 +148,12 @@ function readerOf(
   from: Start,
 ): FormatReader {
   const lines = (format: Format, given = options): FormatReader =>
-    new LineRows(format, given, out, from);
+    new LineRows(
+      format,
+      /[ct]sv/.test(format) ? withTitle(start, given) : given,
+      out,
+      from,
+    );
   switch (format) {
     case "json":
     case "json or jsonl":
@@ -208,6 +214,11 @@ function outlined(
     },
     finish: () => rows.finish(),
   };
+}
+
+function withTitle(start: Uint8Array, options: ReadOptions): ReadOptions {
+  if (options.columns) return options;
+  return { ...options, titleLines: titleLines(start, options) };
 }
 
 function withEncoding(

@@ -62,6 +62,8 @@ type Cells = readonly string[];
 export class TableDoubts {
   /** The caller sets it at an empty row. */
   isAfterGap = false;
+  /** The caller sets it if it has found a header below so many lines. */
+  titleLines: number | undefined;
   readonly #out: Pick<RowOutput, "warn">;
   readonly #names: Cells;
   readonly #named: number;
@@ -237,10 +239,12 @@ export class TableDoubts {
   #warn(kind: keyof typeof messages, cells: Cells, line: number): void {
     if (this.#warned.has(kind)) return;
     this.#warned.add(kind);
+    const title = kind === "second" && this.titleLines &&
+      [ofSource("If it is the header, set", "skip_lines", this.titleLines)];
     this.#out.warn?.(messages[kind], {
       row: cells.filter(Boolean).join(", ").slice(0, 80).toWellFormed(),
       line,
-    }, guess(...advice[kind] ?? []));
+    }, guess(...title || (advice[kind] ?? [])));
   }
 }
 

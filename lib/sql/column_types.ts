@@ -98,6 +98,8 @@ export class ColumnValues {
     return {
       ...this.#noted(type, usual),
       ...{ spelling, isTextToBeExact },
+      ...!usual && shown.kind === "mixed" && this.#hidesNumbers() &&
+        { hidesNumbers: true },
       ...isDoubtful && { wanted: fresh },
     };
   }
@@ -109,6 +111,15 @@ export class ColumnValues {
       ...this.#noted(type, this.#usual(false)),
       spelling: type === stored ? undefined : this.#spelling(type),
     };
+  }
+
+  /** True if most values are numbers, and no source has judged the column, as after a function. */
+  #hidesNumbers(): boolean {
+    let lead = 0;
+    this.#each((bytes, start) => {
+      lead += jsonTypeOf(bytes[start]!) === number ? 1 : -1;
+    });
+    return lead > 0 && this.#announced.kind === "null";
   }
 
   #usual(isAsAnnounced: boolean): DataType | undefined {
@@ -146,6 +157,18 @@ export class ColumnValues {
     const found: number[] = [];
     this.#eachMisfit(type, (...[, , , , i]) => void found.push(i));
     return found;
+  }
+
+  /** The records whose value would turn a column of this type into text. */
+  textMakers(type: DataType): readonly number[] {
+    if (!isLikeText(this.#holding(type))) return [];
+    const found: number[] = [];
+    this.#eachMisfit(type, (bytes, start, end, isCell, i) => {
+      const wider = this.#widened(type, bytes, start, end, isCell);
+      if (isLikeText(wider)) found.push(i);
+    });
+    // Values can also need text only together.
+    return found.length > 0 ? found : this.misfits(type);
   }
 
   /** The kind of JSON, for a table that is not typed. A text is never read as a number or a time. */
@@ -246,6 +269,10 @@ export class ColumnValues {
       if (visit(bytes, start, end, isCell, i)) return;
     }
   }
+}
+
+function isLikeText({ kind }: DataType): boolean {
+  return /^(string|mixed|json)$/.test(kind);
 }
 
 const one = new TextEncoder().encode("1");

@@ -25,6 +25,7 @@ import type { FormerTypes } from "./replace/former_types.ts";
 export interface RowOptions {
   readonly create: boolean;
   readonly infer_types: boolean;
+  readonly keep_types?: boolean | undefined;
   readonly columns: ReadonlyMap<string, RecordField> | undefined;
   readonly on_conflict: "error" | "nothing" | "update";
   readonly key: readonly string[] | undefined;
@@ -35,6 +36,8 @@ export interface RowOptions {
 
 export interface TableOptions extends RowOptions {
   readonly table: string;
+  /** Only PostgreSQL has this option. */
+  readonly remove_zero_bytes?: boolean | undefined;
   /** Set for a draft. */
   readonly formerTypes?: FormerTypes;
   /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
@@ -70,7 +73,7 @@ export function optionsForTable<Options extends TableOptions>(
 }
 
 export const rowFields: {
-  readonly [Name in keyof RowOptions]: Field<RowOptions[Name]>;
+  readonly [Name in keyof Required<RowOptions>]: Field<RowOptions[Name]>;
 } = {
   create: optional(
     flag,

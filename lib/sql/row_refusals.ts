@@ -93,6 +93,16 @@ export function misfitRefusal(
   );
 }
 
+export function textRefusal({ name, type }: Column): Error {
+  return refusal(
+    `The value for column ${
+      quote(name)
+    } (${type}) would turn the column into text. Correct the value, or set ${
+      optionText("sink", "keep_types", false)
+    }`,
+  );
+}
+
 /** For a record that has only its key. A function may have taken that from the old row of a delete. */
 export function bareKeyRefusal(
   batch: BatchView,

@@ -1,5 +1,6 @@
 /** The changes that a sink makes to its table, and what a database must do for them. */
 import type { Log } from "../base/log.ts";
+import { changed } from "../base/problem.ts";
 import { type DataType, isFloat, isSameType } from "../table/data_type.ts";
 import { staysText } from "../table/usual_type.ts";
 import type { NameRules } from "./column_names.ts";
@@ -9,6 +10,8 @@ import type { Catalog, ChosenType, StoredColumn } from "./table.ts";
 
 export interface TableStore<C extends StoredColumn> {
   readonly names: NameRules;
+  /** True if no text of the database can have a zero byte. */
+  readonly lacksZeroBytes?: boolean;
   /** The type of the column that the database has for this type. A text column holds all values. */
   columnType(type: DataType): DataType;
   typeName(type: DataType): string;
@@ -41,6 +44,8 @@ export interface TableChange {
 export interface FirstType extends ChosenType {
   /** True if the values are numbers or times, but only text holds them. */
   readonly isTextToBeExact?: boolean;
+  /** True if the column is text because of a few values among numbers. */
+  readonly hidesNumbers?: boolean;
   /** The type in a new table, if the user should know that a draft's column stays text. */
   readonly wanted?: DataType;
 }
@@ -110,7 +115,19 @@ export function reportChange(
       );
     }
   }
-  for (const { name: column, isTextToBeExact } of [...added, ...widened]) {
+  for (
+    const { name: column, isTextToBeExact, hidesNumbers } of [
+      ...added,
+      ...widened,
+    ]
+  ) {
+    if (hidesNumbers) {
+      log.warn(
+        "Column is text, because a few of its values are no numbers. Make them null in a function",
+        { table, column },
+        changed(),
+      );
+    }
     if (isTextToBeExact) {
       log.warn("Column is text, because no other type keeps all its digits", {
         table,

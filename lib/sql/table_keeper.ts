@@ -45,10 +45,19 @@ import {
   type TableChange,
   type TableStore,
 } from "./table_change.ts";
-import { refuseMisfits, type ValuesOf, wideningFor } from "./widenings.ts";
+import {
+  refuseMisfits,
+  refuseTexts,
+  type ValuesOf,
+  wideningFor,
+} from "./widenings.ts";
+import { handleZeroBytes } from "./zero_bytes.ts";
 
 /** The command level of the first version that keeps typed tables. */
 const typedTablesLevel = 4;
+
+/** The sessions of a sink share them, because one session can create the table before another looks at it. */
+const keptColumns = new WeakMap<TableOptions, object>();
 
 /** Another writer has changed the table. The records from `from` on are not written. */
 export class TableChanged extends Error {
@@ -70,6 +79,8 @@ export class TableKeeper<C extends StoredColumn> {
   #rules: ReadonlyMap<string, TypeRule> = new Map();
   /** The columns without values whose type cannot be changed. They stay text. */
   readonly #stayText = new Set<string>();
+  /** With `keep_types`, the columns that have had a type at the first look. */
+  readonly #kept: { names?: ReadonlySet<string> } = {};
 
   constructor(
     options: TableOptions,
@@ -88,6 +99,8 @@ export class TableKeeper<C extends StoredColumn> {
     const key = this.#options.key ?? options.sourceKey?.map(usable);
     this.#forNew = { ...this.#options, key: key?.length ? key : undefined };
     this.#binaries = new BinaryValues(stage.types);
+    this.#kept = keptColumns.get(options) ?? this.#kept;
+    keptColumns.set(options, this.#kept);
     this.#store = store;
     this.#stage = stage;
   }
@@ -166,6 +179,8 @@ export class TableKeeper<C extends StoredColumn> {
       } else if (names.size === 0) {
         rows = new Rows(batch, this.#table = this.#tableOf(catalog));
         refuseMisfits(rows, fixed, this.#values);
+        const { names: kept } = this.#kept;
+        if (kept) refuseTexts(rows, kept, this.#values);
         names = this.#newNames(rows, batch);
         if (names.size === 0 && !this.#widening(rows)) {
           await this.#reportFixedTypes(rows);
@@ -191,6 +206,9 @@ export class TableKeeper<C extends StoredColumn> {
   /** Only a snapshot gets the casts, because released pipelines have stored their values without them. */
   async #convert(rows: Rows): Promise<void> {
     await this.#binaries.convert(rows);
+    if (this.#store.lacksZeroBytes) {
+      handleZeroBytes(rows, !!this.#options.remove_zero_bytes);
+    }
     const known = this.#options.sourceKey && await this.#stage.types?.load();
     if (known) castJsonTexts(rows, known.atSource);
   }
@@ -223,6 +241,12 @@ export class TableKeeper<C extends StoredColumn> {
 
   async #read(): Promise<Catalog<C> | undefined> {
     const catalog = await this.#store.read();
+    if (this.#options.keep_types && !this.#options.formerTypes) {
+      this.#kept.names ??= new Set(
+        catalog?.columns.filter(({ chosen }) => chosen?.type.kind !== "null")
+          .map(({ name }) => name),
+      );
+    }
     if (catalog || this.#options.create) return catalog;
     throw errorWith(Code.FailedPrecondition, {
       kind: "needs_repair",

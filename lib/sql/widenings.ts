@@ -1,5 +1,6 @@
 /** Finds the columns that do not hold the values of a batch, among those whose type the sink may change. */
 import type { ColumnValues } from "./column_types.ts";
+import { textRefusal } from "./row_refusals.ts";
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
 import { type TableChange, textType, type Widening } from "./table_change.ts";
@@ -32,6 +33,20 @@ export function wideningFor(
   }
   const isTyped = typed.length > 0, widened = isTyped ? typed : plain;
   return widened.length > 0 ? { isTyped, added: [], widened } : undefined;
+}
+
+/** For `keep_types`. `kept` has the names of the columns that have had a type before the sink's first write. */
+export function refuseTexts(
+  rows: Rows,
+  kept: ReadonlySet<string>,
+  valuesOf: ValuesOf,
+): void {
+  for (const column of rows.table.columns) {
+    const type = column.chosen?.type;
+    if (!type || type.kind === "list" || !kept.has(column.name)) continue;
+    const found = valuesOf(rows, column).textMakers(type);
+    if (found.length > 0) rows.refuse(found, textRefusal(column));
+  }
 }
 
 /** `fixed` has the refusal for each column that the database cannot widen. */

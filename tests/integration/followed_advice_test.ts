@@ -271,6 +271,57 @@ Deno.test('the advice of "dead_letter.max_records" works in the pipeline of --pr
   assertEquals(arrived(folder).at(-1), "[1]");
 });
 
+Deno.test("short rows and titles are refused with one flag that loads them", async () => {
+  const table = "id,n,v\n1,a,2\n2,b,3\n";
+  const files = [
+    [`${table}3,c\n`, `${table}3,c,`],
+    [`Sales, all regions\n\n${table}`, table],
+    [`Sales,,\nAs of,2026-01-31,\n,,\n${table}`, table],
+    [`Region,North,\n${table}3,c,4\n`, `${table}3,c,4`],
+    [`Umsatz 2026\n${table.replaceAll(",", ";")}`, table],
+  ] as const;
+  for (const [text, expected] of files) {
+    using folder = prepared({ files: { "t.csv": text } });
+    const { stderr } = await copy(folder, "t.csv a.db");
+    const [, flag, value] = /set (--read|--skip-lines) '?(\d+|[^']+)/.exec(
+      stderr,
+    )!;
+    const again = await copy(folder, "t.csv out.csv", flag!, value!);
+    assertEquals(
+      [again.code, arrived(folder).join("\n")],
+      [0, expected.trim()],
+      stderr,
+    );
+  }
+});
+
+Deno.test("an append turns no column into text, and each flag that it names works", async () => {
+  const files = {
+    "first.csv": "id;n\n1;1.234,50\n",
+    "short.csv": "id,n\n2,1.234\n",
+    "word.jsonl": '{"id":3,"n":"soon"}\n{"id":4,"n":2.5}\n',
+  };
+  for (const target of ["a.db --table t", "a.parquet"]) {
+    using folder = prepared({ files });
+    const append = (file: string, ...more: string[]) =>
+      copy(folder, `${file} ${target} --append`, ...more);
+    const values = async () => {
+      await copy(folder, `${target} out.jsonl --replace`);
+      return folder.lines("out.jsonl").map((line) => JSON.parse(line).n);
+    };
+    await append("first.csv");
+    const short = await append("short.csv");
+    const [, rule] = / or --types '(.*?)'/.exec(short.stderr)!;
+    const [letters] = /copy-refused\S*jsonl/.exec(short.stderr)!;
+    await append("short.csv", "--types", rule!, "--replay", letters);
+    const word = await append("word.jsonl");
+    assertEquals(await values(), [1234.5, 1234, 2.5], target);
+    const [, given] = /--write '(.*?)'/.exec(word.stderr)!;
+    await append("word.jsonl", "--write", given!);
+    assertEquals((await values())![3], "soon");
+  }
+});
+
 Deno.test("the reason of a refused record names a flag that works", async () => {
   using folder = prepared({
     files: { "in.jsonl": Buffer.from('{"n":"\xe9","more":1}\n', "latin1") },

@@ -57,6 +57,24 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "auto leaves a word among the numbers of JSON",
+  job: "lib/formats/cells/readings",
+  filter: "values of JSON",
+  edits: [{
+    file: "lib/formats/cells/value_column.ts",
+    from: 'if (kind === "bigDecimal") return isNumber(bytes, start, end);',
+    to: 'if (kind === "bigDecimal") return true;',
+  }],
+}, {
+  name: "auto reads an appended 1.234 as a fraction",
+  job: "lib/formats/cells/readings",
+  filter: "one decision",
+  edits: [{
+    file: "lib/formats/cells/readings.ts",
+    from: "if (earlier.lacksThousandths) return undefined;",
+    to: "",
+  }],
+}, {
   name: "csv stores a shifted row without a warning",
   job: "lib/formats/table_doubts",
   filter: "stray comma",

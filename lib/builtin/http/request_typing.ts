@@ -26,7 +26,7 @@ export class RequestTyping {
     const log = ReadingLog.of(this.#stage.log, this.#types);
     const typing = new RowTyping(
       this.#types,
-      (it) => log.followed(it, { path }),
+      { add: (it) => log.followed(it, { path }) },
     );
     for (const { payload, cells } of records) {
       if (cells) typing.sample?.(payload!);

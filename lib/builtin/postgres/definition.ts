@@ -91,6 +91,11 @@ const sinkOptions = group(
     ...mirrorFields,
     ...targetFields,
     ...rowFields,
+    remove_zero_bytes: optional(
+      flag,
+      "Removes the zero bytes of a text, which PostgreSQL cannot store. Otherwise its record is a dead letter.",
+      { unset: "`false`", since: 6 },
+    ),
     replace: replaceField,
     require_empty: requireEmptyField,
   },

@@ -11,7 +11,7 @@ import type { Call } from "../command.ts";
 import { load } from "../load.ts";
 import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
-import { copyOf, pipelineOf } from "./copy_pipeline.ts";
+import { type Copy, copyOf, pipelineOf } from "./copy_pipeline.ts";
 import { copyError } from "./copy_error.ts";
 import { CopyNotes } from "./copy_notes.ts";
 import { givenOptions } from "./given_options.ts";
@@ -49,9 +49,12 @@ export async function copyCommand(
   }
   const fail = (error: unknown) => call.fail(copyError(error));
   // JSON leaves out the options without a value.
-  const form: Pipeline = JSON.parse(JSON.stringify(pipelineOf(copy)));
+  const formOf = (copy: Copy): Pipeline =>
+    JSON.parse(JSON.stringify(pipelineOf(copy)));
+  const form = formOf(copy), timeoutMs = call.session.patient.timeoutMs!;
+  const target = { to: to!, copy, timeoutMs };
   try {
-    const pipeline = await loadGiven(form);
+    let pipeline = await loadGiven(form);
     if (flags.isSet("print")) {
       const notes = secrets.added.keys().map((name) =>
         `# Set the variable ${name}, which has a secret.\n`
@@ -61,6 +64,10 @@ export async function copyCommand(
     }
     prepareWorkers(workers, pipeline.plan);
     using _variables = withVariables(secrets);
+    if (copy.sink.options.keep_types) {
+      const look = await load("./copy/target_columns");
+      pipeline = await loadGiven(formOf(await look.withTargetTypes(target)));
+    }
     using _log = logAsNotes(note);
     const { onceCommand } = await load("./once/once_command");
     await onceCommand({ ...call, fail }, pipeline, workers, {
@@ -79,8 +86,6 @@ export async function copyCommand(
       ],
       columns: async (written, copied) => {
         const look = await load("./copy/target_columns");
-        const timeoutMs = call.session.patient.timeoutMs!;
-        const target = { to: to!, copy, timeoutMs };
         try {
           const warning = await look.mergeWarning(target, written);
           if (warning) note(`Warning: ${warning}`);

@@ -111,7 +111,16 @@ export function pipelineOf({ source, sink, flattens }: Copy): object {
 function earlierData(flags: Flags): Options {
   if (flags.isSet("replace")) return { replace: true };
   const adds = flags.isSet("append") || ["key", "replay"].some(flags.text);
-  return { require_empty: !adds };
+  return { require_empty: !adds, ...adds && { keep_types: true } };
+}
+
+/** A target without types holds the values of JSON and SQLite as they are. */
+function keepsValues(from: Address, to: Address, flags: Flags): boolean {
+  const isTyped = (format = "") => /\b(parquet|avro)$/i.test(format);
+  const hasValues = from.hasLooseTypes ||
+    from.hasFiles && !/\.([ct]sv|xlsx|parquet|avro)$/i.test(from.place);
+  return !!hasValues && !to.database && flags.texts("types").length === 0 &&
+    !isTyped(to.lacksFormat ? flags.text("format") : to.place);
 }
 
 function checkFlags(from: Address, to: Address, flags: Flags): void {
@@ -196,6 +205,7 @@ function sourceOptions(from: Address, to: Address, flags: Flags): Options {
   return {
     ...from.source,
     ...rows,
+    ...keepsValues(from, to, flags) && { keep_values: true },
     ...readingOptions({ ...flags, text }, from),
   };
 }

@@ -24,6 +24,7 @@ export function readingOptions(flags: Flags, from?: Address): Options {
   const types = typesOf(flags), headers = flags.texts("header").map(headerIn);
   return {
     ...from?.hasFiles && { format: "auto", types: "auto" },
+    ...from?.hasLooseTypes && { types: "auto" },
     ...Object.fromEntries(named),
     ...types !== undefined && { types },
     ...headers.length > 0 && { headers: Object.fromEntries(headers) },

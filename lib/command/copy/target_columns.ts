@@ -1,9 +1,11 @@
-/** Looks at the target after a copy. Only Deno can import this file. */
+/** Looks at the target before an append, and after a copy. Only Deno can import this file. */
 import type { Address, CatalogColumn } from "../../connector/address.ts";
 import type { TableName } from "../../connector/contract.ts";
 import { catalogRowsMax } from "../../../clients/limits.ts";
+import { peekRecordsMax } from "../../connector/limits.ts";
 import { Sample } from "../peek/sample.ts";
 import { type Copy, eachSchema, eachTable } from "./copy_pipeline.ts";
+import { targetTypes } from "./target_types.ts";
 
 export type TargetColumn = {
   readonly table?: string;
@@ -73,6 +75,33 @@ export async function mergeWarning(
   const { n } = sample.rows<{ n: number }>()[0]!;
   if (n >= written) return;
   return `Rows of the input have the same key, so ${written} rows became ${n}. If they are different rows, give --key more columns, and use a new table`;
+}
+
+/** Gives an append the types of its target. With `text` in `--types`, the user asks for a column of text. */
+export async function withTargetTypes(target: Target): Promise<Copy> {
+  const { to: { database }, copy } = target, { source, sink, table } = copy;
+  if (JSON.stringify(sink.options).includes("{{")) return copy;
+  const name = database && table!.map(database.quoted).join(".");
+  const sample = await read(
+    target,
+    database
+      ? { query: `select * from ${name} limit ${peekRecordsMax}` }
+      : { format: sink.options.format, types: "auto", keep_values: true },
+  ).catch(() => {});
+  const rows = sample?.records.filter(({ recordType }) => !recordType) ?? [];
+  const types = targetTypes(rows.map(({ payload }) => payload), sample?.type);
+  const asksForText = Object.entries(Object(source.options.types))
+    .some(([name, rule]) =>
+      (Object(rule).type ?? rule) === "text" &&
+      (name === "*" || (types[name] ?? "text") !== "text")
+    );
+  const hints = rows.length > 0 && "format" in source.options &&
+    { target_types: types };
+  return {
+    ...copy,
+    source: { ...source, options: { ...hints, ...source.options } },
+    sink: { ...sink, options: { ...sink.options, keep_types: !asksForText } },
+  };
 }
 
 function read(

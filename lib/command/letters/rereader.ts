@@ -35,11 +35,15 @@ export class Rereader {
   constructor({ config: { connector }, options }: PlannedStage) {
     this.#reading = connector && sourceReading(connector);
     const { types } = options as Pick<ReadOptions, "types"> ?? {};
-    this.#typing = types && new RowTyping(types, (readings) => {
-      for (const [name, { doubt }] of readings) {
-        this.#doubt ??= doubt &&
-          `needs a rule in "types" for ${quote(name)}, because ${doubt.cause}`;
-      }
+    this.#typing = types && new RowTyping(types, {
+      add: (readings) => {
+        for (const [name, { doubt }] of readings) {
+          this.#doubt ??= doubt &&
+            `needs a rule in "types" for ${
+              quote(name)
+            }, because ${doubt.cause}`;
+        }
+      },
     });
   }
 
@@ -71,6 +75,10 @@ export class Rereader {
   #parsed(record: Record): Record {
     const reading = this.#reading, { payload, recordType } = record;
     const { error = "", header: kept, folders, ...metadata } = record.metadata;
+    // A row of a database that has not fitted `types`.
+    if (!reading && recordType === unreadableType && metadata.row) {
+      return { ...record, metadata, recordType: "" };
+    }
     // A longer line was cut.
     const isLine = letters.ofLine.test(error) && payload.length < lineBytesMax;
     if (!reading || recordType !== unreadableType || !isLine) return record;

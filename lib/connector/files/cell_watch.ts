@@ -12,15 +12,16 @@ export class CellWatch {
   constructor(
     log: ReadingLog,
     place: Record<string, string>,
-    { header = "" }: { header?: string } = {},
+    input: { readonly header?: string } | "values" = {},
   ) {
     this.#log = log;
     this.#typing = new RowTyping(
       log.unaskedTypes,
-      (readings) => log.unasked(readings, place),
+      { add: (readings) => log.unasked(readings, place) },
       "sheet" in place,
     );
-    this.#typing.header(header);
+    if (input === "values") this.#typing.judgeValues();
+    else this.#typing.header(input.header ?? "");
   }
 
   add(payload: Uint8Array, cells: string | undefined): void {

@@ -30,6 +30,7 @@ import type { ReadRecords, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
 import { CellWatch } from "./cell_watch.ts";
 import { noteDocument } from "./document_note.ts";
+import { EarlierReadings } from "./earlier_readings.ts";
 import {
   type FolderColumns,
   FolderTypes,
@@ -57,6 +58,8 @@ interface RecordOptions {
   readonly record_type: string;
   readonly folder_columns?: boolean | undefined;
   readonly types?: GivenTypes | undefined;
+  readonly target_types?: ReadonlyMap<string, DataType> | undefined;
+  readonly keep_values?: boolean | undefined;
 }
 
 const markNumbers = 5;
@@ -85,6 +88,9 @@ export class FileRecords implements PartOutput {
   #typing: RowTyping | undefined;
   readonly #readings: ReadingLog;
   #watch: CellWatch | undefined;
+  readonly #keepsValues: boolean;
+  /** True if the file or its part is JSON, and its values are judged. */
+  #hasValues = false;
   /** What `types` has made of the rows so far, in all parts of the file. */
   #type: DataType | undefined;
   /** True after the first batch with a readable row. */
@@ -95,18 +101,28 @@ export class FileRecords implements PartOutput {
 
   constructor(
     file: string,
-    { record_type: recordType, types, folder_columns }: RecordOptions,
+    options: RecordOptions,
     { name, checksumOf }: RowKeys,
     stage: StageContext,
     folders?: FolderColumns,
   ) {
+    const { record_type: recordType, types, folder_columns } = options;
     this.#folders = folders;
+    this.#keepsValues = !!options.keep_values;
     if (folder_columns !== false) this.#memberTypes = new FolderTypes();
     this.#file = file;
     this.#stage = stage;
     this.#readings = ReadingLog.of(stage.log, types);
-    this.#typing = types &&
-      new RowTyping(types, (it) => this.#readings.followed(it, this.#place));
+    // A router could not know the earlier files after a restart.
+    const earlier = stage.run &&
+      EarlierReadings.of(stage, options.target_types);
+    this.#typing = types && new RowTyping(types, {
+      earlier: earlier && ((name) => earlier.get(name)),
+      add: (readings) => {
+        earlier?.add(readings);
+        this.#readings.followed(readings, this.#place);
+      },
+    });
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
     this.#checksumOf = checksumOf;
     this.#recordType = recordType;
@@ -140,12 +156,13 @@ export class FileRecords implements PartOutput {
     const rowStart = batch.borders[4 * batch.count + 2]!;
     if (fault === undefined) {
       if (this.#table) this.#compare(this.#table);
-      if (this.#readings.unaskedBytes > 0 && (cells || this.#part.sheet)) {
+      const isJudged = cells || this.#part.sheet || this.#hasValues;
+      if (this.#readings.unaskedBytes > 0 && isJudged) {
         const { bytes, length } = batch.payload;
         this.#watch ??= new CellWatch(
           this.#readings,
           this.#place,
-          this.#header,
+          this.#hasValues ? "values" : this.#header,
         );
         this.#watch.add(bytes.subarray(rowStart, length), cells);
       }
@@ -204,6 +221,7 @@ export class FileRecords implements PartOutput {
     this.#noteTypes();
     this.#part = part;
     this.#watch = undefined;
+    this.#hasValues = false;
     this.#header = undefined;
     this.#table = { names: [] };
     this.#typing = this.#typing?.forNextInput(part);
@@ -239,6 +257,11 @@ export class FileRecords implements PartOutput {
 
   typersFor(names: readonly string[]): readonly CellTyper[] | undefined {
     return this.#typing?.typersFor(names);
+  }
+
+  json(): boolean {
+    if (!this.#keepsValues) this.#typing?.judgeValues();
+    return this.#hasValues = !this.#keepsValues;
   }
 
   header(header: string): void {

@@ -47,6 +47,7 @@ export interface FolderSettings {
   readonly partitions: readonly Partition[];
   readonly compression: PageCompression;
   readonly infer_types: boolean;
+  readonly keep_types?: boolean | undefined;
   readonly rewrite: boolean | undefined;
   readonly keep_partition_fields: boolean;
   /** Set for the drafts of a run. */
@@ -85,6 +86,8 @@ export class FolderSchema {
   #isGivenNarrower = false;
   /** The types that a router of d4ace07 has stored for the folder. */
   #stored = unknownType;
+  /** With `keep_types`, the type of the files that the sink has found. */
+  #kept = unknownType;
   /** The type that this router has last seen in the cluster, or has saved there. */
   #shared: DataType | undefined;
   /** The note that the cluster had at the start, if its file was deleted. */
@@ -173,6 +176,7 @@ export class FolderSchema {
     return new GrowingEncoder(this.type, {
       atSource,
       former,
+      keepsTypes: this.#kept !== unknownType,
       reading: { infers: this.infers, textTakesAll },
       join: (present, needed) => this.#joined(present, needed),
     });
@@ -241,9 +245,12 @@ export class FolderSchema {
   }
 
   #joined(present: DataType, needed: DataType): DataType {
-    if (this.rewrites) return widerColumn(present, needed);
-    const type = widerColumn(present, needed, textIfFlat);
-    return widerColumn(this.#stored, type, keepFirst);
+    const type = this.rewrites ? widerColumn(present, needed) : widerColumn(
+      this.#stored,
+      widerColumn(present, needed, textIfFlat),
+      keepFirst,
+    );
+    return widerColumn(this.#kept, type, keepFirst);
   }
 
   async #lookAtFiles(): Promise<void> {
@@ -273,6 +280,7 @@ export class FolderSchema {
         this.type,
       ),
     );
+    if (this.#settings.keep_types && !this.#hasFiles) this.#kept = this.type;
     this.#hasFiles = true;
     this.isUneven ||= files.some((each) =>
       this.columnsLackedBy(each).length > 0

@@ -26,7 +26,7 @@ import {
 } from "../option.ts";
 import { bulkBatch } from "../sink/bulk_batch.ts";
 import { firstColumnsLingerMs } from "../sink/limits.ts";
-import { typesOption } from "./types_option.ts";
+import { autoFields, typesOption } from "./types_option.ts";
 
 const delimiter = text(
   "must be one character other than a quote or a line end",
@@ -86,6 +86,11 @@ export const readFields = {
       unset: "the header",
     },
   ),
+  short_rows: optional(
+    flag,
+    "A row of CSV or TSV may have fewer fields than the header. Its last columns are then NULL.",
+    { unset: "`false`", since: 6 },
+  ),
   records_at: optional(
     text(
       'must be names with dots between them, such as "data.items"',
@@ -137,6 +142,7 @@ export const lakeFields = {
     "Under `once`, the run fails if nothing matches.",
     { unset: "only for a name without `*`", since: 6 },
   ),
+  ...autoFields,
 };
 
 export const tablesField = optional(

@@ -30,7 +30,7 @@ export class ReadingLog {
   /** For each column, the habit of the first input that had one. */
   readonly #habits = new Map<string, Habit>();
 
-  private constructor(log: Log, types: GivenTypes = new Map()) {
+  constructor(log: Log, types: GivenTypes = new Map()) {
     this.#log = log;
     this.#types = types;
     for (const [name, { written, ...rule }] of types) {
@@ -52,6 +52,7 @@ export class ReadingLog {
   followed(readings: Readings, place: Place): void {
     const assumed = this.#assumed(readings);
     if (assumed) this.#log.info(`Assumed that ${assumed}`, place);
+    this.#noteRemarks(readings, place);
     this.#warnOfDoubts(readings, "stays text", place);
     for (const [name, { habit }] of readings) {
       if (!habit || this.#habits.size >= typedColumnsMax) continue;
@@ -82,11 +83,31 @@ export class ReadingLog {
   #assumed(readings: Readings): string {
     const ruleOf = (name: string) => readings.get(name)!.assumed;
     const all = readings.keys()
-      .filter((name) => ruleOf(name) && this.#isNew(name, ruleOf(name)));
+      .filter((name) =>
+        ruleOf(name) && this.#isNew(name, wordsOf(ruleOf(name)!))
+      );
     return Array.from(
       Map.groupBy(all, (name) => wordsOf(ruleOf(name)!)),
       ([words, names]) => `${subject(names, "column")} has ${words}`,
     ).join("; ");
+  }
+
+  /** One note for all columns, with the first rule that would read each. */
+  #noteRemarks(readings: Readings, place: Place): void {
+    const remarkOf = (name: string) => readings.get(name)!.remark!;
+    const all = readings.keys()
+      .filter((name) => remarkOf(name) && this.#isNew(name, "remark"));
+    const ruleOf = (name: string) => remarkOf(name).choices[0];
+    for (const [hasRule, names] of Map.groupBy(all, (it) => !!ruleOf(it))) {
+      const { cause } = remarkOf(names[0]!);
+      this.#log.info(
+        `Assumed that ${subject(names, "column")} is text: ${cause}`,
+        place,
+        guess(
+          ...hasRule ? [this.#advice("For numbers, set", names, ruleOf)] : [],
+        ),
+      );
+    }
   }
 
   /** Columns with the same choices share a warning. */
@@ -97,7 +118,7 @@ export class ReadingLog {
     for (const names of groups.values()) {
       const { cause, choices } = doubtOf(names[0]!)!;
       const all = choices.map((rule, at) =>
-        this.#advice(at ? "or" : "Set", names, rule)
+        this.#advice(at ? "or" : "Set", names, () => rule)
       );
       this.#log.warn(
         `${subject(names)} ${state}: ${cause}`,
@@ -108,13 +129,17 @@ export class ReadingLog {
   }
 
   /** The whole option, so that it can replace the present one. */
-  #advice(intro: string, names: readonly string[], rule?: object): Advice {
+  #advice(
+    intro: string,
+    names: readonly string[],
+    ruleOf?: (name: string) => object | undefined,
+  ): Advice {
     const all = new Map<string, unknown>([[otherColumns, "auto"]]);
     for (const [name, { written }] of this.#types) {
       const type = written?.type.replace("infer", "auto");
       all.set(name, shortRule({ ...written, type }));
     }
-    for (const name of names) all.set(name, shortRule(rule!));
+    for (const name of names) all.set(name, shortRule(ruleOf!(name)!));
     const isAuto = all.size === 1 && all.get(otherColumns) === "auto";
     return ofSource(intro, "types", isAuto ? "auto" : Object.fromEntries(all));
   }
@@ -133,6 +158,7 @@ function subject([first, ...others]: string[], noun = "Column"): string {
 function wordsOf(rule: WrittenRule): string {
   return [
     rule.format && `the format ${quote(rule.format)}`,
+    rule.utc && "times in UTC",
     rule.decimal_comma && "a decimal comma",
     rule.thousands && `${quote(rule.thousands)} between thousands`,
     rule.unit && `the unit ${quote(rule.unit)}`,

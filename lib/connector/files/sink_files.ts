@@ -29,7 +29,12 @@ export interface BatchFiles extends FileWriter {
 export interface BinaryOptions extends
   Pick<
     ParquetSettings,
-    "infer_types" | "rewrite" | "keep_partition_fields" | "merge" | "former"
+    | "infer_types"
+    | "keep_types"
+    | "rewrite"
+    | "keep_partition_fields"
+    | "merge"
+    | "former"
   > {
   readonly value_schema: FileSchemaChoice | undefined;
   readonly compression: PageCompression | undefined;

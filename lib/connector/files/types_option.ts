@@ -49,6 +49,14 @@ const column = group({
     "The form of a date or a time, such as `%d.%m.%Y`.",
     { unset: "ISO 8601" },
   ),
+  utc: optional(
+    flag,
+    "The `format` of a `timestamptz` has no `%z`, and means UTC.",
+    {
+      unset: "`false`",
+      since: 6,
+    },
+  ),
   decimal_comma: optional(flag, "Numbers look like `1,5`.", {
     unset: "`false`",
   }),
@@ -87,6 +95,7 @@ const rules: Option<GivenTypes> = {
     return new Map(Array.from(given, ([name, own]) => [name, {
       type: givenType(own?.type),
       format: own?.format,
+      utc: own?.utc,
       decimal_comma: own?.decimal_comma ?? others?.decimal_comma,
       thousands: own?.thousands ?? others?.thousands,
       unit: own?.unit ?? others?.unit,
@@ -110,10 +119,31 @@ export const typesOption: Option<GivenTypes> = withShorthand(
   (type) => ({ [otherColumns]: type }),
 );
 
+export const keepValuesField = optional(
+  flag,
+  "`types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text.",
+  { unset: "`false`", since: 6 },
+);
+
+/** For the sources that read files and objects. */
+export const autoFields = {
+  target_types: optional(
+    mapping(
+      parsed(
+        "must be a type such as decimal(10,2)",
+        (name) => givenType(`${name}`),
+      ),
+    ),
+    "The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column. `copy --append` sets them.",
+    { since: 6 },
+  ),
+  keep_values: keepValuesField,
+};
+
 export function warnOfMissingColumns(
   typing: RowTyping,
   log: Log,
-  place: { readonly file: string } | { readonly path: string },
+  place: { readonly [name: string]: string },
 ): void {
   for (const column of typing.missing) {
     log.warn(`Input lacks a column that "types" names: ${column}`, place);
@@ -121,14 +151,14 @@ export function warnOfMissingColumns(
 }
 
 function conflictOf(
-  { type, format, decimal_comma: hasComma, thousands }: ColumnRule,
+  { type, format, utc, decimal_comma: hasComma, thousands }: ColumnRule,
 ): ["format" | "thousands", string] | undefined {
   if (thousands === (hasComma ? "," : ".")) {
     return ["thousands", 'must differ from the point; see "decimal_comma"'];
   }
   if (format === undefined) return undefined;
   const rule = type?.kind === "time"
-    ? formatRule(format, type.form)
+    ? formatRule(utc ? `${format}%z` : format, type.form)
     : "needs the type date, time, timestamp or timestamptz";
   return rule ? ["format", rule] : undefined;
 }

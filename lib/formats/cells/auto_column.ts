@@ -16,11 +16,14 @@ import {
   cellOf,
   type ColumnSample,
   doubt,
+  type Earlier,
   type Habit,
   laterReading,
+  likeEarlier,
   mergingZeros,
   nullWord,
   type Reading,
+  readingsOf,
   speller,
 } from "./readings.ts";
 
@@ -47,6 +50,7 @@ export class AutoColumn implements ColumnSample, CellTyper {
   constructor(
     readonly given: ColumnRule,
     readonly isSheet: boolean,
+    readonly earlier: Earlier,
     readonly report: (reading: Reading) => void,
   ) {
     this.keepsEmpty = given.keep_empty ?? false;
@@ -60,7 +64,16 @@ export class AutoColumn implements ColumnSample, CellTyper {
   }
 
   /** Ends the sample. */
-  settle(reading: Reading, habits: ReadonlySet<Habit>): void {
+  settle(own: Reading, habits: ReadonlySet<Habit>): void {
+    // The column has a type already, so its strays count as later cells.
+    if (own.strays && (this.earlier.type ?? text).kind !== "string") {
+      const strays = new Set(own.strays);
+      for (const cell of this.texts) {
+        if (strays.has(cell.trim())) this.texts.delete(cell);
+      }
+      own = readingsOf([this], habits).readings[0]!;
+    }
+    const reading = likeEarlier(own, this);
     const texts = reading.type.kind === "number" ? [...this.texts] : [];
     this.#isUnpadded = texts.some((cell) => /\.[1-9]$/.test(cell)) &&
       !texts.some((cell) => mergingZeros.test(cell));
@@ -135,13 +148,17 @@ export class AutoColumn implements ColumnSample, CellTyper {
         !habit && isNumeric(type) && /[.,e]/i.test(value);
       if (!isNew && this.#writeSpelled(out, value)) return true;
     }
-    if (this.#hasStray) return false;
+    if (this.#hasStray && (!assumed?.format || this.#spell(value))) {
+      return false;
+    }
     const next = this.#readingWith(cell);
     if (!next.doubt || type.kind === "null") {
       this.#follow(next);
       return this.#writeSpelled(out, value);
     }
-    if (assumed?.format || assumed?.decimal_comma || assumed?.thousands) {
+    // A time in ISO 8601 does not speak against the format of the other cells.
+    const spelling = assumed?.decimal_comma || assumed?.thousands;
+    if (assumed?.format ? !this.#spell(value) : spelling) {
       const { expected } = new CellReader(type, assumed);
       const rule = `must be ${expected} like the first rows, or get a rule`;
       throw Misfit.of(rule, cell);
@@ -182,7 +199,7 @@ export class AutoColumn implements ColumnSample, CellTyper {
   }
 }
 
-function cellIn(bytes: Uint8Array, start: number, end: number): string {
+export function cellIn(bytes: Uint8Array, start: number, end: number): string {
   if (bytes[start] !== quote) return textIn(bytes, start, end);
   const cell = textIn(bytes, start + 1, end - 1);
   return cell.includes("\\") ? stringIn(bytes, start, end) : cell;

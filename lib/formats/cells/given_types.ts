@@ -19,6 +19,8 @@ export interface WrittenRule extends Spelling {
 export interface Spelling {
   /** For a date or a time that is not in ISO 8601. */
   readonly format?: string | undefined;
+  /** True if the format of a `timestamptz` has no offset. */
+  readonly utc?: boolean | undefined;
   readonly decimal_comma?: boolean | undefined;
   readonly thousands?: string | undefined;
   readonly unit?: string | undefined;

@@ -21,7 +21,20 @@ export interface ColumnSample {
   readonly isSheet: boolean;
   /** What the user has said of the spelling. */
   readonly given: Spelling;
+  readonly earlier: Earlier;
 }
+
+/** What the earlier inputs of a run, or its target, say about a column. */
+export interface Earlier {
+  /** "mixed" says only that a database has numbers somewhere in the column. */
+  readonly type?: DataType | undefined;
+  /** They decide if the column's own input leaves two readings. */
+  readonly habits: ReadonlySet<Habit>;
+  /** True if the target has numbers, and none with three digits after the point. */
+  readonly lacksThousandths?: boolean;
+}
+
+export const nothingEarlier: Earlier = { habits: new Set() };
 
 export interface Reading {
   /** It is "null" while the column has no value. */
@@ -31,7 +44,16 @@ export interface Reading {
   /** Missing if the values are the same with each habit. */
   readonly habit?: Habit | undefined;
   /** Why the column stays text, and the rules that the user can choose from. */
-  readonly doubt?: { cause: string; choices: readonly WrittenRule[] };
+  readonly doubt?: Doubt;
+  /** The same for a column that is probably meant as text. */
+  readonly remark?: Doubt;
+  /** The few cells that are the cause of the doubt. */
+  readonly strays?: readonly string[];
+}
+
+export interface Doubt {
+  readonly cause: string;
+  readonly choices: readonly WrittenRule[];
 }
 
 /** What the columns of a file share: the mark before a fraction, or the order of day and month. */
@@ -46,6 +68,12 @@ export function habitOf({ format, decimal_comma }: Spelling): Habit {
 /** These mean NULL, except among texts. */
 export const nullWord =
   /^(n\.?[/ ]?a\.?|k\.a\.|nan|nat|<na>|\(?null\)?|none|nil|missing|0000-00-00|\\N|[-–—.]{1,3}|[?:…]|#(n\/a|div\/0!|value!|ref!|num!|null!|name\?))$/i;
+
+/** True for a text that means NULL beside numbers, times or booleans. */
+export function isBlank(text: string): boolean {
+  const value = text.trim();
+  return !value || nullWord.test(value);
+}
 
 /** As a number, `4.10` is `4.1`. */
 export const mergingZeros = /\.\d*[1-9]0+$/;
@@ -90,9 +118,37 @@ export function laterReading(
     const rule = next.assumed ? withOwn(next.assumed) : assumed;
     return { type, assumed: rule, habit: habit ?? next.habit };
   }
-  const rules = merges ? [own] : numbers && next.doubt?.choices || [];
+  const isZoned = own.format && own.type !== "time" &&
+    nameOf(next.type) === "timestamptz";
+  const rules = merges
+    ? [own]
+    : isZoned
+    ? [{ type: "timestamptz", utc: true }]
+    : numbers && next.doubt?.choices || [];
   const choices = rules.filter((rule) => rule.type !== "text").map(withOwn);
   return doubt(cell, "is unlike the first rows", [...choices, asText]);
+}
+
+/** Holds the reading of a whole sample against the type that its column has had before. */
+export function likeEarlier(own: Reading, column: ColumnSample): Reading {
+  const { type } = column.earlier, cells = [...column.texts];
+  const value = cells.find((cell) => !isBlank(cell));
+  if (!type || cells.length === 0) return own;
+  if (isText(type)) {
+    if (!own.assumed) return value === undefined ? text : own;
+    const choices = [own.assumed, asText];
+    return doubt(value ?? cells[0]!, "follows rows with text", choices);
+  }
+  if (value !== undefined) {
+    const isAlike = isNumeric(type)
+      ? isNumeric(own.type)
+      : own.type.kind === type.kind;
+    if (isAlike || own.doubt || type.kind === "mixed") return own;
+    const choices = [...own.remark?.choices ?? [], asText];
+    return doubt(value, "is unlike the earlier rows", choices);
+  }
+  const isOpen = own.doubt || own.type.kind === "null";
+  return isOpen ? { type, assumed: { type: nameOf(type), nulls: cells } } : own;
 }
 
 /** Returns a function that gives a cell the spelling of programs, or undefined if it lacks that of the rule. */
@@ -120,8 +176,8 @@ const forms: Record<string, "date" | "clock" | "local" | "instant"> = {
   timestamp: "local",
   timestamptz: "instant",
 };
-const text: Reading = { type: { kind: "string" } };
-const asText: WrittenRule = { type: "text" };
+export const text: Reading = { type: { kind: "string" } };
+export const asText: WrittenRule = { type: "text" };
 
 interface Trial {
   readonly rule: WrittenRule;
@@ -196,6 +252,7 @@ function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
   const read = trial?.read as string[] ?? values;
   const type = typeOfAll(numbers > 0 ? ["0", ...read] : read);
   if (isText(type)) {
+    if (trial?.rule.format) return besideOffsets(column, trial);
     return values.every(isLikeDate)
       ? doubt(values[0]!, "looks like a date, but is in no known form", [
         asText,
@@ -211,6 +268,23 @@ function readingOf(column: TriedColumn, habits: ReadonlySet<Habit>): Reading {
   return { type, habit, assumed: isPlain ? undefined : rule };
 }
 
+/** Another program has added times in ISO 8601. A date is then midnight in UTC, but a time of day needs its zone. */
+function besideOffsets(column: TriedColumn, trial: Trial): Reading {
+  const { values, nulls } = column;
+  const rule = { ...ruleOf(trial, nulls), type: "timestamptz", utc: true };
+  const read = /^time(stamptz)?$/.test(trial.rule.type)
+    ? []
+    : values.map(speller(rule));
+  const type = typeOfAll(read.map((value) => value ?? "?"));
+  const [iso = values[0]!] = values.filter(isTime);
+  if (type.kind !== "time") {
+    return doubt(iso, "is unlike the other cells", [asText]);
+  }
+  return trial.rule.type === "date"
+    ? { type, assumed: rule, habit: habitOf(rule) }
+    : doubt(iso, "has an offset, and other cells have none", [rule, asText]);
+}
+
 /** False if the values do not depend on a habit, as for whole numbers. */
 function isDisputed({ best: [a, b] }: TriedColumn): boolean {
   return !b || !!a!.rule.format || a!.read.some((v, k) => v !== b.read[k]);
@@ -223,12 +297,16 @@ function chosen(
 ): Trial | undefined {
   const { best, values, numbers } = column, first = best[0]!;
   if (best.length === 1 || !isDisputed(column)) return first;
-  const usual = best.filter(({ rule }) => habits.has(habitOf(rule)));
+  const { earlier } = column;
+  const usual = [habits, earlier.habits]
+    .map((some) => best.filter(({ rule }) => some.has(habitOf(rule))))
+    .find(({ length }) => length > 0) ?? [];
   const isPlain = first.read.every((value, k) => value === values[k]);
   if (usual.length > 0) {
     const isRisky = usual[0]!.rule.thousands === "," && habits.has(semicolons);
     return usual.length === 1 && !isRisky ? usual[0] : undefined;
   }
+  if (earlier.lacksThousandths) return undefined;
   // A program that writes `12.500` for 12.5 would write `980.000`.
   const isUneven = values.some((value) => /\.\d\d0$/.test(value)) &&
     (numbers > 0 || values.some((value) => /^-?[1-9]\d*$/.test(value)));
@@ -251,7 +329,9 @@ function doubtOf(
   const against = (value: string, cause: string): Reading =>
     doubt(value, cause, [ruleOf(trial, nulls), asText]);
   const first = values[0]!;
-  if (strays[0]) return against(strays[0], "is unlike the other cells");
+  if (strays[0]) {
+    return { ...against(strays[0], "is unlike the other cells"), strays };
+  }
   if (format?.includes("%y")) return against(first, "has no century");
   if (format) return undefined;
   if (unit && !/\p{Sc}/u.test(unit)) return against(first, "has a unit");
@@ -305,9 +385,9 @@ function typeOfAll(values: readonly string[]): DataType {
   return type.kind === "number" && type.isInteger ? { kind: "long" } : type;
 }
 
-function nameOf(type: DataType): string {
+export function nameOf(type: DataType): string {
   if (type.kind === "long") return "integer";
-  if (isNumeric(type)) return "decimal";
+  if (isNumeric(type) || type.kind === "mixed") return "decimal";
   const form = type.kind === "time" && type.form;
   return Object.keys(forms).find((name) => forms[name] === form) ?? type.kind;
 }

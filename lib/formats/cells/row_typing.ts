@@ -1,4 +1,5 @@
 /** Gives the rows of one input real values, by the option `types`. A row that is no JSON object stays as it is. */
+import { cachedText } from "../../../proto/text_cache.ts";
 import { quote } from "../../base/errors.ts";
 import { nearest } from "../../base/nearest.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
@@ -19,8 +20,16 @@ import {
   type GivenTypes,
   otherColumns,
 } from "./given_types.ts";
-import { habitOf, type Reading, readingsOf, semicolons } from "./readings.ts";
+import {
+  type Earlier,
+  habitOf,
+  nothingEarlier,
+  type Reading,
+  readingsOf,
+  semicolons,
+} from "./readings.ts";
 import { TypedColumn } from "./typed_column.ts";
+import { ValueColumn } from "./value_column.ts";
 
 /** A payload, and the mark of its cells if it has some. */
 export interface CellRow {
@@ -31,13 +40,17 @@ export interface CellRow {
 interface Member {
   readonly name: string;
   /** Undefined if no rule applies. */
-  readonly column: TypedColumn | AutoColumn | undefined;
+  readonly column: TypedColumn | AutoColumn | ValueColumn | undefined;
   /** True if the input has a type for it, so that its texts are no cells. */
   isDescribed?: true;
 }
 
-/** Gets what `auto` has found, by the name of the column. */
-export type ReadingReport = (readings: ReadonlyMap<string, Reading>) => void;
+/** What outlasts one input. */
+export interface ReadingReport {
+  /** Gets what `auto` has found, by the name of the column. */
+  add(readings: ReadonlyMap<string, Reading>): void;
+  readonly earlier?: ((name: string) => Earlier) | undefined;
+}
 
 export class RowTyping {
   /** `look` for the output of a reader. Undefined if no column is inferred. */
@@ -58,9 +71,11 @@ export class RowTyping {
   readonly #isSheet: boolean;
   /** True if only tables have cells that can change. */
   readonly #isAllAuto: boolean;
+  /** True if `auto` judges values that have kinds of their own. */
+  #hasValues = false;
   #habits: Set<string>;
   /** The columns of `auto` whose sample is still open, and the readings that are not reported yet. */
-  readonly #unsettled: AutoColumn[] = [];
+  readonly #unsettled: (AutoColumn | ValueColumn)[] = [];
   readonly #found = new Map<string, Reading>();
 
   constructor(types: GivenTypes, report?: ReadingReport, isSheet = false) {
@@ -88,6 +103,11 @@ export class RowTyping {
     return new RowTyping(this.#types, this.#report, sheet !== undefined);
   }
 
+  /** Says before the first row that the rows are from JSON or a database. */
+  judgeValues(): void {
+    this.#hasValues = true;
+  }
+
   /** Takes the header of CSV, before the first row. */
   header(text: string): void {
     if (text.includes(";")) this.#habits.add(semicolons);
@@ -111,7 +131,7 @@ export class RowTyping {
       columns.forEach((column, k) => column.settle(readings[k]!, habits));
     }
     if (this.#found.size === 0) return;
-    this.#report?.(this.#found);
+    this.#report?.add(this.#found);
     this.#found.clear();
   }
 
@@ -153,10 +173,12 @@ export class RowTyping {
   /** Notes the names of a row, and adds its cells to the sample. */
   look({ payload, cells }: CellRow): void {
     const isRow = this.#scan(payload, viewOf(payload), 0, payload.length);
-    if (!isRow || !cells && !this.#isSheet) return;
+    if (!isRow || !cells && !this.#isSheet && !this.#hasValues) return;
     const { count, valueStarts, valueEnds } = this.#parts;
     for (let k = 0; k < count; k++) {
-      this.#row[k]!.column?.sample(payload, valueStarts[k]!, valueEnds[k]!);
+      const { column } = this.#row[k]!;
+      if (this.#hasValues && column instanceof TypedColumn) continue;
+      column?.sample(payload, valueStarts[k]!, valueEnds[k]!);
     }
   }
 
@@ -167,7 +189,7 @@ export class RowTyping {
   apply(rows: ByteWriter, start: number, cells?: string): string | undefined {
     const { bytes, view, length } = rows, out = this.#typed;
     const isCell = !!cells || this.#isSheet;
-    if (!isCell && this.#isAllAuto) return undefined;
+    if (!isCell && this.#isAllAuto && !this.#hasValues) return undefined;
     if (!this.#scan(bytes, view, start, length)) return undefined;
     this.settle();
     const { count, valueStarts, valueEnds } = this.#parts;
@@ -177,6 +199,9 @@ export class RowTyping {
       const { name, column, isDescribed } = this.#row[k]!;
       if (!column) continue;
       const from = valueStarts[k]!, to = valueEnds[k]!;
+      if (column instanceof ValueColumn) {
+        if (isDescribed || column.keeps(bytes, from, to)) continue;
+      }
       out.range(view, copied, from);
       copied = to;
       const isNull = to - from === 2 && bytes[from] === 0x22 && cells &&
@@ -191,6 +216,7 @@ export class RowTyping {
         } ${error.message}`;
       }
     }
+    if (copied === start) return undefined;
     out.range(view, copied, length);
     rows.length = start;
     rows.range(out.view, 0, out.length);
@@ -210,7 +236,10 @@ export class RowTyping {
     this.#layout = parts.layout;
     for (let k = 0; k < parts.count; k++) {
       const from = parts.nameStarts[k]! - 1, to = parts.nameEnds[k]! + 1;
-      this.#row[k] = this.#named(stringIn(bytes, from, to));
+      const name = cachedText(bytes, from + 1, to - 1);
+      this.#row[k] = this.#named(
+        name.includes("\\") ? stringIn(bytes, from, to) : name,
+      );
     }
     return true;
   }
@@ -224,15 +253,24 @@ export class RowTyping {
     }
     const rule = own ?? others;
     const column = rule && isAuto(rule)
-      ? new AutoColumn(rule, this.#isSheet, (it) => this.#found.set(name, it))
+      ? this.#autoColumn(name, rule)
       : rule && new TypedColumn(rule, this.#isSheet);
-    if (column instanceof AutoColumn) this.#unsettled.push(column);
     const member = { name, column };
     this.#members.set(name, member);
     return member;
   }
+
+  #autoColumn(name: string, rule: ColumnRule): AutoColumn | ValueColumn {
+    const earlier = this.#report?.earlier?.(name) ?? nothingEarlier;
+    const report = (reading: Reading) => this.#found.set(name, reading);
+    const column = this.#hasValues
+      ? new ValueColumn(rule, earlier, report)
+      : new AutoColumn(rule, this.#isSheet, earlier, report);
+    this.#unsettled.push(column);
+    return column;
+  }
 }
 
-function isAuto({ written }: ColumnRule): boolean {
+export function isAuto({ written }: ColumnRule): boolean {
   return written?.type === "auto";
 }

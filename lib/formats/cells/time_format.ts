@@ -62,7 +62,7 @@ export function formatRule(
   return count("I") === count("p") ? undefined : "must have %I and %p together";
 }
 
-/** The format must have no `formatRule`. */
+/** The format must have no `formatRule`, but that of an instant in UTC has no `%z`. */
 export function timeReader(format: string, form: TimeType["form"]): TimeReader {
   const source = format.replace(
     /%(.)|[^\w ]/gs,
@@ -74,7 +74,8 @@ export function timeReader(format: string, form: TimeType["form"]): TimeReader {
     if (!parts) return undefined;
     if (form === "date") return dateOf(parts);
     if (form === "clock") return clockOf(parts);
-    return `${dateOf(parts)}T${clockOf(parts)}${parts.zone ?? ""}`;
+    const zone = parts.zone ?? (form === "instant" ? "Z" : "");
+    return `${dateOf(parts)}T${clockOf(parts)}${zone}`;
   };
 }
 

@@ -49,6 +49,8 @@ export interface Growth {
   readonly atSource: DataType;
   readonly reading: Reading;
   readonly former?: FormerColumns | undefined;
+  /** True if `join` turns no column into text, because of `keep_types`. */
+  readonly keepsTypes?: boolean;
   /** Joins the present columns with the columns that records need. */
   join(present: DataType, needed: DataType): DataType;
 }
@@ -91,7 +93,9 @@ export class GrowingEncoder implements FileEncoder {
       throw new ConveyorError(
         Code.InvalidArgument,
         `The payload does not fit the Parquet schema of the earlier records: ${error.sentence}. Convert it in a function, or set ${
-          optionText("sink", "value_schema")
+          this.#growth.keepsTypes
+            ? optionText("sink", "keep_types", false)
+            : optionText("sink", "value_schema")
         }`,
       );
     }

@@ -2,6 +2,11 @@
 import { Faults } from "../../records/pipeline/faults.ts";
 import { plural, wordsBy } from "../../connector/cursor/words.ts";
 import type { Facts } from "../../connector/facts.ts";
+import {
+  keepValuesField,
+  typesOption,
+} from "../../connector/files/types_option.ts";
+import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { hasParts } from "../../connector/names/table_patterns.ts";
 import {
   duration,
@@ -21,7 +26,12 @@ import {
 } from "../../connector/lookup/lookup_query.ts";
 import { queryEveryMs, queryOverlapMs, queryOverlapRows } from "./limits.ts";
 
-export interface QueryOptions {
+export interface TypesOptions {
+  readonly types?: GivenTypes | undefined;
+  readonly keep_values?: boolean | undefined;
+}
+
+export interface QueryOptions extends TypesOptions {
   readonly query: string;
   readonly cursor: string | undefined;
   readonly key: readonly string[] | undefined;
@@ -31,7 +41,7 @@ export interface QueryOptions {
 
 export type Overlap = { readonly ms: number } | { readonly rows: number };
 
-export interface SnapshotOptions {
+export interface SnapshotOptions extends TypesOptions {
   readonly snapshot: readonly string[];
   readonly exclude: readonly string[] | undefined;
   readonly definitions?: boolean | undefined;
@@ -84,7 +94,7 @@ const overlap: Option<Overlap> = parsed(
 );
 
 export const queryFields: {
-  readonly [Name in keyof GivenOptions]: Field<GivenOptions[Name]>;
+  readonly [Name in keyof Required<GivenOptions>]: Field<GivenOptions[Name]>;
 } = {
   query: optional(
     selectOption,
@@ -128,6 +138,12 @@ export const queryFields: {
       since: 4,
     },
   ),
+  types: optional(
+    typesOption,
+    "[Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`.",
+    { unset: "those of the database", since: 6 },
+  ),
+  keep_values: keepValuesField,
 };
 
 /** Describes options that do not fit together. */
@@ -137,6 +153,9 @@ export function queryConflict(
   const { query, cursor, key, overlap } = options;
   const given = (["cursor", "key", "every", "overlap"] as const)
     .find((name) => options[name] !== undefined);
+  if (options.types && !selects(options)) {
+    return 'has "types", which needs "query" or "snapshot"';
+  }
   return options.definitions && !options.snapshot
     ? 'has "definitions", which needs "snapshot"'
     : query === undefined

@@ -2,6 +2,7 @@
  * One pass over the result of a query. It yields the rows that were not sent before, each with a position
  * from which a new pass goes on. No position needs to compare values, so only the server orders rows.
  */
+import type { BatchBuilder } from "../../data/batch_builder.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { ReadRecords } from "../../connector/contract.ts";
 import type { QuerySession } from "./dialect.ts";
@@ -20,6 +21,8 @@ export interface PassParts {
   readonly rows: RowBuffer;
   readonly spansMax: number;
   readonly announce: (type: DataType) => Promise<void> | undefined;
+  /** Applies `types`, after the rows have got their hashes. */
+  readonly typed?: (batch: BatchBuilder) => BatchBuilder;
 }
 
 /** The rows that a pass has read from its floor on. */
@@ -93,7 +96,8 @@ export class Pass {
   }
 
   *#send(mayWait: boolean): Generator<ReadRecords> {
-    const { rows, spansMax } = this.#parts, { marks, batch: { count } } = rows;
+    const { rows, spansMax, typed } = this.#parts,
+      { marks, batch: { count } } = rows;
     const known = this.#known, start = this.#start, earlier = this.#earlier;
     const trail = this.#trail, rise = this.#rise, sent = this.#sent;
     const { end, unsent } = known.sort(
@@ -117,7 +121,7 @@ export class Pass {
         spans: [...earlier, ...spans, ...known.missingAt(marks.first + to)],
       });
     };
-    yield { kind: "records", batch, cursorAfter };
+    yield { kind: "records", batch: typed?.(batch) ?? batch, cursorAfter };
   }
 }
 

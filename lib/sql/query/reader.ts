@@ -7,7 +7,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, warningOnce } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import type { DataType } from "../../table/data_type.ts";
+import { type DataType, isSameType } from "../../table/data_type.ts";
 import type {
   Reader,
   ReadEvent,
@@ -41,6 +41,7 @@ import {
 } from "./position.ts";
 import { RowBuffer } from "./row_buffer.ts";
 import { rowsIn } from "./spans.ts";
+import { checkNamedColumns, TypedResult } from "./typed_result.ts";
 
 type Events = AsyncGenerator<ReadEvent, Position>;
 
@@ -60,6 +61,7 @@ export class QueryReader implements Reader {
   #mixed: ConveyorError | undefined;
   /** The text under `columnsName`. */
   #columns: string | undefined;
+  #result: TypedResult | undefined;
 
   constructor(dialect: Dialect, options: QueryOptions, stage: StageContext) {
     this.#dialect = dialect;
@@ -248,9 +250,20 @@ export class QueryReader implements Reader {
       spansMax: pass ? queryResultSpansMax : querySpansMax,
       announce: async (type) => {
         if (!pass) await this.#noteColumns(type, start);
-        await stage.types?.announce(type);
+        await stage.types?.announce(this.#resultOf(type).type);
       },
+      typed: (batch) => this.#result!.typed(batch),
     });
+  }
+
+  /** What `auto` has decided holds for later passes too. */
+  #resultOf(type: DataType): TypedResult {
+    const options = this.#options, result = { type, key: options.key };
+    if (!this.#result) checkNamedColumns([result], options, this.#stage);
+    if (this.#result && isSameType(this.#result.ownType, type)) {
+      return this.#result;
+    }
+    return this.#result = new TypedResult(result, options, this.#stage);
   }
 
   /** `select *` can get a column, which the rows before the cursor have left without. */

@@ -24,6 +24,7 @@ import type {
 import { queryEventBytes, queryEventRows } from "./limits.ts";
 import type { SnapshotOptions } from "./options.ts";
 import { chosenTables, missedTables } from "./table_choice.ts";
+import { checkNamedColumns, TypedResult } from "./typed_result.ts";
 
 export class SnapshotReader implements Reader {
   readonly #dialect: Dialect;
@@ -31,6 +32,7 @@ export class SnapshotReader implements Reader {
   readonly #stage: StageContext;
   /** Set if a read has ended after the sinks got its tables. */
   #broken: Error | undefined;
+  #results: readonly TypedResult[] = [];
 
   constructor(dialect: Dialect, options: SnapshotOptions, stage: StageContext) {
     this.#dialect = dialect;
@@ -69,8 +71,20 @@ export class SnapshotReader implements Reader {
       ? await session.define(chosen)
       : [];
     const found = await session.beginSnapshot(chosen);
+    const results = chosen.map(({ name, key }, n) => (
+      { name, key, type: found[n]! }
+    ));
+    checkNamedColumns(results, this.#options, this.#stage);
+    this.#results = results
+      .map((each) => new TypedResult(each, this.#options, this.#stage));
     const tables = chosen.map(({ schema, name, key }, n) => (
-      { schema, name, key, type: found[n]!, definition: defined[n] }
+      {
+        schema,
+        name,
+        key,
+        type: this.#results[n]!.type,
+        definition: defined[n],
+      }
     ));
     this.#stage.run?.input.expect(
       await session.snapshotRows?.() ??
@@ -84,7 +98,7 @@ export class SnapshotReader implements Reader {
       );
     }
     this.#reportMissed(listed, chosen);
-    if (tables.length === 1) await types?.announce(found[0]!);
+    if (tables.length === 1) await types?.announce(tables[0]!.type);
     await memory?.save(snapshotName, JSON.stringify(tables));
     return tables;
   }
@@ -124,7 +138,7 @@ export class SnapshotReader implements Reader {
     );
   }
 
-  /** Small tables share an event. */
+  /** Small tables share an event, unless `types` reads their rows. */
   async *#rows(
     session: QuerySession,
     tables: readonly SnapshotTable[],
@@ -142,8 +156,8 @@ export class SnapshotReader implements Reader {
         batch.end();
       },
     };
-    const take = (): ReadEvent => {
-      const { batch } = out, first = sent + 1;
+    const take = (result?: TypedResult): ReadEvent => {
+      const batch = result?.typed(out.batch) ?? out.batch, first = sent + 1;
       out.batch = new BatchBuilder();
       sent += batch.count;
       this.#stage.run?.input.add(batch.count);
@@ -152,11 +166,16 @@ export class SnapshotReader implements Reader {
     };
     for (const [n, { schema, name: table }] of tables.entries()) {
       fields = sharedFields({ metadata: { schema, table } });
+      const result = this.#results[n]!, { readsRows } = result;
+      if (readsRows && out.batch.count > 0) yield take();
       await session.selectTable(n);
       while (await session.fetch(out)) {
         const { count, payload: { length } } = out.batch;
-        if (count >= queryEventRows || length >= queryEventBytes) yield take();
+        if (count >= queryEventRows || length >= queryEventBytes) {
+          yield take(result);
+        }
       }
+      if (readsRows && out.batch.count > 0) yield take(result);
     }
     if (out.batch.count > 0) yield take();
   }

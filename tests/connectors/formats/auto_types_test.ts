@@ -7,6 +7,8 @@ import { assertEquals, assertMatch } from "@std/assert";
 import type { Random } from "../../../lib/base/random.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { offersOf } from "../../fixtures/formats/typed_source.ts";
+import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
+import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { file, rowsIn, table } from "./sqlite_loads.ts";
@@ -175,4 +177,33 @@ Deno.test("a replay refuses a line that only the rest of its file could decide",
     `--replay ${letters}`,
   );
   assertEquals(rowsIn(folder, "id, day"), ["1,'2024-01-31'", "2,'2024-02-01'"]);
+});
+
+Deno.test("copy judges the mixed columns of SQLite, in a table and in a query", async () => {
+  using folder = new CopyFolder();
+  const copy = (...words: string[]) =>
+    runInProcess("conveyor", ["copy", ...words], { cwd: folder.path });
+  folder.rows("in.db", "create table t (price real, day date, code text)");
+  folder.rows(
+    "in.db",
+    "insert into t values (9.9, '31/01/2024', '7'), ('', '', 'NA')",
+  );
+  for (const rows of [[], ["--query", "select * from t"]]) {
+    const words = ["in.db", "out.db", "--table", "t", "--replace", ...rows];
+    assertMatch((await copy(...words)).stderr, /"price" has "" for NULL/);
+    assertEquals(rowsIn(folder, "price, day, code"), [
+      "9.9,'2024-01-31','7'",
+      "NULL,NULL,'NA'",
+    ]);
+    const { stderr } = await copy(...words, "--types", "code: integer");
+    assertMatch(stderr, /Row 2 does not fit "types": the column "code"/);
+  }
+  await copy("in.db", "t.jsonl", "--table", "t");
+  assertMatch(
+    folder.lines("t.jsonl").join(),
+    /"31\/01\/2024".*,\{"price":"","day":""/,
+  );
+  folder.write("n.jsonl", '{"a":{"n":1}}\n{"a":{"n":2}}\n{"a":{"n":"-"}}\n');
+  const { stderr } = await copy("n.jsonl", "out.db", "--flatten");
+  assertMatch(stderr, /Warning: Column is text, .*column=a__n/);
 });

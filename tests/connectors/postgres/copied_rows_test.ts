@@ -58,7 +58,7 @@ testOrSkip(postgresMissing, "large batches for postgres", async (t) => {
   });
 
   await t.step("refuses only the bad rows", async () => {
-    const bad = ['{"n":-13}', '{"text":"\\ud83d"}', '{"text":"\\u0000"}'];
+    const bad = ['{"n":-13}', '{"text":"\\ud83d"}'];
     for (const [k, row] of bad.entries()) {
       await using sink = await prepare(`bad${k}`);
       const outcomes = await sink.write([...many, row, ...many]);

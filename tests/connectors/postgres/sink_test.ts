@@ -114,7 +114,7 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
         '{"id":-1}': "violates check constraint",
         '{"id":"x"}': "invalid input syntax for type integer",
         '{"id":2,"code":"long"}': "value too long",
-        '{"id":3,"code":"\\u0000"}': "unsupported Unicode escape",
+        '{"id":3,"code":"\\u0000"}': "remove_zero_bytes: true",
         '{"id":4,"parent":99}': "violates foreign key",
         '{"id":1,"code":"b"}': "Key (id)=(1) already exists",
         "no json": "must be JSON",
@@ -124,6 +124,12 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       const results = await sink.write(cases.map(([payload]) => payload));
       cases.forEach(([, says], at) => assertStringIncludes(results[at]!, says));
       assertEquals(await rows("picky"), ["(1,,)", "(5,,)"]);
+      await using asked = await open({
+        table: "picky",
+        remove_zero_bytes: true,
+      });
+      await asked.write(['{"id":6,"code":"a\\u0000\\\\"}']);
+      assertEquals((await rows("picky"))[2], '(6,"a\\\\",)');
     },
   );
 

@@ -60,6 +60,7 @@ export function tableStore(
 ): TableStore<PostgresColumn> {
   return {
     names,
+    lacksZeroBytes: true,
     columnType,
     typeName: nameOfType,
     declare: ({ definition }) => declaredTypes(sql, definition),

@@ -86,9 +86,13 @@ const affinities: readonly (readonly [RegExp, string])[] = [
 
 /** The type of a column by the storage classes of its values. Without values, the declared type counts. */
 export function typeOf(declared: string, found: readonly string[]): DataType {
+  const hasTexts = found.includes("text");
+  if (hasTexts && /^bool|int|real|floa|doub/i.test(declared)) {
+    return { kind: "mixed" };
+  }
   if (hasBooleans(declared)) return { kind: "boolean" };
   // SQLite has no class for times. The sinks find their form in the texts, also of an expression.
-  if (/^$|date|time/i.test(declared) && found.includes("text")) {
+  if (/^$|date|time/i.test(declared) && hasTexts) {
     return unknownType;
   }
   const types = found.flatMap((name) => classes[name] ?? []);

@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import {
   csvOf,
+  jsonOf,
   offersOf,
   TypedSource,
 } from "../../../fixtures/formats/typed_source.ts";
@@ -45,6 +46,10 @@ Deno.test("auto reads a column that has one reading, and says what it has assume
     ["Feb 3, 2024", '"2024-02-03"'],
     ["31.01.2024 7:05", '"2024-01-31T07:05:00"'],
     ["1/31/2024 1:05:09 PM", '"2024-01-31T13:05:09"'],
+    [
+      "01/31/1990|2010-02-23T02:58:41Z",
+      '"1990-01-31T00:00:00Z"|"2010-02-23T02:58:41Z"',
+    ],
     ["1:05 PM|9:00 AM", '"13:05:00"|"09:00:00"'],
   ];
   for (const [cells, expected, ...form] of samples) {
@@ -114,6 +119,11 @@ Deno.test("auto leaves a doubtful column as text, and each line of its warning w
     ["007.50|010.25", "unlike", "7.50|10.25 text"],
     ["1|2|about 3", "unlike", "1|2|null text"],
     ["2024-01-31|soon", "unlike", '"2024-01-31"|null text'],
+    [
+      "31.01.1990 7:05|2010-02-23T02:58:41Z",
+      "an offset",
+      '"1990-01-31T07:05:00Z"|"2010-02-23T02:58:41Z" text',
+    ],
     ["NA|NA", "a text or NULL", "null|null text"],
     ["3. März 2024|15. Mai 2024", "a date", "text"],
     ["3 févr. 2024|1 mars 2024", "a date", "text"],
@@ -166,6 +176,7 @@ Deno.test("auto never changes a cell after the sample in silence", async () => {
     ['""', "5", '"5"', "warning"],
     ["Ann", "NA", '"NA"', ""],
     ["31/01/2024", "01/31/2024", "refused", "warning"],
+    ["31/01/2024", "2024-02-01T02:58:41Z", '"2024-02-01T02:58:41Z"', "warning"],
     ["9,5", "1.5", "refused", "warning"],
   ];
   for (const [first, late, expected, told, beside, delimiter] of samples) {
@@ -240,4 +251,100 @@ Deno.test("auto reads the texts of a sheet, and keeps its numbers", async () => 
   // Excel shows the first as 3.3.
   const sums = await read(book(1.1 * 3, 3.333), { c: "decimal(10,2)" });
   assertMatch(sums.values, /^3\.3\|.*found 3\.333$/);
+});
+
+/** What a source has said: a warning, a note, or nothing. */
+function toldBy({ notes, warnings }: Pick<TypedSource, "notes" | "warnings">) {
+  return warnings.length > 0 ? "warning" : notes.length > 0 ? "note" : "";
+}
+
+Deno.test("auto judges the values of JSON, in its sample and after it", async () => {
+  // The first value, the next one, what that becomes, and what the source says.
+  const samples = [
+    ["9.9", '"n/a"', "null", "note"],
+    ["9.9", '""', "null", "note"],
+    ["9.9", '"NaN"', "null", "note"],
+    ["true", '"-"', "null", "note"],
+    ['"2024-01-31"', '""', "null", "note"],
+    ['"31/01/2024"', '"01/02/2024"', '"2024-02-01"', "note"],
+    ["null", '"Jan 3, 2024"', '"2024-01-03"', "note"],
+    ['"1565"', '"1,570"', '"1,570"', "note"],
+    ["9.9", '"55.9"', '"55.9"', "warning"],
+    ["9.9", '"pending"', '"pending"', "warning"],
+    ["9.9", "true", "true", "warning"],
+    ["9.9", "[1]", "[1]", "warning"],
+    ['"2024-01-31"', "20240131", "20240131", "warning"],
+    ['"31/01/2024"', '"soon"', '"soon"', "warning"],
+    ["null", '"01/02/2024"', '"01/02/2024"', "warning"],
+    ["9.9", '"Infinity"', '"Infinity"', ""],
+    ["1", "1e400", "1e400", ""],
+    ['"none"', '"-"', '"-"', ""],
+    ['"Ann"', '"n/a"', '"n/a"', ""],
+    ['"007"', '"12"', '"12"', ""],
+    ['"true"', '"false"', '"false"', ""],
+    ['{"v":1}', '""', '""', ""],
+    ['"2024-01-31"', '"2024-01-31 13:45"', '"2024-01-31 13:45"', ""],
+  ];
+  for (const [first, next, expected, told] of samples) {
+    for (const count of [1, 30]) {
+      const values = [...Array(count).fill(first), next].join("|");
+      const file = jsonOf(values, "x".repeat(20_000));
+      const found = await read(file), name = `${count} × ${first}, ${next}`;
+      assertEquals([found.all.at(-1), toldBy(found)], [expected, told], name);
+      if (told !== "warning") continue;
+      // A type refuses the values that no rule reads.
+      const { warnings } = await read(file, offersOf(found.warnings[0]).at(-1));
+      assertEquals(warnings, [], name);
+    }
+  }
+  const late = await read(
+    jsonOf(`${'"n/a"|'.repeat(30)}5`, "x".repeat(20_000)),
+  );
+  assertMatch(late.warnings.join(), /"n\/a" has come before its first value/);
+});
+
+Deno.test("a source leaves JSON alone without auto, and a note names the rule for numbers in quotes", async () => {
+  const file = jsonOf('9.9|"n/a"'), plain = await read(file, null);
+  assertEquals([plain.values, plain.warnings.flatMap(offersOf)], ['9.9|"n/a"', [
+    "auto",
+  ]]);
+  const keeping = new TypedSource("auto", { keep_values: true });
+  assertEquals([await keeping.read(file), toldBy(keeping)], [
+    ["9.9", '"n/a"'],
+    "",
+  ]);
+  const quoted = jsonOf('"1,200.5"|""'), { notes } = await read(quoted);
+  const [rule] = offersOf(notes[0]!.replace("For numbers, set", "Set"));
+  assertEquals((await read(quoted, rule)).values, "1200.5|null");
+  assertEquals(toldBy(await read(jsonOf('"Emma"|"Dune"|1984'))), "note");
+});
+
+Deno.test("one decision holds for all files of a run, and fits its target", async () => {
+  const money = { kind: "decimal", digits: 9, scale: 2 };
+  // The first file or the type of the target, the next file, its values, and what the source says of it.
+  const samples = [
+    ["1.234,50", "1.234", "1234", ""],
+    ["31/01/2024", "01/02/2024", '"2024-02-01"', ""],
+    ["9.9", "NA", "null", "note"],
+    ["DE|US", "NA", '"NA"', ""],
+    ["9.9", "soon", '"soon"', "warning"],
+    ["A7|B8", "9,5", '"9,5"', "warning"],
+    ["9,5", "1.25", "1.25", "warning"],
+    [money, "1.234", '"1.234"', "warning"],
+    [money, "2.5|3|soon", '2.5|3|"soon"', "warning"],
+    [money, "1.234|0.5", "1.234|0.5", ""],
+    [{ ...money, scale: 3 }, "1.234", "1.234", ""],
+  ] as const;
+  for (const [before, cells, expected, told] of samples) {
+    const isFile = typeof before === "string";
+    const target_types = new Map(isFile ? [] : [["C", before]]);
+    const source = new TypedSource("auto", { target_types });
+    if (isFile) await source.read(csvOf(before));
+    source.notes.length = 0;
+    const values = (await source.read(csvOf(cells))).join("|");
+    assertEquals([values, toldBy(source)], [expected, told], cells);
+  }
+  const source = new TypedSource("auto", {});
+  await source.read(jsonOf("9.9"));
+  assertEquals(await source.read(jsonOf('"n/a"')), ["null"]);
 });
