@@ -439,7 +439,7 @@ export type PipelineConnector = {
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
-    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column. `copy --append` sets them. */
+    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
     target_types?: { [name: string]: string } | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
@@ -1836,7 +1836,7 @@ export type PipelineConnector = {
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
-    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column. `copy --append` sets them. */
+    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
     target_types?: { [name: string]: string } | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;

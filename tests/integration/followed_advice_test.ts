@@ -415,4 +415,10 @@ Deno.test('the advice of "tables" works, and --table chooses a table only among 
   assertEquals(rows("one.db", "a"), [[1]]);
   await copy(folder, "a*.csv both.db --table a");
   assertEquals(rows("both.db", "a"), [[1], [2]]);
+  // Each table of an append is read with the types of its own target.
+  folder.write("a.csv", "n\nNA\n").write("b.csv", "m\nNA\n");
+  await copy(folder, "*.csv set.db --tables a,b --append");
+  assertEquals([rows("set.db", "a"), rows("set.db", "b")], [[[null], [1]], [[
+    "NA",
+  ], ["x"]]]);
 });

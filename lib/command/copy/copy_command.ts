@@ -66,7 +66,9 @@ export async function copyCommand(
     using _variables = withVariables(secrets);
     if (copy.sink.options.keep_types) {
       const look = await load("./copy/target_columns");
-      pipeline = await loadGiven(formOf(await look.withTargetTypes(target)));
+      pipeline = await loadGiven(
+        formOf(await look.withTargetTypes(target, from!)),
+      );
     }
     using _log = logAsNotes(note);
     const { onceCommand } = await load("./once/once_command");

@@ -77,31 +77,65 @@ export async function mergeWarning(
   return `Rows of the input have the same key, so ${written} rows became ${n}. If they are different rows, give --key more columns, and use a new table`;
 }
 
-/** Gives an append the types of its target. With `text` in `--types`, the user asks for a column of text. */
-export async function withTargetTypes(target: Target): Promise<Copy> {
+/**
+ * Gives an append the types of its target. With `text` in `--types`, the user asks for a column of text. A stream is
+ * not asked for its tables, because it comes only once.
+ */
+export async function withTargetTypes(
+  target: Target,
+  from: Address,
+): Promise<Copy> {
   const { to: { database }, copy } = target, { source, sink, table } = copy;
-  if (JSON.stringify(sink.options).includes("{{")) return copy;
-  const name = database && table!.map(database.quoted).join(".");
-  const sample = await read(
-    target,
-    database
-      ? { query: `select * from ${name} limit ${peekRecordsMax}` }
-      : { format: sink.options.format, types: "auto", keep_values: true },
-  ).catch(() => {});
-  const rows = sample?.records.filter(({ recordType }) => !recordType) ?? [];
-  const types = targetTypes(rows.map(({ payload }) => payload), sample?.type);
+  const types: Record<string, string> = {}, hints: typeof types = {};
+  let hasRows = false;
+  const isSet = table?.includes(eachTable) && source.options.tables &&
+    !from.isStream;
+  if (!isSet && JSON.stringify(sink.options).includes("{{")) return copy;
+  for (const own of isSet ? await setNames(target) : [""]) {
+    const name = table?.map((part) =>
+      database!.quoted(part === eachTable ? own : part)
+    ).join(".");
+    const sample = await read(
+      target,
+      database
+        ? { query: `select * from ${name} limit ${peekRecordsMax}` }
+        : { format: sink.options.format, types: "auto", keep_values: true },
+    ).catch(() => {});
+    const rows = sample?.records.filter(({ recordType }) => !recordType) ?? [];
+    const found = targetTypes(rows.map(({ payload }) => payload), sample?.type);
+    hasRows ||= rows.length > 0;
+    for (const [column, type] of Object.entries(found)) {
+      types[column] = hints[own ? `${own}.${column}` : column] = type;
+    }
+  }
   const asksForText = Object.entries(Object(source.options.types))
     .some(([name, rule]) =>
       (Object(rule).type ?? rule) === "text" &&
       (name === "*" || (types[name] ?? "text") !== "text")
     );
-  const hints = rows.length > 0 && "format" in source.options &&
-    { target_types: types };
+  const given = hasRows && "format" in source.options &&
+    { target_types: hints };
   return {
     ...copy,
-    source: { ...source, options: { ...hints, ...source.options } },
+    source: { ...source, options: { ...given, ...source.options } },
     sink: { ...sink, options: { ...sink.options, keep_types: !asksForText } },
   };
+}
+
+/** The tables of a set. The run itself reports a source that fails. */
+async function setNames(
+  { copy: { source }, timeoutMs }: Target,
+): Promise<string[]> {
+  const options = JSON.stringify(source.options);
+  const connector = { name: source.name, role: "source", options } as const;
+  const sample = await Sample.of(
+    connector,
+    timeoutMs,
+    () => {},
+    catalogRowsMax,
+    true,
+  ).catch(() => {});
+  return sample?.rows<{ table: string }>().map(({ table }) => table) ?? [];
 }
 
 function read(

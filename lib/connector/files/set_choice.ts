@@ -24,6 +24,7 @@ import { namedTablesMax } from "./limits.ts";
 export interface SetOptions extends ReadOptions {
   readonly path: string | undefined;
   readonly tables: readonly string[] | undefined;
+  readonly target_types?: ReadonlyMap<string, unknown> | undefined;
 }
 
 /** What a store finds at a path: one file, or the files of a folder or a pattern. `folder` is empty or ends with "/". */

@@ -156,7 +156,21 @@ export class SetReader<Options extends SetOptions> implements Reader {
     start: ReadStart,
     head = "",
   ): AsyncGenerator<ReadEvent> {
-    const options = { ...this.#options, tables: undefined, ...table.options };
+    const { target_types: all } = this.#options, own = `${table.name}.`;
+    const target_types = all && new Map(
+      Array.from(
+        all,
+        (
+          [name, type],
+        ) => [name.startsWith(own) ? name.slice(own.length) : name, type],
+      ),
+    );
+    const options = {
+      ...this.#options,
+      tables: undefined,
+      target_types,
+      ...table.options,
+    };
     const reader = await this.#store.open(options, table.stage);
     let hasRows = start.cursor !== undefined;
     try {

@@ -134,7 +134,7 @@ export const autoFields = {
         (name) => givenType(`${name}`),
       ),
     ),
-    "The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column. `copy --append` sets them.",
+    "The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them.",
     { since: 6 },
   ),
   keep_values: keepValuesField,
