@@ -40,7 +40,9 @@ export async function* listing(
   if (!denial || exists) return;
   throw new Denied(
     denial.code,
-    `Cannot find ${JSON.stringify(name)}: ${denial.message}`,
+    `Cannot find an object or a folder ${
+      JSON.stringify(name)
+    }: ${denial.message}`,
   );
 }
 
