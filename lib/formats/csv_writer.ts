@@ -57,6 +57,8 @@ export class CsvWriter {
   /** The cells that got a `'`, and their number at the last warning. */
   #guarded = 0;
   #reported = 0;
+  readonly #guardedColumns = new Set<string>();
+  #reportedColumns = 0;
   /** The payload of the present record, once a path has needed it. */
   #payload: unknown;
 
@@ -86,7 +88,7 @@ export class CsvWriter {
   }
 
   get header(): string {
-    const cells = this.#options.columns!.map((name) => this.#cell(name));
+    const cells = this.#options.columns!.map((name) => this.#cell(name, name));
     return cells.length > 0 ? `${cells.join(this.delimiter)}\n` : "";
   }
 
@@ -112,11 +114,11 @@ export class CsvWriter {
           out.text('""');
         }
         if (this.#copy(batch.view, start, end, out)) continue;
-        out.text(this.#cell(readJson(batch, start, end, rawJSON)));
+        out.text(this.#cell(readJson(batch, start, end, rawJSON), name));
       } else if (path) {
         const value = this.#valueAt(path, batch, i);
         hasValue ||= value !== undefined;
-        out.text(this.#cell(value));
+        out.text(this.#cell(value, name));
       }
     }
     if (!hasValue) {
@@ -131,16 +133,24 @@ export class CsvWriter {
     // Readers skip an empty line.
     out.text(out.length === rowStart ? '""\n' : "\n");
     if (this.#unseen) this.#noteColumns(this.#unseen, batch, i);
-    if (i === batch.count - 1 && this.#guarded >= 10 * this.#reported) {
+    if (
+      i === batch.count - 1 &&
+      (this.#guarded >= 10 * this.#reported ||
+        this.#guardedColumns.size > this.#reportedColumns)
+    ) {
       this.reportGuarded();
     }
   }
 
   reportGuarded(): void {
     if (this.#guarded === this.#reported) return;
+    this.#reportedColumns = this.#guardedColumns.size;
     this.#log?.warn(
       "Cells that a spreadsheet would run as formulas got a ' in front",
-      { cells: this.#reported = this.#guarded },
+      {
+        cells: this.#reported = this.#guarded,
+        columns: [...this.#guardedColumns].join(", "),
+      },
       changed(
         ofSink("If no spreadsheet opens them, set", "escape_formulas", false),
       ),
@@ -223,11 +233,12 @@ export class CsvWriter {
     return true;
   }
 
-  #cell(value: unknown): string {
+  #cell(value: unknown, column: string): string {
     let text = fieldText(value) ?? "";
     if (this.#options.escape_formulas && isFormula(text)) {
       text = `'${text}`;
       this.#guarded++;
+      this.#guardedColumns.add(column);
     }
     return this.#special.test(text) || text.includes(this.delimiter)
       ? `"${text.replaceAll('"', '""')}"`

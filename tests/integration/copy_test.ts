@@ -138,7 +138,7 @@ Deno.test("the end of a copy has a line for each table that it wrote, and for no
   await folder.sh(
     `${line} to.db --replace`,
     0,
-    /refused in .*\nWarning: .*"v".*\n$/,
+    /refused in .*\nWarning: .*views=v.*\n$/,
   );
   assertEquals(
     JSON.parse(stdout).columns.map(({ table }: { table: string }) => table),

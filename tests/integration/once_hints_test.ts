@@ -93,7 +93,7 @@ Deno.test("a condition reads record.json, and a CSV file counts the cells that i
   };
   assertMatch(
     (await run("a.csv")).join("\n"),
-    /^.*escape_formulas: false.*cells=1$/,
+    /^.*escape_formulas: false.*cells=1 columns=\w+$/,
   );
   assertEquals(await run("b.csv", { escape_formulas: false }), []);
   assertEquals(folder.lines("b.csv"), orders.split("\n").slice(0, 2));

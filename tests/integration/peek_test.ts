@@ -35,7 +35,7 @@ Deno.test("peek reads a sheet and a SQLite table, and says what it cannot read",
     out: { connector: "log" },
   });
   const refusals = {
-    "in.csv --table a": "only for a database",
+    "in.csv --query a": "only for a database",
     "absent.csv": "absent.csv",
     "ftp://ada:secret@127.0.0.1/a": '"ftp://…"',
     "p.yaml": 'has no "query"',

@@ -55,7 +55,7 @@ export const recordCommands: readonly Command[] = [
       `copy orders.csv "$PG_URL" --table raw.orders --key id`,
       `copy shop.db "$PG_URL" --tables '*'`,
       `copy "$PG_URL" orders.parquet --query "select * from orders" --replace`,
-      "copy 's3://lake/sales/*.csv' sales.parquet --types 'zip: text'",
+      "copy 'sales/*.csv' sales.parquet --types 'zip: text'",
       "copy orders.parquet - --format csv",
     ],
     sharedFlags,

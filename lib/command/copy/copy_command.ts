@@ -16,6 +16,7 @@ import { copyError } from "./copy_error.ts";
 import { CopyNotes } from "./copy_notes.ts";
 import { givenOptions } from "./given_options.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
+import { typeNotes } from "./lost_types.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
 import { mayBeSet } from "./table_names.ts";
 
@@ -70,7 +71,8 @@ export async function copyCommand(
         formOf(await look.withTargetTypes(target, from!)),
       );
     }
-    using _log = logAsNotes(note);
+    const notes = new CopyNotes();
+    using _log = logAsNotes(notes, note);
     const { onceCommand } = await load("./once/once_command");
     await onceCommand({ ...call, fail }, pipeline, workers, {
       needsServers: flags.text("wait") === undefined,
@@ -86,12 +88,16 @@ export async function copyCommand(
             flagWords("replay", file).join(" ")
           }`,
       ],
-      columns: async (written, copied) => {
+      columns: async ({ result: { written }, copied, atSource }) => {
         const look = await load("./copy/target_columns");
         try {
           const warning = await look.mergeWarning(target, written);
           if (warning) note(`Warning: ${warning}`);
-          return await look.targetColumns(target, copied);
+          const columns = await look.targetColumns(target, copied);
+          for (const text of typeNotes(atSource, columns, !to!.database)) {
+            notes.last.push(`Note: ${text}`);
+          }
+          return columns;
         } catch (error) {
           note(`The columns are not shown. ${messageOf(error)}`);
         }
@@ -131,9 +137,8 @@ async function namesSetTable(
   );
 }
 
-function logAsNotes(note: Call["note"]): Disposable {
+function logAsNotes(notes: CopyNotes, note: Call["note"]): Disposable {
   configureLog({ write: () => {} });
-  const notes = new CopyNotes();
   const stop = onLine((line) => {
     const text = notes.noteOf(line);
     if (text) note(text);

@@ -1,21 +1,18 @@
 /** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
-import type { TableName } from "../../connector/contract.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { endSignal, waitOf } from "./local_job.ts";
 import { type Job, runJob } from "./once_job.ts";
 import { type Extras, reportRun } from "./once_report.ts";
+import type { Outcome } from "./outcome.ts";
 import { ProgressLine } from "./progress_line.ts";
 
 /** What `copy` does differently. */
 export interface Manner
   extends Pick<Job, "needsServers">, Pick<Extras, "letterSteps"> {
-  /** Reads the columns of the target, after a run that has written it. `copied` are the tables of a snapshot. */
-  readonly columns?: (
-    written: number,
-    copied: readonly TableName[],
-  ) => Promise<Extras["columns"]>;
+  /** Reads the columns of the target, after a run that has written it. */
+  readonly columns?: (outcome: Outcome) => Promise<Extras["columns"]>;
 }
 
 export async function onceCommand(
@@ -49,8 +46,6 @@ export async function onceCommand(
   const { finished, written, replace = [] } = outcome.result;
   const isWritten = finished && written + replace.length > 0 &&
     replace.every((each) => each.outcome === "replaced");
-  const columns = isWritten
-    ? await manner.columns?.(written, outcome.copied)
-    : undefined;
+  const columns = isWritten ? await manner.columns?.(outcome) : undefined;
   reportRun(call, outcome, { ...manner, columns });
 }

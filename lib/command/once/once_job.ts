@@ -7,6 +7,8 @@ import { removalFaults } from "../../plan/once_checks.ts";
 import { cursorFaults, replayFaults } from "../../plan/replace_checks.ts";
 import { creatingSinks } from "../../plan/snapshot_checks.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import { storedTypes } from "../../hosting/stages/replicated_memory.ts";
+import { announcedType } from "../../hosting/worker/stage_types.ts";
 import { BorrowedPlaces } from "../../once/borrowed_places.ts";
 import { checkEarlierData } from "../../once/earlier_data.ts";
 import { LocalRouter } from "../../once/local_router.ts";
@@ -154,6 +156,7 @@ export async function runJob(
     gaps: await gaps(),
     tables: tables.results,
     copied: [...router.records.host.local!.written.values()],
+    atSource: announcedType(storedTypes(router.records.state, config.id)),
     letters,
     warnings,
     failure,

@@ -7,6 +7,7 @@ import { hasOneWay } from "../../plan/replay_start.ts";
 import type { StageReport } from "../../records/flow/front/flow_report.ts";
 import { type OnceCounts, writtenBy } from "../../once/once_run.ts";
 import type { ReplacedTable } from "../../once/replaced_tables.ts";
+import type { DataType } from "../../table/data_type.ts";
 import type { StageGaps } from "../../../proto/messages/router.ts";
 import { recordCodec } from "../../../proto/shared_codecs.ts";
 import type { OnceResult } from "./run_once.ts";
@@ -31,6 +32,8 @@ interface EndedRun {
   readonly tables: readonly ReplacedTable[];
   /** The tables of a snapshot, for each sink that has written them. */
   readonly copied: readonly (TableRows & { stageId: string })[];
+  /** What the sources have announced. */
+  readonly atSource: DataType;
   readonly letters: LocalLetters;
   readonly warnings: RunWarnings;
   /** Why the run stopped before the end. */
@@ -38,9 +41,11 @@ interface EndedRun {
 }
 
 /** The result, and the facts for the advice of the command. */
-export interface Outcome
-  extends
-    Pick<EndedRun, "plan" | "dataDir" | "readsAll" | "failure" | "copied"> {
+export interface Outcome extends
+  Pick<
+    EndedRun,
+    "plan" | "dataDir" | "readsAll" | "failure" | "copied" | "atSource"
+  > {
   readonly result: OnceResult;
   readonly reasons: LetterReasons;
   /** True if a replay would keep the output of a stage that was corrected. */

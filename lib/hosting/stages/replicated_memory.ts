@@ -5,7 +5,7 @@
 import type { StageMemory, StageName } from "../../connector/contract.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
 import { digest } from "../../connector/digest.ts";
-import { typesName } from "../worker/stage_types.ts";
+import { type StoredType, typesName } from "../worker/stage_types.ts";
 import { levelName, openLevelName } from "../../connector/sink/router_level.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -28,6 +28,15 @@ import {
 } from "./gap_checkpoints.ts";
 import { replicatedCursors } from "./replicated_cursors.ts";
 import { noPipeline } from "./replicated_gaps.ts";
+
+export function storedTypes(
+  state: ReplicatedState["state"],
+  pipelineId: string,
+): StoredType[] {
+  return state.checkpoints.under(gapKeysOf(pipelineId))
+    .map((each) => gapEntryIn(state, each))
+    .filter((each) => each && "type" in each) as unknown as StoredType[];
+}
 
 export class ReplicatedMemory implements StageMemory {
   readonly #replicated: ReplicatedState;
@@ -66,9 +75,7 @@ export class ReplicatedMemory implements StageMemory {
       return report && JSON.stringify(report);
     }
     if (name === typesName) {
-      const entries = state.checkpoints.under(gapKeysOf(pipelineId))
-        .map((each) => gapEntryIn(state, each));
-      return JSON.stringify(entries.filter((each) => each && "type" in each));
+      return JSON.stringify(storedTypes(state, pipelineId));
     }
     if (name === descriptionsDigestName) {
       const start = this.#keyOf(entryPrefix).slice(0, -"/".length);

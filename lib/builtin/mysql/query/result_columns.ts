@@ -107,11 +107,12 @@ function columnOf(field: FieldPacket): ResultColumn {
         { kind: "time", form: "local", digits: 6 },
         (text) => `"${isoOf(text)}"`,
       );
+    case 11: // A TIME can be negative, or longer than a day.
+      return column({ kind: "other", name: "time" }, JSON.stringify);
     case 245:
       return column({ kind: "json" }, (text) => text);
   }
-  // A TIME can be negative, or longer than a day.
-  return field.characterSet !== binary || id === 11
+  return field.characterSet !== binary
     ? column({ kind: "string" }, JSON.stringify)
     : {
       ...column({ kind: "bytes", isHex: true }, String),

@@ -1,0 +1,72 @@
+/**
+ * Names the columns whose types the target does not keep. For a file, `copy` reads the start of its own output for that:
+ *
+ *   declared              read back   so the note advises
+ *   zip text              bigint      zip: text
+ *   total numeric(9,2)    numeric     total: "decimal(9,2)"
+ *   n smallint            bigint      nothing, because each query gives the same answer
+ */
+import { quote } from "../../base/errors.ts";
+import { advised, ofSource } from "../../base/problem.ts";
+import { givenName } from "../../formats/cells/given_types.ts";
+import { type DataType, isNumeric, typeAt } from "../../table/data_type.ts";
+import { nameOfType, typeNamed } from "../../table/postgres_types.ts";
+
+type Columns = readonly { readonly column: string; readonly type: string }[];
+
+/** The columns of a file have the names of PostgreSQL's types. */
+export function typeNotes(
+  declared: DataType,
+  found: Columns,
+  isFile: boolean,
+): string[] {
+  const textsOf = (fits: (was: DataType) => boolean) =>
+    found.filter(({ column, type }) =>
+      /text/i.test(type) && fits(typeAt(declared, [column]))
+    )
+      .map(({ column }) => quote(column)).join(", ");
+  const padded = textsOf((was) =>
+    was.kind === "other" && was.name === "character"
+  );
+  const others = textsOf((was) =>
+    was.kind === "other" && was.name !== "character"
+  );
+  const times = !isFile &&
+    textsOf((was) => was.kind === "time" && /^(local|instant)$/.test(was.form));
+  return [
+    padded &&
+    `The texts of ${padded} keep the spaces with which the source pads them. To drop these, cast to text in a --query`,
+    others &&
+    `The values of ${others} have become texts, which sort and compare in another way`,
+    times &&
+    `The times of ${times} are texts such as "2026-01-31T13:45:00", so a comparison needs the T`,
+    isFile && fileNote(declared, found),
+  ].filter((note) => !!note) as string[];
+}
+
+function fileNote(declared: DataType, found: Columns): string | undefined {
+  const lost = found.flatMap(({ column, type }) => {
+    const was = typeAt(declared, [column]);
+    return isKept(was, type) ? [] : [[column, givenName(was)] as const];
+  });
+  if (lost.length === 0) return undefined;
+  const rules = lost.filter(([, name]) => name);
+  const others = lost.filter(([, name]) => !name).map(([it]) => quote(it));
+  return advised(
+    `The file does not keep ${
+      others.length > 0 ? `the types of ${others.join(", ")}` : "all types"
+    }, as Parquet would`,
+    rules.length > 0
+      ? [ofSource("To read it back, use", "types", Object.fromEntries(rules))]
+      : [],
+  );
+}
+
+function isKept(was: DataType, found: string): boolean {
+  if (
+    was.kind === "null" || was.kind === "mixed" || nameOfType(was) === found
+  ) return true;
+  // A reader can take a fraction for a double, whose sums are not exact.
+  const isExact = was.kind === "decimal" && was.scale > 0;
+  return isNumeric(was) && isNumeric(typeNamed(found)) && !isExact;
+}

@@ -1,0 +1,50 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { typeNotes } from "../../../../lib/command/copy/lost_types.ts";
+import { typeNamed } from "../../../../lib/table/postgres_types.ts";
+
+/** Each column has its declared type, and the one that a reader finds. */
+function noteOf(
+  columns: Record<string, [string, string]>,
+  isFile = true,
+): string {
+  const all = Object.entries(columns);
+  return typeNotes(
+    {
+      kind: "object",
+      fields: all.map(([name, [was]]) => [name, typeNamed(was)]),
+    },
+    all.map(([column, [, type]]) => ({ column, type })),
+    isFile,
+  ).join("\n");
+}
+
+Deno.test("typeNotes() names the columns whose queries would change, with the types that bring them back", () => {
+  assertEquals(
+    noteOf({
+      n: ["smallint", "bigint"],
+      x: ["real", "numeric"],
+      name: ["character varying(9)", "text"],
+    }),
+    "",
+  );
+  assertEquals(
+    noteOf({
+      zip: ["text", "bigint"],
+      total: ["numeric(9,2)", "numeric"],
+      doc: ["jsonb", "text"],
+      photo: ["bytea", "text"],
+    }),
+    'The file does not keep the types of "photo", as Parquet would. To read it back, use types: { zip: text, total: "decimal(9,2)", doc: json }',
+  );
+});
+
+Deno.test("typeNotes() names padded texts, and the times that a database has as text", () => {
+  assertMatch(
+    noteOf({
+      name: ["character(9)", "TEXT"],
+      at: ["timestamp without time zone", "TEXT"],
+      day: ["date", "TEXT"],
+    }, false),
+    /^The texts of "name" keep .*\nThe times of "at" are .*$/,
+  );
+});
