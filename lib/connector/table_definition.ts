@@ -22,7 +22,8 @@ export type LeftOutKind =
   | "partitioning"
   | "policy"
   | "trigger"
-  | "update time";
+  | "update time"
+  | "virtual";
 
 export interface DefinedColumn {
   readonly name: string;
@@ -41,6 +42,8 @@ export interface DefinedColumn {
   readonly ignoresCase?: boolean;
   /** Set for a counter: its next number, or "1" if the largest value decides. */
   readonly next?: string | undefined;
+  /** True if a counter of SQLite never gives the id of a deleted row. */
+  readonly skipsOldIds?: boolean;
   /** A text is the value as a record has it. */
   readonly default?: { readonly text: string } | "now" | "uuid" | undefined;
 }

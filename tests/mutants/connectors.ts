@@ -378,6 +378,23 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a snapshot leaves out the rows of a table's children",
+  job: "connectors/query/snapshot",
+  edits: [{
+    file: "lib/builtin/postgres/query/tables.ts",
+    from: "format('%I.%I', nspname, relname)",
+    to:
+      "format(case relkind when 'r' then 'only ' else '' end || '%I.%I', nspname, relname)",
+  }],
+}, {
+  name: "a declared type of SQLite rounds the values that break it",
+  job: "connectors/query/snapshot",
+  edits: [{
+    file: "lib/builtin/sqlite/query/declared_types.ts",
+    from: "or round(v, ${scale}) = v",
+    to: "or true",
+  }],
+}, {
   name: "two tables of a snapshot share a target",
   job: "lib/sql/table_driver",
   edits: [{

@@ -22,6 +22,8 @@ import { partsOf } from "./replace/draft_sql.ts";
 import { connect } from "./sink.ts";
 import { readLayout, type SqliteColumn, tableSqlOf } from "./table.ts";
 
+const trial = "_conveyor_counter";
+
 class Refusal extends Error {}
 
 export function openBuilder(
@@ -78,6 +80,17 @@ function add(database: Database, table: string, rules: readonly Rule[]): void {
       if (!columns[n]!.isIdentity) {
         throw new Refusal("only a primary key of one integer can count");
       }
+      if (!rule.column.skipsOldIds) continue;
+      definitions.push(definitions.pop()!.replace(/\)$/, " autoincrement)"));
+      // Only a new table of this kind makes `sqlite_sequence`.
+      database.exec(
+        `create table ${trial} (id integer primary key autoincrement); drop table ${trial}`,
+      );
+      database.all(
+        "insert into sqlite_sequence values (?, ? - 1)",
+        table,
+        BigInt(rule.column.next!),
+      );
     } else if (!columns[n]!.isNotNull) {
       if (
         database.all(`select 1 from ${name} where ${sql} is null limit 1`)[0]

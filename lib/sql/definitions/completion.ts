@@ -57,6 +57,7 @@ const leftOutTexts: Record<LeftOutKind, string> = {
     "Indexes with an expression, a condition or a special method are left out",
   partitioning: "Partitioned tables have become plain tables",
   policy: "Policies of row security are left out",
+  virtual: "Virtual tables have become plain tables",
   trigger: "Triggers are left out",
   "update time":
     "Columns do not get the time of an update, as ON UPDATE is left out",
@@ -127,7 +128,7 @@ class Completion {
     await using builder = await this.#open();
     this.#family = builder.family;
     for (const target of created) {
-      await this.#add(builder, target, rulesOf(target.source.definition));
+      await this.#add(builder, target, rulesOf(target.source));
     }
     for (const target of created) {
       await this.#add(builder, target, this.#keysOf(target, all, true));
@@ -144,8 +145,11 @@ class Completion {
       }
       await this.#raise(builder, all.filter((it) => !isCreated(it)));
     }
-    for (const { source: { name, definition, retyped } } of created) {
-      this.#note("Columns have another type than at the source", ...retyped!);
+    for (const { source: { name, definition, created: made } } of created) {
+      this.#note(
+        "Columns have another type than at the source",
+        ...made!.retyped,
+      );
       const folded = definition.family === this.#family
         ? []
         : definition.columns
@@ -180,7 +184,11 @@ class Completion {
       const n = this.#order.get(nameKey(key.parent)) ?? -1, parent = all[n];
       if ((!parent || isCreated(parent)) !== ofNew) return [];
       if (parent && !(isUpdated && n >= own)) {
-        return { ...key, kind: "foreign key", parent };
+        const columns = key.columns.map(source.created!.nameOf);
+        const referenced = key.referenced.map(
+          parent.source.created?.nameOf ?? String,
+        );
+        return { ...key, kind: "foreign key", parent, columns, referenced };
       }
       this.#note(
         parent
@@ -260,5 +268,5 @@ const refusedText =
   "The target has refused these, so the rows stay without them";
 
 function isCreated({ source }: Target): boolean {
-  return source.retyped !== undefined;
+  return source.created !== undefined;
 }

@@ -1,16 +1,22 @@
 /** A table of a snapshot with its definition, and what the sink has made of it. All writers of the table share it. */
-import type { DataType } from "../../table/data_type.ts";
+import { type DataType, unknownType } from "../../table/data_type.ts";
+import {
+  type GivenTypes,
+  otherColumns,
+} from "../../formats/cells/given_types.ts";
 import type { TableName } from "../../connector/contract.ts";
-import type {
-  DefinedColumn,
-  TableDefinition,
-} from "../../connector/table_definition.ts";
+import type { TableDefinition } from "../../connector/table_definition.ts";
 import type { NewColumn } from "../table_change.ts";
 
 export interface CopiedTable extends TableName {
   readonly definition: TableDefinition;
-  /** Set once the sink creates the table: the columns that get another type than at the source, in words. */
-  retyped?: readonly string[];
+  /** Set once the sink creates the table. */
+  created?: {
+    /** The columns that get another type than at the source, in words. */
+    readonly retyped: readonly string[];
+    /** The name of a column at the target. */
+    readonly nameOf: (column: string) => string;
+  };
 }
 
 /** The type that a database has for a column of the source. */
@@ -29,23 +35,36 @@ export function withDeclared(
   typeName: (type: DataType) => string,
 ): readonly NewColumn[] {
   const { columns } = copied.definition, retyped: string[] = [];
-  copied.retyped = retyped;
+  const names = new Map(added.map(({ field, name }) => [field, name]));
+  copied.created = { retyped, nameOf: (field) => names.get(field) ?? field };
   return added.map((column) => {
     const { name, field } = column;
     const n = columns.findIndex((each) => each.name === field);
     if (n < 0) return column;
-    const { sql, isLoose } = declared?.[n] ?? { isLoose: true };
-    const { shown }: DefinedColumn = columns[n]!;
-    const now = sql ?? (typeName(column.type) || "no type");
-    if (isLoose && now !== shown) {
-      retyped.push(
-        `${copied.name}.${field} (${shown} to ${
-          now.replace(/ character set .*/, "")
-        })`,
-      );
+    const { shown } = columns[n]!, { sql, isLoose } = declared?.[n] ?? {};
+    const now = (sql ?? typeName(column.type)).replace(/ character set .*/, "");
+    if (declared ? isLoose : now !== shown) {
+      retyped.push(`${copied.name}.${field} (${shown} to ${now || "no type"})`);
     }
-    return sql
-      ? { name, field, type: { kind: "null" }, declared: sql }
-      : column;
+    return sql ? { name, field, type: unknownType, declared: sql } : column;
   });
+}
+
+/** A column whose type the option `types` decides does not get its declared type. */
+export function underTypes(
+  definition: TableDefinition,
+  types: GivenTypes | undefined,
+): TableDefinition {
+  const columns = definition.columns.map((column) =>
+    types?.has(column.name) || types?.get(otherColumns)?.type
+      ? {
+        ...column,
+        own: undefined,
+        type: undefined,
+        types: [],
+        isLoose: false,
+      }
+      : column
+  );
+  return { ...definition, columns };
 }

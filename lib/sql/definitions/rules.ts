@@ -4,10 +4,10 @@ import type {
   ForeignKey,
   Index,
   IndexPart,
-  TableDefinition,
 } from "../../connector/table_definition.ts";
 import { identifier } from "../clauses.ts";
 import { ruleNameBytesMax } from "../limits.ts";
+import type { CopiedTable } from "./copied_table.ts";
 
 export type Rule = ColumnRule | IndexRule | KeyRule;
 
@@ -37,13 +37,22 @@ export interface Place {
 export const keyMark = "copied by Conveyor";
 
 /** A counter comes last, because it can need an index. */
-export function rulesOf({ columns, indexes }: TableDefinition): Rule[] {
+export function rulesOf({ definition, created }: CopiedTable): Rule[] {
+  const { nameOf } = created!;
+  const columns = definition.columns.map((it) => ({
+    ...it,
+    name: nameOf(it.name),
+  }));
   const of = (kind: ColumnRule["kind"], has: (it: DefinedColumn) => unknown) =>
     columns.filter(has).map((column) => ({ kind, name: column.name, column }));
   return [
     ...of("not null", (it) => it.isRequired),
     ...of("default", (it) => it.default),
-    ...indexes.map((index) => ({ ...index, kind: "index" as const })),
+    ...definition.indexes.map((index) => ({
+      ...index,
+      kind: "index" as const,
+      parts: index.parts.map((it) => ({ ...it, column: nameOf(it.column) })),
+    })),
     ...of("counter", (it) => it.next),
   ];
 }

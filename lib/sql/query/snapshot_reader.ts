@@ -15,6 +15,7 @@ import {
   type SnapshotTable,
 } from "../../connector/snapshot.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
+import { underTypes } from "../definitions/copied_table.ts";
 import type {
   ChosenTable,
   Dialect,
@@ -83,7 +84,7 @@ export class SnapshotReader implements Reader {
         name,
         key,
         type: this.#results[n]!.type,
-        definition: defined[n],
+        definition: defined[n] && underTypes(defined[n], this.#options.types),
       }
     ));
     this.#stage.run?.input.expect(

@@ -63,6 +63,31 @@ testOrSkip(
         "TABLE       COLUMNS\nraw.orders  2\n",
     );
 
+    for (
+      const sql of [
+        "create table Artist (Id integer primary key, Name nvarchar(9) not null)",
+        "create table Sale (Artist int references artist, At datetime, Total numeric(10, 2) default 1)",
+        "create index ByArtist on Sale (Artist)",
+        "insert into Artist values (7, 'Ann')",
+        "insert into Sale values (7, '2026-01-31 00:00:00', 0.1), (7, null, 0.2)",
+      ]
+    ) folder.rows("music.db", sql);
+    const music = await folder.both(
+      `conveyor copy music.db "$PG_URL" --tables '*' --into music`,
+      async () => {
+        const [found] = await server.sql`
+          with added as (insert into music."Artist" ("Name") values ('Bob') returning "Id")
+          select concat_ws(' ', (table added), sum("Total"), max("At"), to_regclass('music."ByArtist"'),
+            (select count(*) from pg_constraint where contype = 'f')) from music."Sale"`
+          .values();
+        await server.sql`drop schema music cascade`;
+        return found;
+      },
+    );
+    assertEquals(music.found, [
+      '8 0.30 2026-01-31 00:00:00 music."ByArtist" 1',
+    ]);
+
     await server
       .sql`create table docs (doc jsonb, n int generated always as (1) stored)`;
     folder.write("docs.csv", 'doc,n\n"{""a"":7}",1\n');

@@ -1,4 +1,5 @@
 /** Copies many tables from one snapshot of MySQL and MariaDB, and into them. */
+import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -77,6 +78,63 @@ for (const flavor of flavors) {
         }
       },
     );
+
+    await t.step("with definitions, a copy is the same table", async () => {
+      await server.query(
+        "create database app",
+        `create table app.users (id int unsigned auto_increment primary key, name char(8) not null unique,
+          mood enum('sad', 'ok') default 'ok', born year, seen datetime(3) default current_timestamp(3),
+          note text, boss int unsigned, key (note(9)), constraint up foreign key (boss) references users (id)
+        ) auto_increment = 50`,
+        "insert into app.users (id, name, born, boss) values (2, 'Bob', 0, null), (1, 'Ann', 1990, 2)",
+      );
+      const source = { mysql: { url, snapshot: ["app.*"], definitions: true } };
+      const mysql = {
+        url: server.url,
+        table: `d.${eachTable}`,
+        create: true,
+        replace: true,
+      };
+      assertEquals(
+        /left_out/.test(await copy(folder, source, { mysql })),
+        false,
+      );
+      await copy(folder, source, { mysql });
+      const shapeOf = async (database: string) =>
+        (await server.client(
+          `show create table ${database}.users; select * from ${database}.users`,
+        ))
+          .replace(/ (CHARACTER SET|DEFAULT CHARSET|COLLATE)[ =]\w+/g, "");
+      assertEquals(await shapeOf("d"), await shapeOf("app"));
+    });
+
+    await t.step("a text of SQLite can be unique, and a parent", async () => {
+      {
+        using file = new DatabaseSync(`${folder.path}/texts.db`);
+        file.exec(
+          `create table tags (id integer primary key, name text not null unique, free);
+          create table uses (tag text default 'a' references tags (name), price numeric(6, 2));
+          insert into tags values (3, 'a', 1); insert into uses values ('a', 0.1), ('a', 0.2)`,
+        );
+      }
+      const report = await copy(folder, {
+        sqlite: { path: "texts.db", snapshot: ["*"], definitions: true },
+      }, {
+        mysql: { url: server.url, table: `e.${eachTable}`, create: true },
+      });
+      assertEquals(/left_out/.test(report), false, report);
+      await server.query(
+        "insert into e.tags (name) values ('b')",
+        "insert into e.uses () values ()",
+      );
+      assertEquals(
+        await server.value(
+          `select concat_ws(' ', sum(price), count(tag), (select max(id) from e.tags),
+          (select count(*) from information_schema.referential_constraints where constraint_schema = 'e')) from e.uses`,
+        ),
+        "0.30 3 4 1",
+      );
+    });
 
     await t.step("writes during the read are in no table", async () => {
       await server.query(

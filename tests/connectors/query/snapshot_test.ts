@@ -1,7 +1,8 @@
 /** Copies many tables from one snapshot with `once`, as a user who may only select, and asks the target. */
 import { DatabaseSync } from "node:sqlite";
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
+import { withDatabase } from "../../../lib/builtin/postgres/database.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
@@ -219,6 +220,175 @@ const situations: Record<string, Situation> = {
       notes: 2,
       key: "PRIMARY KEY (store, n)",
     });
+  },
+
+  async "a table has the rows of its children, and what * leaves out is named"(
+    server,
+    folder,
+  ) {
+    await server.sql.unsafe(
+      `create schema geo; create schema chunks; set local search_path = geo;
+      create table cities (id int primary key); create table chunks.old () inherits (cities);
+      create table towns () inherits (cities); create table capitals (state text) inherits (cities);
+      insert into chunks.old values (1); insert into towns values (1); insert into capitals values (2, 'a');
+      create view large as table cities; create table grid (n int); alter extension plpgsql add table grid`,
+    );
+    const from = (snapshot: string[]) => ({
+      postgres: { url: server.url, snapshot },
+    });
+    const report = await copy(folder, from(["geo.*"]), into(server, "i"));
+    assertMatch(
+      report,
+      /Views are left out.*large.*left_out.*cities lacks capitals/,
+    );
+    assertEquals(await tablesIn(server, "i"), ["capitals", "cities"]);
+    assertEquals([
+      await server.count("i.cities"),
+      await server.count("i.capitals"),
+    ], [2, 1]);
+    await server.sql`create table public.cities_seen (n int)`;
+    assertMatch(
+      await copy(folder, from(["cit*"]), into(server, "j")),
+      /other schemas.*geo/,
+    );
+    await copy(folder, from(["geo.cities"]), into(server, "j"));
+    assertEquals(await server.count("j.cities"), 3);
+  },
+
+  async "with definitions, a copy is the same table, also after a replace"(
+    server,
+    folder,
+    from,
+  ) {
+    await server.sql.unsafe(
+      `create schema app; grant usage on schema app to reader; set local search_path = app;
+      create type mood as enum ('sad', 'ok'); create domain price as numeric(6, 2);
+      create table users (id serial primary key, name char(8) not null unique, mood mood default 'ok',
+        boss int references users on delete set null, seen timestamptz(3) default now(), tags varchar(3)[]);
+      create table orders (id int primary key, "user" int references users deferrable initially deferred,
+        total price check (total > 0), day date default current_date + 1);
+      create table lines ("order" int references orders on delete cascade);
+      create index newest on orders (day desc, total); create index lowered on users (lower(name));
+      insert into users (name, boss) values ('Ann', 2), ('Bob', null);
+      insert into orders values (1, 1, 9.9); insert into lines values (1)`,
+    );
+    await server.sql`create database other`;
+    const url = server.url.replace(/\/postgres\b(?!:)/, "/other");
+    const source = from({ snapshot: ["app.*"], definitions: true });
+    const to = {
+      postgres: { url, table: `app.${eachTable}`, create: true, replace: true },
+    };
+    const report = await copy(folder, source, to);
+    for (
+      const part of [
+        /Checks.*orders_total_check/,
+        /Indexes.*users.lowered/,
+        /Defaults.*orders.day/,
+      ]
+    ) {
+      assertMatch(report, part);
+    }
+    // The new row takes the name of a row that is gone.
+    await server.sql.unsafe(
+      `set local search_path = app; alter table orders drop constraint orders_total_check, alter day drop default;
+      drop index lowered; delete from orders; delete from users where id = 1;
+      insert into users (id, name) values (7, 'Ann'); insert into orders values (2, 7)`,
+    );
+    await copy(folder, source, to);
+    const shape = `select array(
+        select concat_ws(' ', attrelid::regclass, attname, format_type(atttypid, atttypmod), attnotnull,
+          (select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = attrelid and adnum = attnum and attname <> 'id'))
+        from pg_attribute join pg_class c on c.oid = attrelid where relnamespace = 'app'::regnamespace and attnum > 0
+        union all select conname || pg_get_constraintdef(oid) from pg_constraint where connamespace = 'app'::regnamespace
+        union all select indexdef from pg_indexes where schemaname = 'app'
+        union all select u::text from app.users u order by 1)::text as shape`;
+    await withDatabase({ url, tls: undefined }, async (sql) => {
+      assertEquals(
+        (await sql.unsafe(shape))[0],
+        (await server.sql.unsafe(shape))[0],
+      );
+      const [added] =
+        await sql`insert into app.users (name) values ('Cy') returning id`;
+      assertEquals(added, { id: 8 });
+    });
+
+    const sqlite = {
+      path: "app.db",
+      table: eachTable,
+      create: true,
+      replace: true,
+    };
+    assertMatch(
+      await copy(folder, source, { sqlite }),
+      /orders.total .app.price to REAL/,
+    );
+    await copy(folder, source, { sqlite });
+    using file = new DatabaseSync(`${folder.path}/app.db`);
+    assertEquals(
+      file.prepare("select id from users where name = 'Ann'").get()?.id,
+      7,
+    );
+    assertThrows(
+      () => file.exec("insert into lines values (9)"),
+      Error,
+      "FOREIGN KEY",
+    );
+  },
+
+  async "the values of SQLite must prove a type, and the rows a constraint"(
+    server,
+    folder,
+  ) {
+    {
+      using file = new DatabaseSync(`${folder.path}/loose.db`, {
+        enableForeignKeyConstraints: false,
+      });
+      file.exec(
+        `create table Parent (ID integer primary key autoincrement, price numeric(6, 2), name varchar(3), zip int,
+          day date, note text);
+        create table child (xmin int not null references parent (id), lost int references Parent);
+        insert into Parent values (1, 0.999, 'long', 7, '2026-02-30', x'ff'), (5, 1, '', 1, null, '');
+        delete from Parent where ID = 5; insert into child values (1, 9)`,
+      );
+    }
+    const from = {
+      sqlite: {
+        path: "loose.db",
+        snapshot: ["*"],
+        definitions: true,
+        types: { zip: "text" },
+      },
+    };
+    const report = await copy(folder, from, into(server, "k"));
+    assertMatch(report, /refused these.*foreign key of child .lost/);
+    assertMatch(
+      report,
+      /another type.*Parent.price.*Parent.name.*Parent.day.*Parent.note/,
+    );
+    const [found] = await server
+      .sql`select concat_ws(' ', price, name, pg_typeof(zip), day,
+        nextval('k."Parent_ID_seq"'), (select count(*) from k.child),
+        (select string_agg(conname, ',') from pg_constraint where conrelid = 'k.child'::regclass and contype = 'f')
+      ) as text from k."Parent"`;
+    assertEquals(
+      found!.text,
+      "0.999 long text 2026-02-30 6 1 child_xmin__fkey",
+    );
+    const sqlite = {
+      path: "again.db",
+      table: eachTable,
+      create: true,
+      require_empty: true,
+    };
+    assertMatch(
+      await copy(folder, from, { sqlite }),
+      /child .lost.*Parent.note/,
+    );
+    using file = new DatabaseSync(`${folder.path}/again.db`);
+    assertEquals(
+      file.prepare("insert into Parent default values returning ID").get()?.ID,
+      6,
+    );
   },
 
   async "each table gets a file"(_, folder, from) {

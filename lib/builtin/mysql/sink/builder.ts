@@ -46,12 +46,14 @@ export async function openBuilder(options: SinkOptions): Promise<Builder> {
       ).catch(fail);
       return names.getOrInsert(database, new Set(rows.flat()));
     },
-    async add({ current: table }, rules) {
+    async add({ current: table, source }, rules) {
       const catalog = await readCatalog(connection, { ...options, table })
         .catch(fail);
       try {
         await connection.query(
-          `alter table ${catalog!.name} ${clausesOf(catalog!, rules)}`,
+          `alter table ${catalog!.name} ${
+            clausesOf(catalog!, rules, source.definition.family === mysqlFamily)
+          }`,
         );
       } catch (error) {
         const isRefusal = error instanceof ConveyorError ||
@@ -63,9 +65,11 @@ export async function openBuilder(options: SinkOptions): Promise<Builder> {
   };
 }
 
+/** A long text of another database needs a length to be in a key. `isOwn` is true for a table of MySQL. */
 function clausesOf(
   { columns, version }: Catalog<MySqlColumn>,
   rules: readonly Rule[],
+  isOwn: boolean,
 ): readonly string[] {
   const clauses: string[] = [], changed = new Map<string, string>();
   const columnOf = (name: string): MySqlColumn => {
@@ -106,7 +110,7 @@ function clausesOf(
       const chars = Math.floor((mysqlKeyChars - 8) / names.length);
       for (const name of names) {
         if (
-          !isWhole || !columnOf(name).chosen ||
+          !isWhole || isOwn ||
           !/^long/.test(columnOf(name).type)
         ) continue;
         change(

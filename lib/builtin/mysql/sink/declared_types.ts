@@ -1,5 +1,5 @@
 /** The types of a copied table. If only some values have a type here, as NaN has none, the values decide. */
-import { type DataType, fitsDigits } from "../../../table/data_type.ts";
+import { fitsDigits } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import type {
   DefinedColumn,
@@ -29,9 +29,10 @@ export async function declaredTypes(
     [name],
   ) => name);
   // MySQL and MariaDB have some collations and types that the other lacks.
-  return columns.map(({ own }) => {
-    const [, type, collation] = /^(.*) collate (\w+)$/s.exec(own ?? "") ?? [];
-    if (!own || /^(uuid|inet)/.test(own) && !connection.isMariaDb) {
+  return columns.map(({ own, type: plain }) => {
+    if (!own) return { isLoose: !!plain };
+    const [, type, collation] = /^(.*) collate (\w+)$/s.exec(own) ?? [];
+    if (/^(uuid|inet)/.test(own) && !connection.isMariaDb) {
       return { isLoose: true };
     }
     if (!collation || known.includes(collation)) return { sql: own };
@@ -48,11 +49,12 @@ export function exactText(type: string, { isMariaDb }: Connection): string {
 }
 
 function nearest(
-  { type = "", types, isLoose }: DefinedColumn,
+  { type, types, isLoose }: DefinedColumn,
   charsMax: number,
   connection: Connection,
 ): Declared {
-  const named: DataType = typeNamed(type), [first] = types ?? [];
+  if (!type) return { isLoose };
+  const named = typeNamed(type), [first] = types ?? [];
   if (
     first?.kind === "enum" && named.kind === "string" &&
     types!.every((it) => it === first || it.kind === "domain") &&

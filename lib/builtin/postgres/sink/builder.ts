@@ -103,7 +103,7 @@ class PostgresBuilder implements Builder {
         const sequence = `${identifier(this.#schemas.get(place.table)!)}.${
           identifier(name)
         }`;
-        const column = { sql, type: rule.column.type ?? "bigint" };
+        const column = { sql, type: rule.column.type ?? "numeric" };
         const made = counterSql(
           table,
           column,
