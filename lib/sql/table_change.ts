@@ -123,7 +123,7 @@ export function reportChange(
   ) {
     if (hidesNumbers) {
       log.warn(
-        "Column is text, because a few of its values are no numbers. Make them null in a function",
+        "Column is text, because a few of its values are no numbers. Correct them, or make them null in a function",
         { table, column },
         changed(),
       );

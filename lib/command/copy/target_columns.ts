@@ -108,7 +108,8 @@ export async function withTargetTypes(
       types[column] = hints[own ? `${own}.${column}` : column] = type;
     }
   }
-  const asksForText = Object.entries(Object(source.options.types))
+  const rules = source.options.types;
+  const asksForText = rules === "text" || Object.entries(Object(rules))
     .some(([name, rule]) =>
       (Object(rule).type ?? rule) === "text" &&
       (name === "*" || (types[name] ?? "text") !== "text")

@@ -9,6 +9,12 @@ import type { TableName } from "../../connector/contract.ts";
 import type { LetterCase } from "../../connector/names/table_patterns.ts";
 import type { TableDefinition } from "../../connector/table_definition.ts";
 
+/** The type of a column with texts beside the values of its declared type. */
+export interface LooseType {
+  readonly kind: "mixed";
+  readonly declared: DataType;
+}
+
 export interface Dialect {
   /** How patterns match the names of tables. */
   readonly letters: LetterCase;

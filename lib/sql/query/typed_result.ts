@@ -19,6 +19,7 @@ import {
 import { nothingEarlier } from "../../formats/cells/readings.ts";
 import { isAuto, RowTyping } from "../../formats/cells/row_typing.ts";
 import { type DataType, typeAt, unknownType } from "../../table/data_type.ts";
+import type { LooseType } from "./dialect.ts";
 import type { TypesOptions } from "./options.ts";
 
 const parts = ["idempotencyKey", "key", "payload", "fields"] as const;
@@ -51,18 +52,21 @@ export class TypedResult {
     const log = this.#log = table === undefined
       ? ReadingLog.of(stage.log, types)
       : new ReadingLog(stage.log, types);
-    const given = types ?? log.unaskedTypes, others = given.get(otherColumns);
+    const all = types ?? log.unaskedTypes, others = all.get(otherColumns);
     const rules = new Map<string, ColumnRule>();
     const fields = fieldsOf(type).map(([name, own]) => {
       const isOpen = /^(mixed|null)$/.test(own.kind) && !key.includes(name);
       const isJudged = others && isAuto(others) && isOpen && !keep_values;
-      const rule = given.get(name) ??
+      const rule = all.get(name) ??
         (isJudged || others?.type || others?.nulls ? others : undefined);
-      if (!rule) return [name, own] as const;
-      const judges = isAuto(rule) && (isJudged || given.has(name));
+      // Sinks take an announced type only if it holds the values.
+      const { declared, ...plain } = own as LooseType;
+      if (!rule) return [name, plain] as const;
+      const judges = isAuto(rule) && (isJudged || all.has(name));
       rules.set(name, judges ? rule : { ...rule, written: undefined });
       const becomesOpen = judges && own.kind === "string";
-      return [name, rule.type ?? (becomesOpen ? unknownType : own)] as const;
+      const given = rule.type ?? (becomesOpen ? unknownType : undefined);
+      return [name, given ?? (types && declared) ?? plain] as const;
     });
     this.type = type.kind === "object" ? { ...type, fields } : type;
     this.ownType = type;

@@ -186,18 +186,21 @@ Deno.test("copy judges the mixed columns of SQLite, in a table and in a query", 
   folder.rows("in.db", "create table t (price real, day date, code text)");
   folder.rows(
     "in.db",
-    "insert into t values (9.9, '31/01/2024', '7'), ('', '', 'NA')",
+    "insert into t values (9.0, '31/01/2024', '7'), ('', '', 'NA')",
   );
   for (const rows of [[], ["--query", "select * from t"]]) {
     const words = ["in.db", "out.db", "--table", "t", "--replace", ...rows];
     assertMatch((await copy(...words)).stderr, /"price" has "" for NULL/);
     assertEquals(rowsIn(folder, "price, day, code"), [
-      "9.9,'2024-01-31','7'",
+      "9.0,'2024-01-31','7'",
       "NULL,NULL,'NA'",
     ]);
     const { stderr } = await copy(...words, "--types", "code: integer");
     assertMatch(stderr, /Row 2 does not fit "types": the column "code"/);
   }
+  const rule = "code: { type: integer, nulls: [NA] }";
+  await copy("in.db", "all.db", "--tables", "*", "--types", rule);
+  assertEquals(folder.rows("all.db", "select code from t"), [[7], [null]]);
   await copy("in.db", "t.jsonl", "--table", "t");
   assertMatch(
     folder.lines("t.jsonl").join(),

@@ -2,6 +2,7 @@
 import { type DataType, unknownType } from "../../../table/data_type.ts";
 import { joined } from "../../../table/widening.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import type { LooseType } from "../../../sql/query/dialect.ts";
 
 /** The name of `realJson` in SQL. SQLite's own text of a real has too few digits, or too many. */
 export const realFunction = "conveyor_real";
@@ -88,7 +89,8 @@ const affinities: readonly (readonly [RegExp, string])[] = [
 export function typeOf(declared: string, found: readonly string[]): DataType {
   const hasTexts = found.includes("text");
   if (hasTexts && /^bool|int|real|floa|doub/i.test(declared)) {
-    return { kind: "mixed" };
+    const loose: LooseType = { kind: "mixed", declared: typeOf(declared, []) };
+    return loose;
   }
   if (hasBooleans(declared)) return { kind: "boolean" };
   // SQLite has no class for times. The sinks find their form in the texts, also of an expression.
