@@ -359,13 +359,20 @@ export class TableKeeper<C extends StoredColumn> {
   /** If the server refuses the declared types, as for a row that is too wide, the values decide. */
   async #createCopy(change: TableChange, copied: CopiedTable): Promise<void> {
     const store = this.#store;
-    const create = (types?: readonly Declared[]) =>
+    const types = await store.declare(copied, change.key!);
+    const create = (isRefused: boolean) =>
       this.#change({
         ...change,
-        added: withDeclared(copied, change.added, types, store.typeName),
+        added: withDeclared(
+          copied,
+          change.added,
+          types,
+          isRefused,
+          store.typeName,
+        ),
       });
-    await create(await store.declare(copied, change.key!)).catch((error) =>
-      error instanceof FixedColumn ? create() : Promise.reject(error)
+    await create(false).catch((error) =>
+      error instanceof FixedColumn ? create(true) : Promise.reject(error)
     );
   }
 

@@ -41,6 +41,8 @@ export interface Builder extends AsyncDisposable {
 
 export interface Target extends Place {
   readonly source: CopiedTable;
+  /** The name of the table without its schema and its quotes. */
+  readonly bareName: string;
 }
 
 export type OpenBuilder<Options> = (
@@ -171,7 +173,12 @@ class Completion {
 
   #targets(drafts: readonly string[]): readonly Target[] {
     return this.#tables.map(({ table, copied }, n) => (
-      { table, current: drafts[n] ?? table, source: copied! }
+      {
+        table,
+        current: drafts[n] ?? table,
+        source: copied!,
+        bareName: bareNameOf(table),
+      }
     ));
   }
 
@@ -210,7 +217,7 @@ class Completion {
     const named = rules.map((rule) =>
       "column" in rule ? rule : {
         ...rule,
-        name: freeName(source.name, rule, shares(rule) ? taken : undefined),
+        name: freeName(target.bareName, rule, shares(rule) ? taken : undefined),
       }
     );
     if (named.length > 1 && !await builder.add(target, named)) return;
@@ -236,7 +243,7 @@ class Completion {
       (text, draft, n) =>
         text.replaceAll(
           draft.split(".").at(-1)!,
-          () => this.#tables[n]!.copied!.name,
+          () => bareNameOf(this.#tables[n]!.table),
         ),
       text,
     );
@@ -245,8 +252,8 @@ class Completion {
   /** The drafts do not have the names of their tables and primary keys yet. */
   async #namesBeside(builder: Builder, { table }: Target) {
     const taken = await builder.namesBeside(table);
-    for (const { copied } of this.#tables) {
-      const name = copied!.name.toLowerCase();
+    for (const each of this.#tables) {
+      const name = bareNameOf(each.table).toLowerCase();
       taken.add(name).add(`${name}_pkey`);
     }
     return taken;
@@ -266,6 +273,10 @@ class Completion {
 
 const refusedText =
   "The target has refused these, so the rows stay without them";
+
+function bareNameOf(table: string): string {
+  return table.split(".").at(-1)!.replace(/["`]/g, "");
+}
 
 function isCreated({ source }: Target): boolean {
   return source.created !== undefined;

@@ -27,11 +27,12 @@ export interface Declared {
   readonly isLoose?: boolean | undefined;
 }
 
-/** Gives the columns of a new table their declared types. Without `declared`, the server has refused these. */
+/** Gives the columns of a new table their declared types. With `isRefused`, the server has refused these. */
 export function withDeclared(
   copied: CopiedTable,
   added: readonly NewColumn[],
-  declared: readonly Declared[] | undefined,
+  declared: readonly Declared[],
+  isRefused: boolean,
   typeName: (type: DataType) => string,
 ): readonly NewColumn[] {
   const { columns } = copied.definition, retyped: string[] = [];
@@ -41,9 +42,10 @@ export function withDeclared(
     const { name, field } = column;
     const n = columns.findIndex((each) => each.name === field);
     if (n < 0) return column;
-    const { shown } = columns[n]!, { sql, isLoose } = declared?.[n] ?? {};
+    const { shown } = columns[n]!, { sql: wanted, isLoose } = declared[n]!;
+    const sql = isRefused ? undefined : wanted;
     const now = (sql ?? typeName(column.type)).replace(/ character set .*/, "");
-    if (declared ? isLoose : now !== shown) {
+    if (isLoose || sql !== wanted && now !== wanted) {
       retyped.push(`${copied.name}.${field} (${shown} to ${now || "no type"})`);
     }
     return sql ? { name, field, type: unknownType, declared: sql } : column;

@@ -66,7 +66,7 @@ class PostgresBuilder implements Builder {
     place: Target,
     rules: readonly Rule[],
   ): Promise<string | undefined> {
-    const { current: table, source } = place,
+    const { current: table, bareName } = place,
       clauses: string[] = [],
       statements: string[] = [];
     for (const rule of rules) {
@@ -95,10 +95,10 @@ class PostgresBuilder implements Builder {
       } else {
         // The server would name the sequence after the draft.
         const taken = await this.namesBeside(place.table);
-        const wanted = { ...rule, name: `${source.name}_${rule.name}_seq` };
+        const wanted = { ...rule, name: `${bareName}_${rule.name}_seq` };
         const name = this.#sequences.getOrInsertComputed(
           rule,
-          () => freeName(source.name, wanted, taken),
+          () => freeName(bareName, wanted, taken),
         );
         const sequence = `${identifier(this.#schemas.get(place.table)!)}.${
           identifier(name)

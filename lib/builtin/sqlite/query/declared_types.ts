@@ -94,8 +94,8 @@ function candidatesFor(
   if (/^bool/i.test(declared)) return [["boolean", "v in (0, 1)"]];
   if (/^(datetime|timestamp)/i.test(declared)) {
     return [
-      ["timestamp without time zone", `${isMoment} and not ${hasZone}`],
-      ["timestamp with time zone", `${isMoment} and ${hasZone}`],
+      ["timestamp without time zone", `not ${hasZone} and ${isMoment}`],
+      ["timestamp with time zone", `${hasZone} and ${isMoment}`],
     ];
   }
   if (/^jsonb?$/i.test(declared)) {
