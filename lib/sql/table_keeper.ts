@@ -15,11 +15,7 @@ import { hasRouterBelow } from "../connector/sink/router_level.ts";
 import { BinaryValues } from "./binary_values.ts";
 import { aliasesOf, canName, newColumnName } from "./column_names.ts";
 import { ColumnValues, ruleFor } from "./column_types.ts";
-import {
-  type CopiedTable,
-  type Declared,
-  withDeclared,
-} from "./definitions/copied_table.ts";
+import { type CopiedTable, withDeclared } from "./definitions/copied_table.ts";
 import { castJsonTexts } from "./json_texts.ts";
 import { tableChangesMax } from "./limits.ts";
 import {

@@ -9,6 +9,7 @@ import type { Declared } from "../../../sql/definitions/copied_table.ts";
 import type { Connection } from "../connection.ts";
 import { mysqlKeyChars, mysqlVarcharMax } from "../limits.ts";
 import { mysqlFamily } from "../type_names.ts";
+import { sqlTypeOf } from "./column_types.ts";
 import { stringOf } from "./literals.ts";
 
 export async function declaredTypes(
@@ -78,6 +79,9 @@ function nearest(
   }
   if (named.kind === "uuid") return { sql: exactText("char(36)", connection) };
   if (named.kind === "short") return { sql: "smallint" };
+  if (named.kind === "time" && named.form !== "instant") {
+    return { sql: sqlTypeOf(named) };
+  }
   if (named.kind === "decimal") {
     const fits = fitsDigits(named, 65) && named.scale <= 30;
     return fits
