@@ -5,7 +5,10 @@ import { unreadableType } from "../../base/unreadable_type.ts";
 import { letters } from "../../base/released_texts.ts";
 import { withFolders } from "../../connector/files/folder_columns.ts";
 import { cellMark } from "../../data/cell_marks.ts";
-import { RowTyping } from "../../formats/cells/row_typing.ts";
+import {
+  type ReadingReport,
+  RowTyping,
+} from "../../formats/cells/row_typing.ts";
 import { delimiterOf } from "../../formats/csv_title.ts";
 import {
   formatOfName,
@@ -18,6 +21,7 @@ import { Misfit } from "../../formats/misfit.ts";
 import { type Row, RowList } from "../../formats/row_list.ts";
 import { RowReader } from "../../formats/row_reader.ts";
 import type { PlannedStage } from "../../plan/reading.ts";
+import type { TypesOptions } from "../../sql/query/options.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { isRegularFile } from "../../apply/files.ts";
@@ -29,22 +33,24 @@ import {
 export class Rereader {
   readonly #reading: SourceReading | undefined;
   readonly #typing: RowTyping | undefined;
+  /** For the corrected lines of JSON, which `auto` has not seen yet. */
+  readonly #ofJson: RowTyping | undefined;
   /** The other rows of the file may have decided what `auto` cannot decide by the dead letters. */
   #doubt: string | undefined;
 
   constructor({ config: { connector }, options }: PlannedStage) {
     this.#reading = connector && sourceReading(connector);
-    const { types } = options as Pick<ReadOptions, "types"> ?? {};
-    this.#typing = types && new RowTyping(types, {
-      add: (readings) => {
-        for (const [name, { doubt }] of readings) {
-          this.#doubt ??= doubt &&
-            `needs a rule in "types" for ${
-              quote(name)
-            }, because ${doubt.cause}`;
-        }
-      },
-    });
+    const { types, keep_values } = options as TypesOptions ?? {};
+    const add: ReadingReport["add"] = (readings) => {
+      for (const [name, { doubt }] of readings) {
+        this.#doubt ??= doubt &&
+          `needs a rule in "types" for ${quote(name)}, because ${doubt.cause}`;
+      }
+    };
+    this.#typing = types && new RowTyping(types, { add });
+    if (!types || keep_values) return;
+    this.#ofJson = new RowTyping(types, { add });
+    this.#ofJson.judgeValues();
   }
 
   get type(): DataType {
@@ -55,7 +61,9 @@ export class Rereader {
     if (!this.#typing) return;
     const row = this.#parsed(record);
     this.#typing.header(record.metadata.header ?? "");
-    if (row.recordType !== unreadableType) this.#typing.look(row);
+    if (row.recordType !== unreadableType) {
+      this.#typingOf(record, row).look(row);
+    }
   }
 
   /** The result is an unreadable record if the line or one of its cells is still wrong. */
@@ -63,13 +71,21 @@ export class Rereader {
     const record = this.#parsed(given);
     if (!this.#typing || record.recordType === unreadableType) return record;
     try {
-      const typed = this.#typing.typed(record);
-      if (this.#doubt && record.cells) throw new Misfit(this.#doubt);
+      const typing = this.#typingOf(given, record),
+        typed = typing.typed(record);
+      const isJudged = record.cells || typing === this.#ofJson;
+      if (this.#doubt && isJudged) throw new Misfit(this.#doubt);
       return { ...record, cells: undefined, ...typed };
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
       return unreadable(record, error.message);
     }
+  }
+
+  #typingOf(given: Record, { cells, metadata }: Record): RowTyping {
+    const isJson = given.recordType === unreadableType && !cells &&
+      this.#reading?.readsFiles && !metadata.sheet;
+    return isJson && this.#ofJson || this.#typing!;
   }
 
   #parsed(record: Record): Record {

@@ -187,11 +187,27 @@ export class RowTyping {
    * does not fit, the row stays, and the result is the fault as it follows "line 7".
    */
   apply(rows: ByteWriter, start: number, cells?: string): string | undefined {
+    const isJudged = cells || this.#isSheet || this.#hasValues;
+    if (!isJudged && this.#isAllAuto) return undefined;
+    if (!this.#scan(rows.bytes, rows.view, start, rows.length)) {
+      return undefined;
+    }
+    this.settle();
+    const fault = this.#rewrite(rows, start, cells, false);
+    // A replay of the row could not know what the other rows have decided.
+    if (fault && this.#hasValues) this.#rewrite(rows, start, cells, true);
+    return fault;
+  }
+
+  /** For the row that was scanned last. */
+  #rewrite(
+    rows: ByteWriter,
+    start: number,
+    cells: string | undefined,
+    isOnlyAuto: boolean,
+  ): string | undefined {
     const { bytes, view, length } = rows, out = this.#typed;
     const isCell = !!cells || this.#isSheet;
-    if (!isCell && this.#isAllAuto && !this.#hasValues) return undefined;
-    if (!this.#scan(bytes, view, start, length)) return undefined;
-    this.settle();
     const { count, valueStarts, valueEnds } = this.#parts;
     let copied = start;
     out.length = 0;
@@ -201,7 +217,7 @@ export class RowTyping {
       const from = valueStarts[k]!, to = valueEnds[k]!;
       if (column instanceof ValueColumn) {
         if (isDescribed || column.keeps(bytes, from, to)) continue;
-      }
+      } else if (isOnlyAuto) continue;
       out.range(view, copied, from);
       copied = to;
       const isNull = to - from === 2 && bytes[from] === 0x22 && cells &&

@@ -179,6 +179,28 @@ Deno.test("a replay refuses a line that only the rest of its file could decide",
   assertEquals(rowsIn(folder, "id, day"), ["1,'2024-01-31'", "2,'2024-02-01'"]);
 });
 
+Deno.test("a replayed line of JSON gets the dates of its file", async () => {
+  const types = { "*": "auto", id: "integer" };
+  const lines = [
+    '1,"day":"31/01/2024"}',
+    '"x","day":"01/02/2024"}',
+    '3,"day":"30/01/2024"',
+  ];
+  using folder = new OnceFolder()
+    .pipeline({ read: file({ path: "in.jsonl", types }), store: table })
+    .write("in.jsonl", lines.map((line) => `{"id":${line}\n`).join(""));
+  await folder.run("once p.yaml");
+  const letters = folder.names().find((name) => name.includes("refused"))!;
+  folder.edit(letters, '\\"x\\",', "2,");
+  folder.edit(letters, '30/01/2024\\"', '30/01/2024\\"}');
+  await folder.once(`--replay ${letters}`);
+  assertEquals(rowsIn(folder, "id, day"), [
+    "1,'2024-01-31'",
+    "2,'2024-02-01'",
+    "3,'2024-01-30'",
+  ]);
+});
+
 Deno.test("copy judges the mixed columns of SQLite, in a table and in a query", async () => {
   using folder = new CopyFolder();
   const copy = (...words: string[]) =>
