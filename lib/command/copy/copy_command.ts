@@ -94,7 +94,13 @@ export async function copyCommand(
           const warning = await look.mergeWarning(target, written);
           if (warning) note(`Warning: ${warning}`);
           const columns = await look.targetColumns(target, copied);
-          for (const text of typeNotes(atSource, columns, !to!.database)) {
+          const declared = await look.sourceType(
+            target,
+            from!,
+            atSource,
+            columns,
+          );
+          for (const text of typeNotes(declared, columns, !to!.database)) {
             notes.last.push(`Note: ${text}`);
           }
           return columns;

@@ -20,16 +20,20 @@ export function typeNotes(
   found: Columns,
   isFile: boolean,
 ): string[] {
-  const textsOf = (fits: (was: DataType) => boolean) =>
+  const namesOf = (became: RegExp, fits: (was: DataType) => boolean) =>
     found.filter(({ column, type }) =>
-      /text/i.test(type) && fits(typeAt(declared, [column]))
+      became.test(type) && fits(typeAt(declared, [column]))
     )
       .map(({ column }) => quote(column)).join(", ");
+  const textsOf = namesOf.bind(null, /text/i);
+  const doubles = !isFile && namesOf(/^(real|double)/i, isExact);
   const padded = textsOf((was) =>
     was.kind === "other" && was.name === "character"
   );
   const others = textsOf((was) =>
-    was.kind === "other" && was.name !== "character"
+    was.kind === "other"
+      ? was.name !== "character"
+      : was.kind === "time" && was.form === "clock"
   );
   const times = !isFile &&
     textsOf((was) => was.kind === "time" && /^(local|instant)$/.test(was.form));
@@ -40,6 +44,8 @@ export function typeNotes(
     `The values of ${others} have become texts, which sort and compare in another way`,
     times &&
     `The times of ${times} are texts such as "2026-01-31T13:45:00", so a comparison needs the T`,
+    doubles &&
+    `The decimals of ${doubles} have become doubles, so round their sums`,
     isFile && fileNote(declared, found),
   ].filter((note) => !!note) as string[];
 }
@@ -66,7 +72,10 @@ function isKept(was: DataType, found: string): boolean {
   if (
     was.kind === "null" || was.kind === "mixed" || nameOfType(was) === found
   ) return true;
-  // A reader can take a fraction for a double, whose sums are not exact.
-  const isExact = was.kind === "decimal" && was.scale > 0;
-  return isNumeric(was) && isNumeric(typeNamed(found)) && !isExact;
+  // A reader can take a fraction for a double.
+  return isNumeric(was) && isNumeric(typeNamed(found)) && !isExact(was);
+}
+
+function isExact(type: DataType): boolean {
+  return type.kind === "decimal" && type.scale > 0;
 }

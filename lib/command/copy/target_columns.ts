@@ -1,6 +1,8 @@
 /** Looks at the target before an append, and after a copy. Only Deno can import this file. */
 import type { Address, CatalogColumn } from "../../connector/address.ts";
 import type { TableName } from "../../connector/contract.ts";
+import { type DataType, typeAt } from "../../table/data_type.ts";
+import { typeNamed } from "../../table/postgres_types.ts";
 import { catalogRowsMax } from "../../../clients/limits.ts";
 import { peekRecordsMax } from "../../connector/limits.ts";
 import { Sample } from "../peek/sample.ts";
@@ -58,6 +60,36 @@ export async function targetColumns(
       column: row.column,
       type: row.type,
     }));
+}
+
+/** JSON announces no types, so its first records are read again. A stream comes only once. */
+export async function sourceType(
+  { to, copy: { source, flattens }, timeoutMs }: Target,
+  from: Address,
+  announced: DataType,
+  columns: readonly TargetColumn[],
+): Promise<DataType> {
+  const isOpen = (name: string) =>
+    /^(null|mixed)$/.test(typeAt(announced, [name]).kind);
+  const mayBeLost = columns.some(({ column, type }) =>
+    isOpen(column) && (!to.database || /text/i.test(type))
+  );
+  if (
+    !mayBeLost || !from.hasFiles || from.isStream || flattens ||
+    source.options.tables
+  ) return announced;
+  const options = JSON.stringify(source.options);
+  const connector = { name: source.name, role: "source", options } as const;
+  const sample = await Sample.of(connector, timeoutMs, () => {}).catch(
+    () => {},
+  );
+  const fields = sample?.fields.map(({ field, type }) =>
+    [
+      field,
+      isOpen(field) ? typeNamed(type) : typeAt(announced, [field]),
+    ] as const
+  );
+  return fields ? { kind: "object", fields } : announced;
 }
 
 /** Fewer rows than were written show a key that is not unique, as that of an order is among its lines. */
