@@ -323,6 +323,12 @@ const situations: Record<string, Situation> = {
       /orders.total .app.price to REAL/,
     );
     await copy(folder, source, { sqlite });
+    const padded = (name: string) =>
+      copy(folder, {
+        postgres: { url, query: `select ${name} from app.users` },
+      }, { sqlite: { ...sqlite, table: "names" } });
+    assertMatch(await padded("name"), /padding.*select ..name..::text/);
+    assert(!(await padded("name::text")).includes("padding"));
     using file = new DatabaseSync(`${folder.path}/app.db`);
     assertEquals(
       file.prepare("select id from users where name = 'Ann'").get()?.id,

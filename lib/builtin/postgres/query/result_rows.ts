@@ -11,7 +11,10 @@ import {
 import { utcTimestamp, writeCell, writeRow } from "../changes/row_json.ts";
 import type { ResultColumn } from "./result_stream.ts";
 
-const typeId = { json: 114, timestamptz: 1184, numeric: 1700 };
+/** A record cannot tell a null of JSON from NULL, nor the padding of `character` from spaces. */
+export type Change = "null" | "padding";
+
+const typeId = { json: 114, character: 1042, timestamptz: 1184, numeric: 1700 };
 
 /** The statement for the names of the columns' types, as a JSON array. Only a decimal keeps its size. */
 export function typeNamesOf(columns: readonly ResultColumn[]): string {
@@ -33,15 +36,18 @@ export class ResultRows {
   readonly #key: readonly Column[] | undefined;
   readonly #cursor: Column | undefined;
   readonly #tuple: Tuple;
-  readonly #onNull: (column: string) => void;
+  readonly #onChange: (column: string, change: Change) => void;
   readonly #jsonColumns: readonly Column[];
+  readonly #paddedColumns: readonly Column[];
 
-  /** `onNull` gets a column that has a null of JSON. A record cannot tell that from NULL. */
+  /** `onChange` gets a column whose value a sink would store in another way. */
   constructor(
     columns: readonly ResultColumn[],
     types: readonly DataType[],
-    { key, cursor }: QueryOptions,
-    onNull: (column: string) => void,
+    { key, cursor, definitions }: QueryOptions & {
+      definitions?: boolean | undefined;
+    },
+    onChange: (column: string, change: Change) => void,
   ) {
     const all = columns.map(({ name, type, modifier }, index) =>
       columnOf(index, {
@@ -62,8 +68,12 @@ export class ResultRows {
     this.#key = key?.map((name) => named(name)!);
     this.#cursor = named(cursor);
     this.#tuple = new Int32Array(all.length);
-    this.#onNull = onNull;
+    this.#onChange = onChange;
     this.#jsonColumns = all.filter((_, n) => types[n]!.kind === "json");
+    // A definition gives the target a column that ignores the padding.
+    this.#paddedColumns = all.filter(({ type }) =>
+      type === typeId.character && !definitions
+    );
   }
 
   /** The select list. An array that does not begin at 1 stays text, because JSON would lose its bounds. */
@@ -87,7 +97,16 @@ export class ResultRows {
       const cell = tuple[index]!;
       // Of all JSON values, only null begins with "n".
       if (cell !== sqlNull && view.getUint8(cell + 4) === 0x6e) {
-        this.#onNull(name);
+        this.#onChange(name, "null");
+      }
+    }
+    for (const { index, name } of this.#paddedColumns) {
+      const cell = tuple[index]!;
+      if (
+        cell !== sqlNull &&
+        view.getUint8(cell + 3 + view.getInt32(cell)) === 0x20
+      ) {
+        this.#onChange(name, "padding");
       }
     }
   }

@@ -5,6 +5,7 @@
 import postgres from "postgres";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
+import { changed } from "../../../base/problem.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
@@ -30,7 +31,12 @@ import { sqlNull } from "../wire/pgoutput.ts";
 import { poolSizeOf } from "../pool.ts";
 import { writeCell } from "../changes/row_json.ts";
 import { readDefinitions } from "./definitions.ts";
-import { readRow, ResultRows, typeNamesOf } from "./result_rows.ts";
+import {
+  type Change,
+  readRow,
+  ResultRows,
+  typeNamesOf,
+} from "./result_rows.ts";
 import { type ResultColumn, ResultStream } from "./result_stream.ts";
 import { tablesSql } from "./tables.ts";
 import { isAwaited, watchSilence } from "./watch.ts";
@@ -42,18 +48,27 @@ interface PostgresTable extends ListedTable {
 }
 
 type Options = ServerOptions & QueryOptions;
-type OnNull = (column: string, table?: ListedTable) => void;
+type OnChange = (column: string, change: Change, table?: ListedTable) => void;
+
+const changeTexts: Record<Change, string> = {
+  null: "a null of JSON, which a sink stores as NULL. To keep them apart",
+  padding:
+    "the padding of its type, which a sink stores as spaces. To remove it",
+};
 
 export function postgresDialect(options: Options, log: Log): Dialect {
-  const warned = new Set<string>();
-  const onNull: OnNull = (name, table) => {
+  const warned = new Map<ListedTable | undefined, Set<string>>();
+  const onChange: OnChange = (name, change, table) => {
+    const seen = warned.getOrInsert(table, new Set());
+    if (seen.has(name)) return;
+    seen.add(name);
     const column = quote(name) + (table ? ` of ${labelOf(table)}` : "");
-    if (warned.has(column)) return;
-    warned.add(column);
     log.warn(
-      `The column ${column} has a null of JSON, which a sink stores as NULL. To keep them apart, select ${
+      `The column ${column} has ${changeTexts[change]}, select ${
         identifier(name)
       }::text`,
+      {},
+      changed(),
     );
   };
   const max = poolSizeOf(options);
@@ -61,7 +76,7 @@ export function postgresDialect(options: Options, log: Log): Dialect {
     letters: "lower",
     server: serverOf(options),
     turn: (signal) => takeTurn(`${max} ${options.url}`, max, signal),
-    open: () => new Session(options, onNull),
+    open: () => new Session(options, onChange),
   };
 }
 
@@ -103,7 +118,7 @@ const decoder = new TextDecoder();
 
 class Session implements QuerySession {
   readonly #options: Options;
-  readonly #onNull: OnNull;
+  readonly #onChange: OnChange;
   readonly #from: string;
   readonly #stream: ResultStream;
   #columns: readonly ResultColumn[] = [];
@@ -113,9 +128,9 @@ class Session implements QuerySession {
   #rows: ResultRows | undefined;
   #tables: readonly ResultRows[] = [];
 
-  constructor(options: Options, onNull: OnNull) {
+  constructor(options: Options, onChange: OnChange) {
     this.#options = options;
-    this.#onNull = onNull;
+    this.#onChange = onChange;
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
     this.#stream = new ResultStream(options);
     void watchSilence(options, this.#stream, () => this.#pid);
@@ -192,7 +207,7 @@ class Session implements QuerySession {
         own,
         types.splice(0, own.length),
         this.#options,
-        (column) => this.#onNull(column, tables[n]),
+        (column, change) => this.#onChange(column, change, tables[n]),
       )
     );
     await this.#send(
@@ -247,7 +262,7 @@ class Session implements QuerySession {
       this.#columns,
       this.#types,
       this.#options,
-      this.#onNull,
+      this.#onChange,
     );
     const values = this.#rows.selected((name) => this.column(name));
     await this.#send(`select ${values} ${this.#from} ${clauses}`);
