@@ -3,7 +3,6 @@ import { stringify } from "yaml";
 import { messageOf } from "../../base/errors.ts";
 import { configureLog, onLine } from "../../base/log.ts";
 import { addressOf } from "../../builtin/addresses.ts";
-import type { Address } from "../../connector/address.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
 import { prepareWorkers } from "../../once/prepare_workers.ts";
 import type { Pipeline } from "../../../clients/forms/pipeline.ts";
@@ -18,7 +17,6 @@ import { givenOptions } from "./given_options.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
 import { typeNotes } from "./lost_types.ts";
 import { surroundings, withVariables } from "./surroundings.ts";
-import { mayBeSet } from "./table_names.ts";
 
 export async function copyCommand(
   call: Call,
@@ -33,12 +31,7 @@ export async function copyCommand(
       givenOptions(call.flags, at === 0 ? "read" : "write"),
     )
   );
-  const { source, sink, ...rest } = copyOf(
-    from!,
-    to!,
-    call.flags,
-    await namesSetTable(from!, to!, call, secrets),
-  );
+  const { source, sink, ...rest } = copyOf(from!, to!, call.flags);
   const copy = {
     ...rest,
     source: { ...source, options: secrets.hide(source.options, "FROM") },
@@ -65,6 +58,12 @@ export async function copyCommand(
     }
     prepareWorkers(workers, pipeline.plan);
     using _variables = withVariables(secrets);
+    const table = to!.database && !from!.database && flags.text("table");
+    if (table) {
+      const look = await load("./peek/set_tables");
+      const warning = await look.unreadPart(from!, target, table);
+      if (warning) note(`Warning: ${warning}`);
+    }
     if (copy.sink.options.keep_types) {
       const look = await load("./copy/target_columns");
       pipeline = await loadGiven(
@@ -112,35 +111,6 @@ export async function copyCommand(
   } catch (error) {
     fail(error);
   }
-}
-
-/** True if `--table` names a table of FROM too. A stream is not asked, because it comes only once. */
-async function namesSetTable(
-  from: Address,
-  to: Address,
-  { flags, session, note }: Call,
-  secrets: HiddenSecrets,
-): Promise<boolean> {
-  const name = flags.text("table");
-  if (!name || !to.database || !mayBeSet(from) || from.isStream) return false;
-  const { options } = copyOf(from, to, flags).source;
-  const isChosen = ["tables", "sheet", "records_at", "members"];
-  if (isChosen.some((option) => options[option])) return false;
-  const source = {
-    name: from.connector,
-    role: "source",
-    options: JSON.stringify(secrets.hide(options, "FROM")),
-  } as const;
-  using _variables = withVariables(secrets);
-  const isDocument = /\.(xls[xm]|json(\.\w+)?)$/i.test(from.name ?? "") &&
-    !from.sinkOfTables;
-  const { choosesTable } = await load("./peek/set_tables");
-  return await choosesTable(
-    source,
-    { name, isDocument },
-    session.patient.timeoutMs!,
-    note,
-  );
 }
 
 function logAsNotes(notes: CopyNotes, note: Call["note"]): Disposable {

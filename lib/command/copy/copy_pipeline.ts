@@ -52,13 +52,7 @@ const isObject = (value) =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 `;
 
-/** With `choosesTable`, `--table` also names a table of a set, if it could be only the name of the target. */
-export function copyOf(
-  from: Address,
-  to: Address,
-  flags: Flags,
-  choosesTable = false,
-): Copy {
+export function copyOf(from: Address, to: Address, flags: Flags): Copy {
   if (typeof to.sink === "string") throw notAccepted("TO", to.sink);
   checkFlags(from, to, flags);
   const table = to.database && targetTable(from, to, flags);
@@ -76,11 +70,7 @@ export function copyOf(
       name: from.connector,
       options: {
         ...sourceOptions(from, to, flags),
-        ...setOptions(
-          from,
-          flags,
-          choosesTable || !to.database || !!flags.text("into"),
-        ),
+        ...setOptions(from, flags, !to.database),
       },
     },
     sink: {

@@ -32,7 +32,7 @@ export function readingOptions(flags: Flags, from?: Address): Options {
   };
 }
 
-/** The tables of a set of files. `--table` names one only with `choosesTable`. */
+/** The tables of a set of files. `--table` names one only with `choosesTable`, because for a database as TO it names the target. */
 export function setOptions(
   from: Address,
   flags: Flags,

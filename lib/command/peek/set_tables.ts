@@ -1,8 +1,10 @@
 /** Asks a source of files for its tables. Only Deno can import this file. */
 import { quote } from "../../base/errors.ts";
 import { shellWord } from "../../base/option_words.ts";
+import type { Address } from "../../connector/address.ts";
 import type { NamedConnector } from "../../connector/defined_options.ts";
 import { namedTablesMax } from "../../connector/files/limits.ts";
+import type { Target } from "../copy/target_columns.ts";
 import { Sample } from "./sample.ts";
 
 interface ListedTable {
@@ -22,34 +24,29 @@ export async function firstTables(
     .then((sample) => sample.rows<ListedTable>(), () => []);
 }
 
-/**
- * `--table NAME` has always named the table that gets all rows of the files. It chooses a table of the source only if
- * that result would be wrong: NAME is a sheet or an array, or a file beside files with other columns.
- */
-export async function choosesTable(
-  source: NamedConnector,
-  { name, isDocument }: { readonly name: string; readonly isDocument: boolean },
-  timeoutMs: number,
-  note: (text: string) => void,
-): Promise<boolean> {
-  const [named] = await firstTables(source, name, timeoutMs);
-  if (!named) return false;
-  const others = (await firstTables(source, "*", timeoutMs))
-    .filter(({ table }) => table !== named.table);
-  if (others.length === 0) return isDocument;
-  const own = new Set(named.columns);
-  const isChosen = isDocument || others.map(({ columns }) => new Set(columns))
-    .some((other) => !own.isSubsetOf(other) && !own.isSupersetOf(other));
-  note(
-    isChosen
-      ? `Only the table ${
-        quote(named.table)
-      } of FROM is read. Others, such as ${
-        quote(others[0]!.table)
-      }, are left out`
-      : `All files of FROM are read, because their columns are alike. For only ${
-        quote(named.table)
-      }, use --tables ${shellWord(name)}`,
-  );
-  return isChosen;
+/** `--table NAME` names only the target, which can surprise if a workbook or a document has a part of that name. */
+export async function unreadPart(
+  from: Address,
+  { copy: { source: { name, options } }, timeoutMs }: Target,
+  table: string,
+): Promise<string | undefined> {
+  const isDocument = /\.(xls[xm]|json(\.\w+)?)$/i.test(from.name ?? "");
+  // A stream comes only once.
+  if (!isDocument || from.isStream || options.sheet || options.records_at) {
+    return;
+  }
+  const source = {
+    name,
+    role: "source",
+    options: JSON.stringify(options),
+  } as const;
+  const [part] = await firstTables(source, table, timeoutMs);
+  if (!part) return;
+  const [first] = /\.xls.$/i.test(from.name!)
+    ? await firstTables(source, "*", timeoutMs)
+    : [];
+  if (first?.table === part.table) return;
+  return `--table names only the table in TO. To read ${
+    quote(part.table)
+  } of FROM, use --tables ${shellWord(part.table)} in its place`;
 }
