@@ -150,7 +150,8 @@ function readerOf(
   const lines = (format: Format, given = options): FormatReader =>
     new LineRows(
       format,
-      /[ct]sv/.test(format) ? withTitle(start, given) : given,
+      // Only a reader that takes a sample is sure to have whole lines at its start.
+      out.sample && /[ct]sv/.test(format) ? withTitle(start, given) : given,
       out,
       from,
     );

@@ -150,6 +150,10 @@ export function nameOfType(type: DataType): string {
     : `${nameOfType(type.item)}[]`;
 }
 
+export function sizedTextName(size: number, isPadded: boolean): string {
+  return `${isPadded ? "character" : "character varying"}(${size})`;
+}
+
 /** True if the text has the form of a type's name, so that it is safe in a statement. */
 export function isTypeName(sql: string): boolean {
   return typeForm.test(sql);

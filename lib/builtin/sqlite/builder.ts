@@ -2,6 +2,7 @@
  * Gives copied tables their rules. ALTER TABLE cannot add them, so the builder checks the rows itself, and then
  * changes the text of the table. A foreign key has the later name of its parent from the start.
  */
+import { typeNamed } from "../../table/postgres_types.ts";
 import { messageOf } from "../../base/errors.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import type { DefinedColumn } from "../../connector/table_definition.ts";
@@ -133,10 +134,11 @@ function defaultSql(
   if (given === "now") {
     return type === "date" ? "current_date" : "current_timestamp";
   }
-  if (typeof given !== "object" || type.endsWith("[]") && given.text !== "{}") {
+  const isList = typeNamed(type).kind === "list";
+  if (typeof given !== "object" || isList && given.text !== "{}") {
     throw new Refusal("SQLite has no such value");
   }
-  const text = type.endsWith("[]") ? "[]" : given.text;
+  const text = isList ? "[]" : given.text;
   if (isBytes && /^\\x([\da-f]{2})*$/i.test(text)) return `x'${text.slice(2)}'`;
   return !isText && /^(-?\d+(\.\d+)?|true|false)$/.test(text)
     ? text

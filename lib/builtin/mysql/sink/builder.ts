@@ -1,4 +1,5 @@
 /** Gives copied tables their rules. All rules of a call are one ALTER TABLE, because DDL has no transaction. */
+import { typeNamed } from "../../../table/postgres_types.ts";
 import { ConveyorError } from "../../../base/errors.ts";
 import type { DefinedColumn } from "../../../connector/table_definition.ts";
 import type { Builder } from "../../../sql/definitions/completion.ts";
@@ -170,10 +171,11 @@ function defaultSql(
       ? "(current_date)"
       : "(current_timestamp)";
   }
-  if (from.endsWith("[]") && given.text !== "{}") {
+  const isList = typeNamed(from).kind === "list";
+  if (isList && given.text !== "{}") {
     throw misfit("MySQL has no such value");
   }
-  const text = from.endsWith("[]") ? "[]" : given.text;
+  const text = isList ? "[]" : given.text;
   const sql = literal(type === "json" ? text : JSON.stringify(text));
   return /(text|blob|json)$/.test(type) ? `(${sql})` : sql;
 }

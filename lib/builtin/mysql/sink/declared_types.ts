@@ -1,6 +1,6 @@
 /** The types of a copied table. If only some values have a type here, as NaN has none, the values decide. */
 import { fitsDigits } from "../../../table/data_type.ts";
-import { typeNamed } from "../../../table/postgres_types.ts";
+import { nameOfType, typeNamed } from "../../../table/postgres_types.ts";
 import type {
   DefinedColumn,
   TableDefinition,
@@ -78,7 +78,7 @@ function nearest(
     };
   }
   if (named.kind === "uuid") return { sql: exactText("char(36)", connection) };
-  if (named.kind === "short") return { sql: "smallint" };
+  if (named.kind === "short") return { sql: nameOfType(named) };
   if (named.kind === "time" && named.form !== "instant") {
     return { sql: sqlTypeOf(named) };
   }

@@ -6,6 +6,8 @@
  *   NUMERIC(10,2) with 'n/a'           no type: the values decide, and the run names the column
  *   DATETIME with '2026-01-31 13:45'   timestamp without time zone
  */
+import { decimalType, type TimeType } from "../../../table/data_type.ts";
+import { nameOfType, sizedTextName } from "../../../table/postgres_types.ts";
 import type { DefinedColumn } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Database } from "../database.ts";
@@ -94,8 +96,8 @@ function candidatesFor(
   if (/^bool/i.test(declared)) return [["boolean", "v in (0, 1)"]];
   if (/^(datetime|timestamp)/i.test(declared)) {
     return [
-      ["timestamp without time zone", `not ${hasZone} and ${isMoment}`],
-      ["timestamp with time zone", `${hasZone} and ${isMoment}`],
+      [timeName("local"), `not ${hasZone} and ${isMoment}`],
+      [timeName("instant"), `${hasZone} and ${isMoment}`],
     ];
   }
   if (/^jsonb?$/i.test(declared)) {
@@ -110,7 +112,7 @@ function candidatesFor(
   }
   if (/^time$/i.test(declared)) {
     return [[
-      "time without time zone",
+      timeName("clock"),
       `${isText} and v < '24' and time(v) = v`,
     ]];
   }
@@ -119,26 +121,37 @@ function candidatesFor(
       size! - scale
     } and (typeof(v) = 'integer' or round(v, ${scale}) = v)`;
     const sized = size && size <= 1000 && scale <= size;
-    return [...sized ? [[`numeric(${size},${scale})`, fits] as const] : [], [
-      "numeric",
-      isNumber,
-    ]];
+    return [
+      ...sized ? [[nameOfType(decimalType(size, scale)), fits] as const] : [],
+      [
+        "numeric",
+        isNumber,
+      ],
+    ];
   }
   if (affinity === "text") {
-    const name = collation === "RTRIM" ? "character" : "character varying";
     const sized = size && size <= 10_000_000;
     return [
       ...sized
-        ? [[`${name}(${size})`, `${isText} and length(v) <= ${size}`] as const]
+        ? [
+          [
+            sizedTextName(size, collation === "RTRIM"),
+            `${isText} and length(v) <= ${size}`,
+          ] as const,
+        ]
         : [],
       ["text", isText],
     ];
   }
   const type = {
     integer: "bigint",
-    real: "double precision",
+    real: nameOfType({ kind: "double" }),
     blob: "bytea",
     numeric: "",
   }[affinity];
   return type ? [[type, `typeof(v) = '${affinity}'`]] : [];
+}
+
+function timeName(form: TimeType["form"]): string {
+  return nameOfType({ kind: "time", form, digits: 6 });
 }

@@ -28,7 +28,7 @@ for (const way of ["web_identity", "container_credentials"]) {
 
     await step("asks once for calls at the same time", async () => {
       assertEquals(await Promise.all([id(), id()]), ["id1", "id1"]);
-      assertEquals(await credentials.get(), {
+      assertEquals<object>(await credentials.get(), {
         accessKeyId: "id1",
         secretAccessKey: "secret1",
         sessionToken: "session1",
