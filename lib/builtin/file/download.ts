@@ -2,10 +2,12 @@
 import { Buffer } from "node:buffer";
 import { STATUS_CODES } from "node:http";
 import { unescape } from "node:querystring";
+import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { optionText } from "../../base/option_words.ts";
 import { inTime } from "../../base/pause.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
+import { retryAfterMs } from "../../base/retry_after.ts";
 import { codeOfStatus } from "../../connector/http/http_answer.ts";
 import { hostOf } from "../../connector/option.ts";
 import { CookieJar } from "./cookie_jar.ts";
@@ -17,7 +19,12 @@ import { isUrl, streamName } from "./stream_path.ts";
 
 const redirects = new Set([301, 302, 303, 307, 308]);
 
-/** Rejects with Unavailable if the server asks to come back later. `signal` closes the connections. */
+/** The server asks to come back later. `afterMs` is 0 if it names no time. */
+export class Busy extends ConveyorError {
+  afterMs = 0;
+}
+
+/** Rejects with Busy if the server asks to come back later. `signal` closes the connections. */
 export function download(
   { path, headers: given }: Pick<FileSourceOptions, "path" | "headers">,
   signal: AbortSignal,
@@ -72,7 +79,20 @@ export function download(
     const next = redirects.has(status) && headers.has("location") &&
       URL.parse(headers.get("location")!, url);
     if (!next) {
-      throw refusal(status, hops || !isOwn ? quote(name) : "the server", isOwn);
+      const text = refusal(
+        status,
+        hops || !isOwn ? quote(name) : "the server",
+        isOwn,
+      );
+      if (codeOfStatus(status) !== Code.Unavailable) {
+        throw new ConveyorError(Code.FailedPrecondition, text);
+      }
+      const busy = new Busy(Code.Unavailable, text);
+      busy.afterMs = retryAfterMs(
+        headers.get("retry-after"),
+        systemClock.nowMs(),
+      );
+      throw busy;
     }
     if (hops < downloadRedirectsMax) return await get(next, hops + 1);
     throw new Error(`it redirects more than ${downloadRedirectsMax} times`);
@@ -86,8 +106,7 @@ function loginOf({ username, password }: URL): Record<string, string> {
   return { authorization: `Basic ${login.toString("base64")}` };
 }
 
-function refusal(status: number, who: string, isOwn: boolean): ConveyorError {
-  const isLater = codeOfStatus(status) === Code.Unavailable;
+function refusal(status: number, who: string, isOwn: boolean): string {
   const advice = status !== 401 && status !== 403
     ? ""
     : isOwn
@@ -95,10 +114,7 @@ function refusal(status: number, who: string, isOwn: boolean): ConveyorError {
       optionText("source", "headers")
     }`
     : ". It is another origin, which gets no login and no headers";
-  return new ConveyorError(
-    isLater ? Code.Unavailable : Code.FailedPrecondition,
-    `${who} answered ${status} ${STATUS_CODES[status] ?? ""}${advice}`,
-  );
+  return `${who} answered ${status} ${STATUS_CODES[status] ?? ""}${advice}`;
 }
 
 /** The first bytes show gzip and zstd, also where the header is wrong. */

@@ -80,6 +80,10 @@ export const downloadSilenceMs = 60_000;
 export const downloadRedirectsMax = 20;
 /** Pages that a download follows. With more, the run fails. */
 export const downloadPagesMax = 100_000;
+/** Requests for a later page while its server is busy. Then the run fails. */
+export const downloadPageAttempts = 8;
+/** The first pause between them, if the server names none. Each further one is twice as long. */
+export const downloadPagePauseMs = 1_000;
 /** Pages in a row with the same content, at which a download fails. */
 export const downloadEqualPagesMax = 10;
 /** Cookies that a download keeps. A further one drops the oldest. */

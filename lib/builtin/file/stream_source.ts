@@ -4,7 +4,7 @@
  */
 import { crc32 } from "node:zlib";
 import { Code, ConveyorError, hasCode, messageOf } from "../../base/errors.ts";
-import { inTime } from "../../base/pause.ts";
+import { inTime, pause } from "../../base/pause.ts";
 import { guess, ofSource } from "../../base/problem.ts";
 import { binaryNameOf, binaryReader } from "../../formats/binary_format.ts";
 import { magicBytes } from "../../formats/compression.ts";
@@ -23,10 +23,14 @@ import {
   type RowKeys,
 } from "../../connector/files/file_records.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
-import { download } from "./download.ts";
+import { Busy, download } from "./download.ts";
 import { choosesPage, nextMember, PageTrail } from "./download_pages.ts";
 import { firstBookmark } from "./file_cursor.ts";
-import { streamLingerMs } from "./limits.ts";
+import {
+  downloadPageAttempts,
+  downloadPagePauseMs,
+  streamLingerMs,
+} from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
 import { openPipe, type Stream, StreamBytes } from "./stream_bytes.ts";
 import { streamFormat } from "./stream_format.ts";
@@ -82,7 +86,7 @@ export class StreamReader implements Reader {
           { file: this.#name },
         );
       }
-      yield* this.#pages(stream);
+      yield* this.#pages(stream, closing);
     } catch (error) {
       if (!stream && hasCode(error, Code.Unavailable)) {
         throw this.#error(error.message, error.code);
@@ -92,7 +96,10 @@ export class StreamReader implements Reader {
     yield { kind: "end" };
   }
 
-  async *#pages(stream: Stream): AsyncGenerator<ReadEvent> {
+  async *#pages(
+    stream: Stream,
+    signal: AbortSignal,
+  ): AsyncGenerator<ReadEvent> {
     const { encoding, records_at } = this.#options, name = this.#name;
     const { id, input } = this.#stage.run!, trail = new PageTrail();
     for (let number = 1;; number++) {
@@ -117,7 +124,30 @@ export class StreamReader implements Reader {
       if (!next) return;
       trail.pass(page.url, checksum, next);
       this.#name = `${name} (page ${number + 1})`;
-      stream = await page.get(next);
+      stream = await this.#patiently(() => page.get(next), signal);
+    }
+  }
+
+  /** The stage can repeat only the request for the first page, which comes before any row. */
+  async #patiently(
+    get: () => Promise<Stream>,
+    signal: AbortSignal,
+  ): Promise<Stream> {
+    for (let attempt = 1;; attempt++) {
+      try {
+        return await get();
+      } catch (error) {
+        if (!(error instanceof Busy) || attempt >= downloadPageAttempts) {
+          throw error;
+        }
+        const ms = error.afterMs || downloadPagePauseMs * 2 ** (attempt - 1);
+        this.#stage.log.warn("The next page must wait", {
+          reason: error.message,
+          seconds: Math.ceil(ms / 1_000),
+        });
+        await pause(ms, signal);
+        signal.throwIfAborted();
+      }
     }
   }
 

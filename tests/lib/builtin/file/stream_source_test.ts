@@ -275,11 +275,15 @@ Deno.test("a download reads its next pages, or names them", async () => {
   assertMatch(`${later.logged}`, /more rows.*has_more/);
 });
 
-Deno.test("a page that fails, loops or never changes fails the download", async () => {
+Deno.test("a busy page is tried again, but one that fails, loops or never changes fails the download", async () => {
   await using server = new DownloadServer();
   server.files["/a.csv"] = linked("/b");
+  const busy = { status: 429, headers: { "retry-after": "0.001" } };
+  server.files["/b"] = [busy, { ...busy, status: 503 }, { body: csv }];
+  assertEquals(await rowsAt(server.url("/a.csv")), [...rows, ...rows]);
   const failures: [RegExp, Download | Download[]][] = [
-    [/page 2.*503/, { status: 503 }],
+    [/page 2.*429/, busy],
+    [/page 2.*404/, [{ status: 404 }]],
     [/page 2.*but is JSON/, { body: '{"wait":60}' }],
     [/pages loop/, linked("/a.csv#top")],
     [/are the same/, Array.from({ length: 10 }, (_, n) => linked(`?p=${n}`))],
