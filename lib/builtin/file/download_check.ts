@@ -39,7 +39,9 @@ export function requireData(
         text.slice(0, 200).replace(/[\s\p{Cc}]+/gu, " ").trimEnd()
       }. If that is the data, set ${optionText("source", "format", given)}`,
     );
-  if (isAuto && promised !== "jsonl" && isError(text)) {
+  // A log of errors can have one line.
+  const mayBeLog = promised === "jsonl" && !/[/+]json\b/.test(labels.mediaType);
+  if (isAuto && !mayBeLog && isError(text)) {
     throw refusal("the server has sent an error with the status 200");
   }
   // A short text that begins with words, and that the server does not call a table either.

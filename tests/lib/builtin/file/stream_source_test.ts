@@ -202,6 +202,7 @@ Deno.test("a download whose content does not fit its name or its type is refused
   const refused: [string, string, string, RegExp][] = [
     ["/a.csv", json, error, /an error with the status 200.*498/],
     ["/a.json", json, '{"ok":false,"data":null}', /an error/],
+    ["/a.jsonl", json, error, /an error/],
     ["/a.csv", "text/csv", '[{"message":"Expired"}]', /be CSV, but is JSON/],
     ["/a", "text/csv", "<Error><Code>7</Code></Error>", /be CSV, but is XML/],
     ["/a.xlsx", "text/plain", "No, not now\nSorry, Ann", /be XLSX/],
