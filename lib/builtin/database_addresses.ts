@@ -69,7 +69,7 @@ export function databaseAt(
     options: object,
   ) => ({ connector, database, place, source: options, sink: options });
   if (/^(jdbc:)?postgres[\w+]*:\/\//.test(text)) {
-    const url = withVariables(text, variables);
+    const url = withVariables(text, variables, (path) => !!fileAt(path).kind);
     return at("postgres", postgres, databasesOf(url)[0]!, { url });
   }
   if (/^(jdbc:)?(mysql|mariadb)[\w+]*:\/\//.test(text)) {

@@ -24,10 +24,14 @@ const irregular: Readonly<Record<string, string>> = {
   connect_timeout: "PGCONNECT_TIMEOUT",
 };
 
+/** libpq does without these files if they are missing. So some machines name one that does not exist, on purpose. */
+const optionalFile = /^ssl(rootcert|cert|crl|crldir)$/;
+
 /** The URL wins. A wrong one stays as it is, and the option refuses it. */
 export function withVariables(
   url: string,
   variables: Readonly<Record<string, string>>,
+  exists: (path: string) => boolean,
 ): string {
   const plain = replaceReferences(
     url,
@@ -35,23 +39,27 @@ export function withVariables(
       kind === "env" && variables[name] || fallback || "0",
   );
   if (faultOf(parametersOf, plain)) return url;
-  const given = new Set(
-    parametersOf(plain).entries().map((each) => inLibpqWords(...each)[0]),
+  const all = new Map(
+    parametersOf(plain).entries().map((each) => inLibpqWords(...each)),
   );
   // A service is refused, but only if the server depends on it.
-  if (given.has("host")) given.add("service");
-  const added = parameters.filter((name) => !given.has(name)).flatMap(
-    (name) => {
-      const variable = irregular[name] ??
-        `PG${name.replaceAll("_", "").toUpperCase()}`;
-      const value = variables[variable];
-      if (!value) return [];
-      // A reference is filled in without escapes.
-      return name === "password" && !/[%&]|\s$/.test(value)
-        ? `${name}=\${env:${variable}}`
-        : `${name}=${encodeURIComponent(value).replaceAll("%2F", "/")}`;
-    },
-  );
+  if (all.has("host")) all.set("service", "");
+  const isUnused = (name: string, value: string) =>
+    name === "sslkey" ? !all.has("sslcert") : name === "sslrootcert" &&
+        (value === "system" || all.get("sslmode")?.startsWith("verify"))
+      ? false
+      : optionalFile.test(name) && !exists(value);
+  const added = parameters.flatMap((name) => {
+    const variable = irregular[name] ??
+      `PG${name.replaceAll("_", "").toUpperCase()}`;
+    const value = variables[variable];
+    if (!value || all.has(name) || isUnused(name, value)) return [];
+    all.set(name, value);
+    // A reference is filled in without escapes.
+    return name === "password" && !/[%&]|\s$/.test(value)
+      ? `${name}=\${env:${variable}}`
+      : `${name}=${encodeURIComponent(value).replaceAll("%2F", "/")}`;
+  });
   if (added.length === 0) return url;
   const hasQuery = partsOf(plain).query !== undefined;
   return url + (hasQuery ? "&" : "?") + added.join("&");

@@ -12,9 +12,11 @@ const variables = {
   PGDATESTYLE: "German",
 };
 
+const exists = (path: string) => path !== "none";
+
 function loginAt(url: string): string {
   const { host, port, user, password, dbname, sslmode } =
-    loginPlanOf(withVariables(url, variables)).known;
+    loginPlanOf(withVariables(url, variables, exists)).known;
   return [host, port, user, password, dbname, sslmode].join();
 }
 
@@ -36,11 +38,31 @@ Deno.test("a password stays in its variable, and a service counts only without a
       PGPORT: "2",
       PGPASSWORD: "x",
       PGSERVICE: "s",
-    }),
+    }, exists),
     "postgres://${env:DB}/shop?password=${env:PGPASSWORD}",
   );
   assertEquals(
-    withVariables("postgres://", { PGSERVICE: "s" }),
+    withVariables("postgres://", { PGSERVICE: "s" }, exists),
     "postgres://?service=s",
+  );
+});
+
+Deno.test("a missing file of TLS is left out, unless the server must be verified", () => {
+  const added = (more: Record<string, string>) =>
+    withVariables("postgres://", {
+      PGSSLROOTCERT: "none",
+      PGSSLCERT: "none",
+      PGSSLKEY: "k",
+      PGSSLCRL: "none",
+      ...more,
+    }, exists).slice("postgres://?".length);
+  assertEquals(added({}), "");
+  assertEquals(
+    added({ PGSSLMODE: "verify-ca" }),
+    "sslmode=verify-ca&sslrootcert=none",
+  );
+  assertEquals(
+    added({ PGSSLROOTCERT: "ca", PGSSLCERT: "c" }),
+    "sslrootcert=ca&sslcert=c&sslkey=k",
   );
 });
