@@ -11,6 +11,8 @@ const loginSettings =
   /^(aws_access_key_id|role_arn|credential_process|login_session|sso_\w+)$/;
 /** These servers refuse a bucket in the path. */
 const virtualHosts = /\.(aliyuncs|myqcloud)\.com\/?$/;
+/** An IP address has no names below it. */
+const numericHost = /\/\/(\[|[\d.]+([:/]|$))/;
 
 /** `given` has the options of `--read` or `--write`, whose login wins. */
 export function bucketLogin(
@@ -53,7 +55,8 @@ export function bucketLogin(
   };
   const endpoint = given.endpoint?.toString() ?? endpointOf("s3");
   const isVirtual = endpoint && (virtualHosts.test(endpoint) ||
-    profile["s3.addressing_style"] === "virtual");
+    profile["s3.addressing_style"] === "virtual" &&
+      !numericHost.test(endpoint));
   return {
     endpoint,
     virtual_host: isVirtual || undefined,

@@ -71,6 +71,10 @@ Deno.test("a bucket gets the server of its profile, unless a variable names one"
     "http://shop.store:9000",
   );
   assertEquals(url({ AWS_ENDPOINT_URL: "http://other" }), "http://other/shop");
+  assertEquals(
+    url({ AWS_PROFILE: "own", AWS_ENDPOINT_URL: "http://127.0.0.1:1" }),
+    "http://127.0.0.1:1/shop",
+  );
   assertThrows(() => url({ AWS_PROFILE: "none" }), Error, "no profile");
 });
 
