@@ -95,8 +95,12 @@ function pathAt(path: string, { fileAt }: Surroundings): Address {
   };
 }
 
-function pattern(place: string): Pick<Address, "sink" | "matches"> {
-  return { sink: "it is a pattern", matches: pathTest(place) };
+function pattern(place: string): Pick<Address, "sink" | "matches" | "warning"> {
+  // Other tools also read the folders below.
+  const warning = /\/\*\*[^/]*$/.test(place)
+    ? 'In the name of a file, "**" means "*". To read the folders below too, write "**/*" in its place'
+    : undefined;
+  return { sink: "it is a pattern", matches: pathTest(place), warning };
 }
 
 function oneFile(

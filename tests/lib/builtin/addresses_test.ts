@@ -52,6 +52,14 @@ Deno.test("in a bucket, * stays in its folder, as on a disk", () => {
   assertEquals(keys.filter(fits).length, 4);
 });
 
+Deno.test("a pattern that ends with ** gets a warning, because it stays in its folder", () => {
+  const warns = (text: string) => !!addressOf(text, around()).warning;
+  assertEquals(
+    ["s3://shop/**", "s/**.csv", "s3://shop/**/*", "s/**/*.csv"].map(warns),
+    [true, true, false, false],
+  );
+});
+
 Deno.test("a bucket gets the server of its profile, unless a variable names one", () => {
   const awsProfiles = {
     "default": { endpoint_url: "https://oss-eu.aliyuncs.com" },
