@@ -46,10 +46,12 @@ function tablesOfZip(members: readonly string[]): FoundTable[] {
   );
 }
 
-/** `data.users` is the table `users`, or `data_users` if another array has that name too. */
+/** `data.users` is the table `users`, or `data_users` if another array has that name too, even an empty one. */
 function tablesOfDocument({ members, tables }: JsonOutline): FoundTable[] {
   const lastName = ({ names }: JsonMember) => names.at(-1)!;
-  const alike = Map.groupBy(tables, lastName), arrays = new Set(tables);
+  const empty = members.filter(({ kind }) => kind === "empty");
+  const alike = Map.groupBy([...tables, ...empty], lastName),
+    arrays = new Set(tables);
   return members.map((each) => {
     const name = alike.get(lastName(each))?.length === 1
       ? lastName(each)

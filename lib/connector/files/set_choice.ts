@@ -65,7 +65,11 @@ export async function chosenTables(
   const others = all.filter((it) => !it.options && isAskedFor(it.name));
   if (others.length > 0) {
     const parts = listOf(others.map(({ part }) => part));
-    log.warn("Parts that are no tables are left out", { parts }, leftOut);
+    log.warn(
+      "Parts that are empty or no tables are left out, and replace no old rows",
+      { parts },
+      leftOut,
+    );
   }
   return [...chosen];
 }

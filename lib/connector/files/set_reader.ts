@@ -106,7 +106,8 @@ export class SetReader<Options extends SetOptions> implements Reader {
       throw this.#error("they have no rows and no columns");
     }
     if (blank.length > 0) {
-      const text = "Tables without rows and columns are left out";
+      const text =
+        "Tables without rows and columns are left out, and replace no old rows";
       log.warn(text, { tables: listOf(blank) }, leftOut);
     }
     const listed = tables.map(({ schema, name }): SnapshotTable => (

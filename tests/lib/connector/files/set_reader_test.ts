@@ -132,6 +132,13 @@ Deno.test("sheets, arrays and the files of a zip are tables, on a disk and in a 
   }
 });
 
+Deno.test("an array keeps its name on a day when its namesake is empty", async () => {
+  using folder = folderOf({ "a.json": '{"a":{"x":[{"n":1}]},"b":{"x":[]}}' });
+  const { rows, logged } = await setAt(`${folder.path}/a.json`);
+  assertEquals(rows, ['a_x {"n":1}']);
+  assertMatch(logged, /replace no old rows.*b\.x/);
+});
+
 Deno.test("a set is refused if two tables have one name, or if it lacks a table", async () => {
   using folder = folderOf({
     "two/a.csv": "n\n1\n",
