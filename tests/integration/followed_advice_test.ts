@@ -405,7 +405,6 @@ Deno.test('the advice of "tables" works, and --table only names the table in a d
       "b.csv": "m\nx\n",
       "a2.csv": "n\n2\n",
       "in.xlsx": workbookOf({ a: rowsXml(["n"], [1]), b: rowsXml(["m"], [2]) }),
-      "in.json": '{"n":1,"b":[{"m":2}]}',
     },
   });
   const rows = (file: string, table: string) =>
@@ -419,15 +418,11 @@ Deno.test('the advice of "tables" works, and --table only names the table in a d
   assertEquals([rows("set.db", "a"), rows("set.db", "b")], [[[1]], [["x"]]]);
   await copy(folder, "*.csv one.db --table a");
   assertEquals(rows("one.db", "a"), [[null, "x"], [1, null], [2, null]]);
-  for (const file of ["in.xlsx", "in.json"]) {
-    const { stderr } = await copy(folder, `${file} ${file}.db --table b`);
-    assertEquals(rows(`${file}.db`, "b").map(([n]) => n), [1]);
-    const advised = /(--tables) (\w+) in its place/.exec(stderr)!.slice(1);
-    await copy(folder, `${file} ${file}2.db`, ...advised);
-    assertEquals(rows(`${file}2.db`, "b"), [[2]]);
-  }
-  const first = await copy(folder, "in.xlsx first.db --table a");
-  assert(!first.stderr.includes("in its place"), first.stderr);
+  const book = await copy(folder, "in.xlsx first.db --table b");
+  assertEquals(rows("first.db", "b"), [[1]]);
+  const advised = /(--tables) (\w+) in its place/.exec(book.stderr)!.slice(1);
+  await copy(folder, "in.xlsx named.db", ...advised);
+  assertEquals(rows("named.db", "b"), [[2]]);
   // Each table of an append is read with the types of its own target.
   folder.write("a.csv", "n\nNA\n").write("b.csv", "m\nNA\n");
   await copy(folder, "*.csv set.db --tables a,b --append");

@@ -61,7 +61,12 @@ export async function copyCommand(
     const table = to!.database && !from!.database && flags.text("table");
     if (table) {
       const look = await load("./peek/set_tables");
-      const warning = await look.unreadPart(from!, target, table);
+      const warning = await look.unreadPart(
+        from!,
+        copy.source,
+        table,
+        timeoutMs,
+      );
       if (warning) note(`Warning: ${warning}`);
     }
     if (copy.sink.options.keep_types) {

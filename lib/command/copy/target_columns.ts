@@ -6,6 +6,7 @@ import { typeNamed } from "../../table/postgres_types.ts";
 import { catalogRowsMax } from "../../../clients/limits.ts";
 import { peekRecordsMax } from "../../connector/limits.ts";
 import { Sample } from "../peek/sample.ts";
+import { firstTables } from "../peek/set_tables.ts";
 import { type Copy, eachSchema, eachTable } from "./copy_pipeline.ts";
 import { targetTypes } from "./target_types.ts";
 
@@ -123,7 +124,10 @@ export async function withTargetTypes(
   const isSet = table?.includes(eachTable) && source.options.tables &&
     !from.isStream;
   if (!isSet && JSON.stringify(sink.options).includes("{{")) return copy;
-  for (const own of isSet ? await setNames(target) : [""]) {
+  const tables = isSet
+    ? await firstTables(source, target.timeoutMs, catalogRowsMax)
+    : [{ table: "" }];
+  for (const { table: own } of tables) {
     const name = table?.map((part) =>
       database!.quoted(part === eachTable ? own : part)
     ).join(".");
@@ -153,22 +157,6 @@ export async function withTargetTypes(
     source: { ...source, options: { ...given, ...source.options } },
     sink: { ...sink, options: { ...sink.options, keep_types: !asksForText } },
   };
-}
-
-/** The tables of a set. The run itself reports a source that fails. */
-async function setNames(
-  { copy: { source }, timeoutMs }: Target,
-): Promise<string[]> {
-  const options = JSON.stringify(source.options);
-  const connector = { name: source.name, role: "source", options } as const;
-  const sample = await Sample.of(
-    connector,
-    timeoutMs,
-    () => {},
-    catalogRowsMax,
-    true,
-  ).catch(() => {});
-  return sample?.rows<{ table: string }>().map(({ table }) => table) ?? [];
 }
 
 function read(

@@ -68,7 +68,10 @@ export async function peek(call: Call): Promise<void> {
     );
   }
   const tables = isFolder
-    ? await firstTables(connector, "*", session.patient.timeoutMs!)
+    ? await firstTables({
+      name: connector.name,
+      options: { ...JSON.parse(connector.options), tables: ["*"] },
+    }, session.patient.timeoutMs!)
     : [];
   if (new Set(tables.map(({ columns }) => `${columns}`)).size > 1) {
     const names = tables.map(({ table }) => quote(table)).join(", ");
