@@ -43,7 +43,7 @@ export const integers: ByType<{ bits: number; isSigned: boolean }> = {
   ulong: { bits: 64, isSigned: false },
 };
 
-interface BytesType {
+export interface BytesType {
   readonly kind: "bytes";
   /** True if the source sends only hex text with `\x`. Any other text is then no Base64. */
   readonly isHex?: boolean;
@@ -73,7 +73,7 @@ export interface Numbers {
   readonly isDouble: boolean;
 }
 
-interface ObjectType {
+export interface ObjectType {
   readonly kind: "object";
   /** Missing if the fields come from several types, such as two tables. */
   readonly name?: string | undefined;

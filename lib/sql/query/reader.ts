@@ -250,7 +250,8 @@ export class QueryReader implements Reader {
       spansMax: pass ? queryResultSpansMax : querySpansMax,
       announce: async (type) => {
         if (!pass) await this.#noteColumns(type, start);
-        await stage.types?.announce(this.#resultOf(type).type);
+        const result = this.#resultOf(type);
+        await stage.types?.announce(result.type);
       },
       typed: (batch) => this.#result!.typed(batch),
     });

@@ -54,10 +54,10 @@ Deno.test("a query of SQLite keeps each value, and announces the types that the 
 Deno.test("a query of SQLite has the booleans that a column declares, and leaves the times of an expression to the sinks", async () => {
   using file = new SqliteFile();
   file.exec(
-    "create table t (ok boolean); insert into t values (1), (0), (null), (2), ('1 ?')",
+    "create table t (ok boolean); insert into t values (1), (0), (null), (2), ('1 ?'); alter table t add fine boolean default 1",
   );
   await using runs = new Runs(placeOf(file), {
-    query: "select ok, date('now') as day from t",
+    query: "select ok, fine, date('now') as day from t",
   });
   assertEquals(
     (await runs.run()).map((row) => JSON.parse(row).ok),
@@ -65,8 +65,8 @@ Deno.test("a query of SQLite has the booleans that a column declares, and leaves
   );
   const { atSource } = await runs.stage.types.load();
   assertEquals(
-    ["ok", "day"].map((name) => typeAt(atSource, [name]).kind),
-    ["boolean", "null"],
+    ["ok", "fine", "day"].map((name) => typeAt(atSource, [name]).kind),
+    ["mixed", "boolean", "null"],
   );
 });
 
