@@ -443,6 +443,8 @@ export type PipelineConnector = {
     target_types?: { [name: string]: string } | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
+    /** `{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name. Default: `false`. */
+    flatten?: boolean | undefined;
     /** `container` reads the logs of container runtimes. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
@@ -1840,6 +1842,8 @@ export type PipelineConnector = {
     target_types?: { [name: string]: string } | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
+    /** `{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name. Default: `false`. */
+    flatten?: boolean | undefined;
     /** The format of the files. With `auto`, [their content decides](formats.md#reading). Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */

@@ -32,6 +32,8 @@ export const readingTrialCells = 100;
 export const strayNullsMax = 5;
 /** Columns of an input whose types `"*"` announces and infers. Each further cell decides by itself. */
 export const typedColumnsMax = 4_000;
+/** Levels of objects that `flatten` opens. */
+export const flatDepthMax = 32;
 /** Levels of brackets in the format `json`. A deeper value ends like one with broken syntax. */
 export const jsonDepthMax = 100_000;
 /** Code units of a name that are compared with `records_at`. A longer name does not match. */

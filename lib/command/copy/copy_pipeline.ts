@@ -196,6 +196,8 @@ function sourceOptions(from: Address, to: Address, flags: Flags): Options {
     ...from.source,
     ...rows,
     ...keepsValues(from, to, flags) && { keep_values: true },
+    // The function comes too late for `types`. It gets the other formats, and refuses two fields with one name.
+    ...from.hasFiles && flags.isSet("flatten") && { flatten: true },
     ...readingOptions({ ...flags, text }, from),
   };
 }

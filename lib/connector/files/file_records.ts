@@ -8,6 +8,7 @@ import {
   sharedFields,
 } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import { flatRow } from "../../formats/cells/flat_row.ts";
 import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
 import type { InputFormat } from "../../formats/format.ts";
@@ -60,6 +61,7 @@ interface RecordOptions {
   readonly types?: GivenTypes | undefined;
   readonly target_types?: ReadonlyMap<string, DataType> | undefined;
   readonly keep_values?: boolean | undefined;
+  readonly flatten?: boolean | undefined;
 }
 
 const markNumbers = 5;
@@ -88,7 +90,9 @@ export class FileRecords implements PartOutput {
   #typing: RowTyping | undefined;
   readonly #readings: ReadingLog;
   #watch: CellWatch | undefined;
-  readonly #keepsValues: boolean;
+  readonly #options: RecordOptions;
+  /** True if the file or its part is JSON, and its objects become columns. */
+  #flattens = false;
   /** True if the file or its part is JSON, and its values are judged. */
   #hasValues = false;
   /** What `types` has made of the rows so far, in all parts of the file. */
@@ -108,7 +112,7 @@ export class FileRecords implements PartOutput {
   ) {
     const { record_type: recordType, types, folder_columns } = options;
     this.#folders = folders;
-    this.#keepsValues = !!options.keep_values;
+    this.#options = options;
     if (folder_columns !== false) this.#memberTypes = new FolderTypes();
     this.#file = file;
     this.#stage = stage;
@@ -134,7 +138,8 @@ export class FileRecords implements PartOutput {
   }
 
   get sample(): PartOutput["sample"] {
-    return this.#typing?.sample;
+    const sample = this.#typing?.sample;
+    return sample && ((row) => sample(this.#flattens ? flatRow(row) : row));
   }
 
   get isFull(): boolean {
@@ -156,6 +161,11 @@ export class FileRecords implements PartOutput {
     const rowStart = batch.borders[4 * batch.count + 2]!;
     if (fault === undefined) {
       if (this.#table) this.#compare(this.#table);
+      if (this.#flattens) {
+        const row = flatRow(batch.payload.written.subarray(rowStart));
+        batch.payload.length = rowStart;
+        batch.payload.raw(row);
+      }
       const isJudged = cells || this.#part.sheet || this.#hasValues;
       if (this.#readings.unaskedBytes > 0 && isJudged) {
         const { bytes, length } = batch.payload;
@@ -221,7 +231,7 @@ export class FileRecords implements PartOutput {
     this.#noteTypes();
     this.#part = part;
     this.#watch = undefined;
-    this.#hasValues = false;
+    this.#hasValues = this.#flattens = false;
     this.#header = undefined;
     this.#table = { names: [] };
     this.#typing = this.#typing?.forNextInput(part);
@@ -260,8 +270,10 @@ export class FileRecords implements PartOutput {
   }
 
   json(): boolean {
-    if (!this.#keepsValues) this.#typing?.judgeValues();
-    return this.#hasValues = !this.#keepsValues;
+    const { keep_values, flatten } = this.#options;
+    this.#flattens = !!flatten;
+    if (!keep_values) this.#typing?.judgeValues();
+    return this.#hasValues = !keep_values;
   }
 
   header(header: string): void {

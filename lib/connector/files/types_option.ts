@@ -138,6 +138,11 @@ export const autoFields = {
     { since: 6 },
   ),
   keep_values: keepValuesField,
+  flatten: optional(
+    flag,
+    '`{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name.',
+    { unset: "`false`", since: 6 },
+  ),
 };
 
 export function warnOfMissingColumns(

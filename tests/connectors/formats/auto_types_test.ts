@@ -230,5 +230,6 @@ Deno.test("copy judges the mixed columns of SQLite, in a table and in a query", 
   );
   folder.write("n.jsonl", '{"a":{"n":1}}\n{"a":{"n":2}}\n{"a":{"n":"-"}}\n');
   const { stderr } = await copy("n.jsonl", "out.db", "--flatten");
-  assertMatch(stderr, /Warning: Column is text, .*column=a__n/);
+  assertMatch(stderr, /column "a__n" has "-" for NULL/);
+  assertEquals(folder.rows("out.db", "select max(a__n) from n"), [[2]]);
 });
