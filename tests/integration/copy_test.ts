@@ -179,6 +179,14 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
   folder.edit(file!, /("payload_text":".*?)two/, "$12");
   await folder.sh(`${line} --append --replay ${file}`);
   assertEquals(folder.rows("shop.db", "select n from n"), [[1], [2]]);
+
+  folder.write("t.csv", "Sales of May\nid,n\n1,2\n");
+  const titled = "conveyor copy t.csv shop.db --append --types auto";
+  await folder.sh(titled, 1, /--skip-lines 1\n.*and copy again\n$/);
+  await folder.sh(`${titled} --skip-lines 1 --types 'n: text'`);
+  assertEquals(folder.rows("shop.db", "select * from t"), [[1, "2"]]);
+  const lacking = await folder.sh("conveyor copy no.csv shop.db", 78);
+  assertEquals(lacking.stderr.match(/no file matches/gi)?.length, 1);
 });
 
 Deno.test("a wrong address fails at once, shows no password, and replaces nothing", async () => {

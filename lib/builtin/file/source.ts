@@ -123,7 +123,8 @@ async function warningsOf(
   const lake = new FileLake(options, stage);
   const { files, faults: ofNames } = await lake.listing(openFilesMax);
   if (files.size + ofNames.size === 0) {
-    const failsLater = stage.run && options.require_files;
+    const mayBeEmpty = follow || options.when_done || path.includes("*");
+    const failsLater = stage.run && (options.require_files ?? !mayBeEmpty);
     return failsLater ? [] : [`No file matches "${path}" yet`];
   }
   const faults = new Map(ofNames);

@@ -8,10 +8,9 @@ import { prepareWorkers } from "../../once/prepare_workers.ts";
 import type { Pipeline } from "../../../clients/forms/pipeline.ts";
 import type { Call } from "../command.ts";
 import { load } from "../load.ts";
-import { flagWords } from "../once/next_steps.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
-import { type Copy, copyOf, pipelineOf } from "./copy_pipeline.ts";
-import { copyError } from "./copy_error.ts";
+import { type Copy, copyOf, kindOf, pipelineOf } from "./copy_pipeline.ts";
+import { copyError, letterStep } from "./copy_error.ts";
 import { CopyNotes } from "./copy_notes.ts";
 import { givenOptions } from "./given_options.ts";
 import { HiddenSecrets } from "./hidden_secrets.ts";
@@ -80,18 +79,7 @@ export async function copyCommand(
     const { onceCommand } = await load("./once/once_command");
     await onceCommand({ ...call, fail }, pipeline, workers, {
       needsServers: flags.text("wait") === undefined,
-      letterSteps: (file, replaces) => [
-        replaces
-          // In place of `--replace`, it would add the rows to the old ones.
-          ? `Correct the input or the flags, and copy again${
-            flags.isSet("replace")
-              ? ""
-              : ". With --append, the other rows are added anyway"
-          }`
-          : `To load them, correct their "payload_text" or the flags, and repeat the command with ${
-            flagWords("replay", file).join(" ")
-          }`,
-      ],
+      letterStep: (result) => letterStep(result, flags),
       columns: async ({ result: { written }, copied, atSource }) => {
         const look = await load("./copy/target_columns");
         try {
@@ -104,7 +92,7 @@ export async function copyCommand(
             atSource,
             columns,
           );
-          for (const text of typeNotes(declared, columns, !to!.database)) {
+          for (const text of typeNotes(declared, columns, kindOf(to!, flags))) {
             notes.last.push(`Note: ${text}`);
           }
           return columns;

@@ -1,6 +1,9 @@
 /** The errors of `copy`, whose user knows FROM and TO, and no stages. */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { advised, advises } from "../../base/problem.ts";
+import type { Flags } from "../../cli/flags.ts";
+import { flagWords } from "../once/next_steps.ts";
+import type { OnceResult } from "../once/run_once.ts";
 
 export function copyError(error: unknown): unknown {
   if (!(error instanceof ConveyorError)) return error;
@@ -28,4 +31,22 @@ export function copyError(error: unknown): unknown {
     ? `${text}. Add --replace${flags}`
     : advised(text, advice);
   return new ConveyorError(code, side + words);
+}
+
+/** What to do about refused rows. A replay is only for a target that has the other rows: it cannot skip a title. */
+export function letterStep(
+  { read, refused, refused_file, replace }: OnceResult,
+  flags: Flags,
+): string {
+  const again = "Correct the input or the flags, and copy again";
+  if (refused >= read && !flags.text("replay")) return again;
+  if (!replace) {
+    return `To load them, correct their "payload_text" or the flags, and repeat the command with ${
+      flagWords("replay", refused_file).join(" ")
+    }`;
+  }
+  // In place of `--replace`, it would add the rows to the old ones.
+  return flags.isSet("replace")
+    ? again
+    : `${again}. With --append, the other rows are added anyway`;
 }

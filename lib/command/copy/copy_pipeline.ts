@@ -104,13 +104,20 @@ function earlierData(flags: Flags): Options {
   return { require_empty: !adds, ...adds && { keep_types: true } };
 }
 
+export type TargetKind = "database" | "typed file" | "text";
+
+export function kindOf(to: Address, flags: Flags): TargetKind {
+  if (to.database) return "database";
+  const format = to.lacksFormat ? flags.text("format") : to.place;
+  return /\b(parquet|avro)$/i.test(format ?? "") ? "typed file" : "text";
+}
+
 /** A target without types holds the values of JSON and SQLite as they are. */
 function keepsValues(from: Address, to: Address, flags: Flags): boolean {
-  const isTyped = (format = "") => /\b(parquet|avro)$/i.test(format);
   const hasValues = from.hasLooseTypes ||
     from.hasFiles && !/\.([ct]sv|xlsx|parquet|avro)$/i.test(from.place);
-  return !!hasValues && !to.database && flags.texts("types").length === 0 &&
-    !isTyped(to.lacksFormat ? flags.text("format") : to.place);
+  return !!hasValues && kindOf(to, flags) === "text" &&
+    flags.texts("types").length === 0;
 }
 
 function checkFlags(from: Address, to: Address, flags: Flags): void {

@@ -65,7 +65,9 @@ function typesOf(flags: Flags): unknown {
   if (texts.length <= 1 && /^\w*$/.test(texts[0] ?? "")) return texts[0];
   return Object.assign(
     { "*": "auto" },
-    ...texts.map((text) => mappingIn(text, "types")),
+    ...texts.map((text) =>
+      /^\w+$/.test(text) ? { "*": text } : mappingIn(text, "types")
+    ),
   );
 }
 

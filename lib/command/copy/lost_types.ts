@@ -11,6 +11,7 @@ import { advised, ofSource } from "../../base/problem.ts";
 import { givenName } from "../../formats/cells/given_types.ts";
 import { type DataType, isNumeric, typeAt } from "../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../table/postgres_types.ts";
+import type { TargetKind } from "./copy_pipeline.ts";
 
 type Columns = readonly { readonly column: string; readonly type: string }[];
 
@@ -18,8 +19,9 @@ type Columns = readonly { readonly column: string; readonly type: string }[];
 export function typeNotes(
   declared: DataType,
   found: Columns,
-  isFile: boolean,
+  target: TargetKind,
 ): string[] {
+  const isFile = target !== "database";
   const namesOf = (became: RegExp, fits: (was: DataType) => boolean) =>
     found.filter(({ column, type }) =>
       became.test(type) && fits(typeAt(declared, [column]))
@@ -46,16 +48,24 @@ export function typeNotes(
     `The times of ${times} are texts such as "2026-01-31T13:45:00", so a comparison needs the T`,
     doubles &&
     `The decimals of ${doubles} have become doubles, so round their sums`,
-    isFile && fileNote(declared, found),
+    isFile && fileNote(declared, found, target),
   ].filter((note) => !!note) as string[];
 }
 
-function fileNote(declared: DataType, found: Columns): string | undefined {
+function fileNote(
+  declared: DataType,
+  found: Columns,
+  target: TargetKind,
+): string | undefined {
   const lost = found.flatMap(({ column, type }) => {
     const was = typeAt(declared, [column]);
     return isKept(was, type) ? [] : [[column, givenName(was)] as const];
   });
   if (lost.length === 0) return undefined;
+  if (target !== "text") {
+    const names = lost.map(([it]) => quote(it)).join(", ");
+    return `The file does not keep the types of ${names}`;
+  }
   const rules = lost.filter(([, name]) => name);
   const others = lost.filter(([, name]) => !name).map(([it]) => quote(it));
   return advised(
@@ -72,6 +82,8 @@ function isKept(was: DataType, found: string): boolean {
   if (
     was.kind === "null" || was.kind === "mixed" || nameOfType(was) === found
   ) return true;
+  // SQLite has its dates as texts, and they sort and compare alike.
+  if (was.kind === "string" && found === "date") return true;
   // A reader can take a fraction for a double.
   return isNumeric(was) && isNumeric(typeNamed(found)) && !isExact(was);
 }

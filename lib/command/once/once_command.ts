@@ -10,7 +10,7 @@ import { ProgressLine } from "./progress_line.ts";
 
 /** What `copy` does differently. */
 export interface Manner
-  extends Pick<Job, "needsServers">, Pick<Extras, "letterSteps"> {
+  extends Pick<Job, "needsServers">, Pick<Extras, "letterStep"> {
   /** Reads the columns of the target, after a run that has written it. */
   readonly columns?: (outcome: Outcome) => Promise<Extras["columns"]>;
 }

@@ -18,7 +18,7 @@ const unreadableNote =
 
 export interface Extras {
   /** Replaces the advice for dead letters, which needs the file of a pipeline. */
-  readonly letterSteps?: (file: string, replaces: boolean) => string[];
+  readonly letterStep?: (result: Outcome["result"]) => string;
   readonly columns?: readonly TargetColumn[] | undefined;
 }
 
@@ -29,7 +29,7 @@ export interface Extras {
 export function reportRun(
   call: Call,
   outcome: Outcome,
-  { columns, ...own }: Extras,
+  { columns, letterStep }: Extras,
 ): void {
   const { flags, words: [path], note, show, fail } = call;
   const { plan, result, reasons, mayStartLate, readsAll, failure } = outcome;
@@ -55,16 +55,24 @@ export function reportRun(
   const lines = reasons.count === 0 ? [] : [
     lettersText(reasons.count) + (file ? `, kept in ${file}` : "") +
     (earlier > 0 ? `, ${earlier} of earlier runs:` : ":"),
-    ...reasons.lines,
-    ...own.letterSteps?.(file!, replaces) ??
-      (replaces
-        ? ["Correct the input or the pipeline, and run it again"]
-        : letterSteps(
+    // The user of `copy` has written no stage.
+    ...letterStep
+      ? reasons.first.map(({ count, reason }) =>
+        `  ${count} of this kind: ${reason}`
+      )
+      : reasons.lines,
+    ...letterStep
+      ? [letterStep(result)]
+      : replaces
+      ? ["Correct the input or the pipeline, and run it again"]
+      : [
+        ...letterSteps(
           run,
           file ?? letterFileName(plan.config.id),
           mayStartLate,
-        )),
-    ...reasons.hasUnreadableFile && !replaces ? [unreadableNote] : [],
+        ),
+        ...reasons.hasUnreadableFile ? [unreadableNote] : [],
+      ],
     ...readsAll && failure && !replaces ? [rerunNote] : [],
   ];
   const { connector } = plan.config.deadLetter ?? {};
@@ -79,7 +87,7 @@ export function reportRun(
   }
   if (gaps.length > 0 && hasDirectory) lines.push(...gapSteps(run));
   if (
-    reasons.count > 0 && !replaces && !own.letterSteps ||
+    reasons.count > 0 && !replaces && !letterStep ||
     gaps.length > 0 && hasDirectory
   ) {
     lines.push(surroundings(plan, process.cwd()));

@@ -1,11 +1,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import type { TargetKind } from "../../../../lib/command/copy/copy_pipeline.ts";
 import { typeNotes } from "../../../../lib/command/copy/lost_types.ts";
 import { typeNamed } from "../../../../lib/table/postgres_types.ts";
 
 /** Each column has its declared type, and the one that a reader finds. */
 function noteOf(
   columns: Record<string, [string, string]>,
-  isFile = true,
+  target: TargetKind = "text",
 ): string {
   const all = Object.entries(columns);
   return typeNotes(
@@ -14,7 +15,7 @@ function noteOf(
       fields: all.map(([name, [was]]) => [name, typeNamed(was)]),
     },
     all.map(([column, [, type]]) => ({ column, type })),
-    isFile,
+    target,
   ).join("\n");
 }
 
@@ -24,8 +25,13 @@ Deno.test("typeNotes() names the columns whose queries would change, with the ty
       n: ["smallint", "bigint"],
       x: ["real", "numeric"],
       name: ["character varying(9)", "text"],
+      day: ["text", "date"],
     }),
     "",
+  );
+  assertEquals(
+    noteOf({ price: ["numeric", "jsonb"] }, "typed file"),
+    'The file does not keep the types of "price"',
   );
   assertEquals(
     noteOf({
@@ -44,7 +50,7 @@ Deno.test("typeNotes() names padded texts, and the times that a database has as 
       name: ["character(9)", "TEXT"],
       at: ["timestamp without time zone", "TEXT"],
       day: ["date", "TEXT"],
-    }, false),
+    }, "database"),
     /^The texts of "name" keep .*\nThe times of "at" are .*$/,
   );
 });
