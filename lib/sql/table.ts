@@ -140,7 +140,7 @@ export function tableOf<C extends StoredColumn>(
     const own = keys.find(({ isPlain }) => isPlain)?.columns.join(", ");
     throw tableMisfit(
       options,
-      `on_conflict: ${options.on_conflict} needs a unique key${which} among the columns that the stage writes. ${
+      `on_conflict: ${options.on_conflict} needs a unique key${which} among the written columns. ${
         own ? `The table has the key (${own}). ` : ""
       }Create a unique index, or use a new table`,
     );

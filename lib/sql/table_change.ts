@@ -100,7 +100,10 @@ export function reportChange(
   log: Log,
   typeName: (type: DataType) => string,
 ): void {
-  if (addedKey) log.info("Key added", { table, columns: addedKey.join(", ") });
+  // The key of a draft does not reach its table.
+  if (addedKey && !formerTypes) {
+    log.info("Key added", { table, columns: addedKey.join(", ") });
+  }
   if (added.length > 0) {
     const columns = added.map(({ name }) => name).join(", ");
     log.info(key ? "Table created" : "Columns added", { table, columns }, {

@@ -292,9 +292,9 @@ export class TableKeeper<C extends StoredColumn> {
       if (!(error instanceof FixedColumn)) throw error;
       throw tableMisfit(
         this.#options,
-        `its rows do not allow the key (${
-          addedKey.join(", ")
-        }): ${error.message}. Name more columns in the key, or use a new table`,
+        `its rows do not allow the key (${addedKey.join(", ")}): ${
+          error.message.replace(/\.$/, "")
+        }. Name more columns in the key, or use a new table`,
       );
     }
   }

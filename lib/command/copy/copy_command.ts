@@ -8,6 +8,7 @@ import { prepareWorkers } from "../../once/prepare_workers.ts";
 import type { Pipeline } from "../../../clients/forms/pipeline.ts";
 import type { Call } from "../command.ts";
 import { load } from "../load.ts";
+import { clearLine } from "../once/progress_line.ts";
 import { loadGiven } from "../../apply/pipeline_file.ts";
 import { type Copy, copyOf, kindOf, pipelineOf } from "./copy_pipeline.ts";
 import { copyError, letterStep } from "./copy_error.ts";
@@ -110,7 +111,9 @@ function logAsNotes(notes: CopyNotes, note: Call["note"]): Disposable {
   configureLog({ write: () => {} });
   const stop = onLine((line) => {
     const text = notes.noteOf(line);
-    if (text) note(text);
+    if (!text) return;
+    clearLine();
+    note(text);
   });
   return {
     [Symbol.dispose]() {

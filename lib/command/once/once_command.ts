@@ -6,7 +6,7 @@ import { endSignal, waitOf } from "./local_job.ts";
 import { type Job, runJob } from "./once_job.ts";
 import { type Extras, reportRun } from "./once_report.ts";
 import type { Outcome } from "./outcome.ts";
-import { ProgressLine } from "./progress_line.ts";
+import { clearLine, ProgressLine } from "./progress_line.ts";
 
 /** What `copy` does differently. */
 export interface Manner
@@ -25,7 +25,10 @@ export async function onceCommand(
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
   const waitMs = waitOf(flags);
   await using stack = new AsyncDisposableStack();
-  const line = stack.use(new ProgressLine()), borrowed: string[] = [];
+  const prints = pipeline.config.stages.some(({ connector }) =>
+    connector?.name === "stdout"
+  );
+  const line = stack.use(new ProgressLine(prints)), borrowed: string[] = [];
   const outcome = await runJob(pipeline, {
     dataDir: flags.text("data-dir"),
     replay,
@@ -38,11 +41,11 @@ export async function onceCommand(
     signal: endSignal(call, stack, borrowed),
     progress: (now) => line.show(now),
     onWarning: (warning) => {
-      line.clear();
+      clearLine();
       note(`Warning: ${warning}`);
     },
   }, stack);
-  line.clear();
+  clearLine();
   const { finished, written, replace = [] } = outcome.result;
   const isWritten = finished && written + replace.length > 0 &&
     replace.every((each) => each.outcome === "replaced");

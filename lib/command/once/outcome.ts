@@ -57,9 +57,12 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
   const found = findingsOf(plan, run.stages, counts, readsAll && !failure);
   for (const text of found.warnings) warnings.add(text);
   let { written } = counts;
+  // This error says itself that nothing was changed.
+  const isRefused = !!optionFlags && failure !== undefined &&
+    asConveyorError(failure).problem?.kind === "has_rows";
   for (const each of tables) {
     if (each.outcome === "replaced") continue;
-    warnings.add(tableText(each), { stage: each.stage });
+    if (!isRefused) warnings.add(tableText(each), { stage: each.stage });
     // These records have reached only a draft.
     if (each.outcome !== "unknown") {
       written -= writtenBy(run.stages.get(each.stage));

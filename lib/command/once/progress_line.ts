@@ -16,29 +16,27 @@ const steadyMs = 1_000;
 /** The progress at a time of the monotonic clock. */
 type Moment = OnceProgress & { readonly atMs: number };
 
-/** The cursor stays at the start of the line, so that a line of the log replaces it. */
+/** The cursor stays at the start of the line. A text that can be shorter needs `clearLine` first. */
 export class ProgressLine implements Disposable {
-  readonly #isOn = Deno.stderr.isTerminal();
   #first: Moment | undefined;
 
+  constructor(readonly printsRecords: boolean) {}
+
   show(progress: OnceProgress): void {
+    if (this.printsRecords && Deno.stdout.isTerminal()) return;
     const now = { ...progress, atMs: systemClock.monotonicMs() };
     if (now.counts.read > 0) this.#first ??= now;
-    this.#write(progressText(now, this.#first));
-  }
-
-  clear(): void {
-    this.#write("");
+    // Wrapping is off meanwhile, because a carriage return goes back only one row.
+    clearLine(`\x1b[?7l${progressText(now, this.#first)}\x1b[?7h\r`);
   }
 
   [Symbol.dispose](): void {
-    this.clear();
+    clearLine();
   }
+}
 
-  /** Wrapping is off meanwhile, because a carriage return goes back only one row. */
-  #write(text: string): void {
-    if (this.#isOn) print("stderr", `\x1b[K\x1b[?7l${text}\x1b[?7h\r`);
-  }
+export function clearLine(next = ""): void {
+  if (Deno.stderr.isTerminal()) print("stderr", `\x1b[K${next}`);
 }
 
 /** `first` is the first moment with a record. */
