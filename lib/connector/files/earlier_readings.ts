@@ -19,6 +19,7 @@ export class EarlierReadings {
   /** By the name in lower case, as a table finds its columns. */
   readonly #target: Types;
   readonly #types = new Map<string, DataType>();
+  readonly #keptBlanks = new Map<string, string>();
   readonly #habits = new Map<string, Habit>();
   /** For a column without a habit of its own. */
   readonly #allHabits = new Set<Habit>();
@@ -40,6 +41,7 @@ export class EarlierReadings {
     const habit = this.#habits.get(name);
     return {
       type: stored ?? this.#types.get(name),
+      keptBlank: this.#keptBlanks.get(name),
       habits: new Set(habit ? [habit] : this.#allHabits),
       lacksThousandths: stored?.kind === "long" ||
         stored?.kind === "decimal" && stored.scale < 3,
@@ -47,7 +49,10 @@ export class EarlierReadings {
   }
 
   add(readings: ReadonlyMap<string, Reading>): void {
-    for (const [name, { type, habit }] of readings) {
+    for (const [name, { type, habit, keptBlank }] of readings) {
+      if (keptBlank !== undefined && this.#keptBlanks.size < typedColumnsMax) {
+        this.#keptBlanks.set(name, keptBlank);
+      }
       if (type.kind === "null") continue;
       if (!this.#types.has(name)) {
         if (this.#types.size >= typedColumnsMax) continue;

@@ -32,6 +32,7 @@ export interface Earlier {
   readonly habits: ReadonlySet<Habit>;
   /** True if the target has numbers, and none with three digits after the point. */
   readonly lacksThousandths?: boolean;
+  readonly keptBlank?: string | undefined;
 }
 
 export const nothingEarlier: Earlier = { habits: new Set() };
@@ -49,6 +50,8 @@ export interface Reading {
   readonly remark?: Doubt;
   /** The few cells that are the cause of the doubt. */
   readonly strays?: readonly string[];
+  /** A word such as "n/a" that has stayed in JSON, because the column had no type yet. */
+  readonly keptBlank?: string | undefined;
 }
 
 export interface Doubt {

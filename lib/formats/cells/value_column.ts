@@ -39,8 +39,6 @@ export class ValueColumn implements ValueSample {
   #kind = unknownType.kind;
   #habits: ReadonlySet<Habit> = new Set();
   #spell: ReturnType<typeof speller> | undefined;
-  /** A word such as "n/a" that has stayed, because the column had no type yet. */
-  #keptBlank: string | undefined;
   #hasStray = false;
 
   constructor(
@@ -61,9 +59,16 @@ export class ValueColumn implements ValueSample {
   /** Ends the sample. `ofCells` is the reading of its strings. */
   settle(ofCells: Reading, habits: ReadonlySet<Habit>): void {
     this.#habits = habits;
-    this.#follow(likeEarlier(valueReading(this, ofCells), this));
-    if (this.#kind === "null") [this.#keptBlank] = this.texts;
+    const own = likeEarlier(valueReading(this, ofCells), this);
+    const blank = this.#reading.keptBlank ?? this.earlier.keptBlank;
+    const [cell] = this.texts;
     this.texts.clear();
+    if (own.type.kind === "null") {
+      this.#follow({ ...own, keptBlank: blank ?? cell });
+    } else if (blank !== undefined && own.type.kind !== "string") {
+      const choices = [{ type: "auto", nulls: [blank] }, asText];
+      this.#follow(doubt(blank, "has come before its first value", choices));
+    } else this.#follow(own);
   }
 
   /** True if the value stays as it is, and says nothing new. */
@@ -118,15 +123,12 @@ export class ValueColumn implements ValueSample {
 
   /** The first value of a column that the sample has left open is a sample of its own. */
   #begin(bytes: Uint8Array, start: number, end: number): void {
-    const blank = this.#keptBlank;
+    const blank = this.#reading.keptBlank;
     this.texts.clear();
     this.sample(bytes, start, end);
     const [cell] = this.texts;
     if (blank !== undefined && cell !== undefined && isBlank(cell)) return;
     this.settle(readingsOf([this], this.#habits).readings[0]!, this.#habits);
-    if (blank === undefined || this.#kind === "string") return;
-    const choices = [{ type: "auto", nulls: [blank] }, asText];
-    this.#follow(doubt(blank, "has come before its first value", choices));
   }
 
   #isGivenNull(bytes: Uint8Array, start: number, end: number): boolean {

@@ -37,6 +37,10 @@ export function valueReading(column: ValueSample, ofCells: Reading): Reading {
   }
   if (nested > 0) return text;
   if (word === undefined) {
+    if (numbers > 0 && column.earlier.type?.kind === "string") {
+      const cause = "its numbers follow rows with text";
+      return { ...text, remark: { cause, choices: [] } };
+    }
     if (numbers > 0) return withNulls({ type: { kind: "bigDecimal" } }, nulls);
     if (booleans > 0) return withNulls({ type: { kind: "boolean" } }, nulls);
     return { type: { kind: "null" } };

@@ -347,4 +347,10 @@ Deno.test("one decision holds for all files of a run, and fits its target", asyn
   const source = new TypedSource("auto", {});
   await source.read(jsonOf("9.9"));
   assertEquals(await source.read(jsonOf('"n/a"')), ["null"]);
+  for (const [first, told] of [['"n/a"', "warning"], ['"soon"', "note"]]) {
+    const later = new TypedSource("auto", {});
+    await later.read(jsonOf(first!));
+    await later.read(jsonOf("9.9"));
+    assertEquals(toldBy(later), told, first);
+  }
 });
