@@ -94,6 +94,7 @@ export class ColumnValues {
         this.#past!.former!,
         this.#past!.rule,
         this.jsonType().kind === "string",
+        this.#announced,
       );
     return {
       ...this.#noted(type, usual),

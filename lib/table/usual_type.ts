@@ -32,7 +32,7 @@ export const noRule: TypeRule = {
 
 /**
  * Undefined if the column gets the type of a first run. `isAsAnnounced` is false if a function has changed
- * the kind of its values. Text holds all values, so any edit of its rule frees a column of text.
+ * the kind of its values. Text and JSON hold all values, so any edit of its rule frees such a column.
  */
 export function usualType(
   former: NotedType | undefined,
@@ -42,7 +42,8 @@ export function usualType(
   const usual = former?.usual ?? former?.type;
   if (!usual || usual.kind === "null") return undefined;
   const isEdited = former!.rule ? former!.rule !== rule.id : rule.namesColumn;
-  return rule.namesType && isAsAnnounced || usual.kind === "string" && isEdited
+  const holdsAll = usual.kind === "string" || usual.kind === "json";
+  return rule.namesType && isAsAnnounced || holdsAll && isEdited
     ? undefined
     : usual;
 }
@@ -58,14 +59,17 @@ export function notedType(
 
 /**
  * For a column that stays text although its values suggest another type. Texts of digits can be codes. But a
- * source can have real numbers, and an earlier version has not noted why the column is text.
+ * source can have real numbers, for which `types` announces nothing, and an earlier version has not noted why
+ * the column is text.
  */
 export function isDoubtfulText(
   former: NotedType,
   rule: TypeRule,
   hasTexts: boolean,
+  announced: DataType,
 ): boolean {
-  return !former.rule || rule.id === noRule.id && !hasTexts;
+  const wereCells = rule.id !== noRule.id && announced.kind !== "null";
+  return !former.rule || !wereCells && !hasTexts;
 }
 
 export const staysText =

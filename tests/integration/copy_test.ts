@@ -189,6 +189,14 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
   assertEquals(lacking.stderr.match(/no file matches/gi)?.length, 1);
 });
 
+Deno.test("at a terminal, a note erases the bar first", async () => {
+  using folder = new CopyFolder().write("in.csv", "n\n1\nNA\n");
+  const { stdout } = await folder.sh(
+    "script -qec 'conveyor copy in.csv shop.db' /dev/null </dev/null",
+  );
+  assert(stdout.includes("\x1b[KAssumed that"), stdout);
+});
+
 Deno.test("a wrong address fails at once, shows no password, and replaces nothing", async () => {
   using folder = new CopyFolder().write("out.csv", orders);
   await folder.sh("conveyor copy out.csv shop.db");

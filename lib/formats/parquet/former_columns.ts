@@ -62,7 +62,8 @@ export class FormerColumns {
       if (usual?.kind !== "string" || /^(string|null)$/.test(type.kind)) {
         continue;
       }
-      if (isDoubtfulText(former!, rule, hasCells || type.kind === "time")) {
+      const hasTexts = hasCells || type.kind === "time";
+      if (isDoubtfulText(former!, rule, hasTexts, typeAt(atSource, [name]))) {
         this.log.warn(staysText, { column: name, wanted: wordsFor(type) });
       }
     }

@@ -232,4 +232,19 @@ Deno.test("copy judges the mixed columns of SQLite, in a table and in a query", 
   const { stderr } = await copy("n.jsonl", "out.db", "--flatten");
   assertMatch(stderr, /column "a__n" has "-" for NULL/);
   assertEquals(folder.rows("out.db", "select max(a__n) from n"), [[2]]);
+
+  folder.write("w.jsonl", '{"p":9.9}\n{"p":"soon"}\n{"p":55.9}\n');
+  await copy("w.jsonl", "w.parquet");
+  await copy("w.jsonl", "w.db");
+  const mended = await copy(
+    "w.jsonl",
+    "w.parquet",
+    "--replace",
+    "--types",
+    "p: { type: decimal, nulls: [soon] }",
+  );
+  assertMatch(mended.stderr, /^p +(double|numeric)/m);
+  folder.write("w.jsonl", '{"p":9.9}\n{"p":55.9}\n');
+  const corrected = await copy("w.jsonl", "w.db", "--replace");
+  assertMatch(corrected.stderr, /Column stays text, although/);
 });
