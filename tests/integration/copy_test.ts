@@ -192,7 +192,7 @@ Deno.test("the advice of copy works as flags: for types, for an option, and for 
 Deno.test("at a terminal, a note erases the bar first", async () => {
   using folder = new CopyFolder().write("in.csv", "n\n1\nNA\n");
   const { stdout } = await folder.sh(
-    "script -qec 'conveyor copy in.csv shop.db' /dev/null </dev/null",
+    'script -qec "${all[*]@Q} copy in.csv shop.db" /dev/null </dev/null',
   );
   assert(stdout.includes("\x1b[KAssumed that"), stdout);
 });
