@@ -141,6 +141,8 @@ interface SinkFacts {
    * because the target appends or refuses it. Undefined if that is unknown, or only the server can say it.
    */
   readonly replacesBy?: readonly string[] | undefined;
+  /** True if the sink writes its records to standard output. */
+  readonly prints?: boolean;
   /** True if its target replaces records, but the options name no key for that. */
   readonly needsKey?: boolean;
   /** True for a table that takes each record as a new row. */

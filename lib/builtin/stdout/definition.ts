@@ -30,6 +30,7 @@ export const stdoutSink: Spec<StdoutOptions> = {
     ...columnFacts(options.format, options),
     needsJson: needsJson(options.format),
     replacesBy: [],
+    prints: true,
   }),
   oneWorker: true,
 };

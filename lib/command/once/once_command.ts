@@ -25,9 +25,7 @@ export async function onceCommand(
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
   const waitMs = waitOf(flags);
   await using stack = new AsyncDisposableStack();
-  const prints = pipeline.config.stages.some(({ connector }) =>
-    connector?.name === "stdout"
-  );
+  const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);
   const line = stack.use(new ProgressLine(prints)), borrowed: string[] = [];
   const outcome = await runJob(pipeline, {
     dataDir: flags.text("data-dir"),

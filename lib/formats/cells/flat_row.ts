@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** Turns `{"user":{"id":7}}` into `{"user__id":7}`, so that `types` reaches the nested fields. Values keep their bytes. */
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
