@@ -54,7 +54,7 @@ export interface NewColumn extends FirstType {
   readonly name: string;
   /** The name of the field, which can differ. */
   readonly field: string;
-  /** The type as SQL, if the source has decided it. Such a column gets no mark. */
+  /** The type as SQL, if the source has decided it. No value widens such a column. */
   readonly declared?: string;
 }
 

@@ -189,7 +189,7 @@ export class TableKeeper<C extends StoredColumn> {
         }
       }
       // Only a change needs the cluster's answer.
-      if (!hasHints && (this.#isTyped(catalog) ?? this.#options.infer_types)) {
+      if (!hasHints && (catalog?.isTyped ?? this.#options.infer_types)) {
         await this.#loadHints();
         hasHints = true;
       }
@@ -335,7 +335,7 @@ export class TableKeeper<C extends StoredColumn> {
     const options = this.#options;
     const key = catalog ? undefined : primaryKeyOf(this.#forNew);
     const isTyped = options.infer_types &&
-      (this.#isTyped(catalog) ?? await this.#mayCreateTyped());
+      (catalog?.isTyped ?? await this.#mayCreateTyped());
     const draft = this.#tableOf(draftOf(catalog, names, key ?? []));
     const rows = new Rows(batch, { ...draft, unknownFields: "ignore" });
     // Without a value, such a column would be text for good. So the values of refused records count too.
@@ -370,11 +370,6 @@ export class TableKeeper<C extends StoredColumn> {
     await create(false).catch((error) =>
       error instanceof FixedColumn ? create(true) : Promise.reject(error)
     );
-  }
-
-  /** A copied table can have only declared types, which have no mark. */
-  #isTyped(catalog: Catalog | undefined): boolean | undefined {
-    return catalog && (catalog.isTyped || !!this.#options.copied);
   }
 
   /** An earlier version does not widen typed columns, so the database would cast or refuse its values. */

@@ -2,6 +2,7 @@
 import { messageOf } from "../../base/errors.ts";
 import { identifier } from "../../sql/clauses.ts";
 import type { NameRules } from "../../sql/column_names.ts";
+import { copiedMark } from "../../sql/definitions/copied_table.ts";
 import { booleanWords, floatScale } from "../../sql/spelling.ts";
 import type { Catalog } from "../../sql/table.ts";
 import {
@@ -82,7 +83,7 @@ function add(
   const columns = added.map((column) => {
     const isKey = key?.includes(column.name) ?? false;
     const definition = column.declared
-      ? `${identifier(column.name)} ${column.declared}`
+      ? `${identifier(column.name)} /* ${copiedMark} */ ${column.declared}`
       : isTyped
       ? typedDefinition(column.name, column, isKey)
       : plainDefinition(column, column.name === version);

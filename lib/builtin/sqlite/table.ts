@@ -1,6 +1,7 @@
 /** Reads the table of a sink from the schema. */
 import { textIn } from "../../../proto/text_cache.ts";
 import { identifier } from "../../sql/clauses.ts";
+import { copiedMark } from "../../sql/definitions/copied_table.ts";
 import { exact, float64, type Precision } from "../../sql/precision.ts";
 import type { Catalog, StoredColumn } from "../../sql/table.ts";
 import { markedColumn } from "./column_types.ts";
@@ -113,7 +114,7 @@ export function readLayout(
     version: database.version(),
     names: all.map(({ name }) => name),
     columns,
-    isTyped: columns.some(({ chosen }) => chosen),
+    isTyped: columns.some(({ chosen }) => chosen) || sql.includes(copiedMark),
     keys,
   };
 }

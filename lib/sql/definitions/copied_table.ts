@@ -1,10 +1,12 @@
 /** A table of a snapshot with its definition, and what the sink has made of it. All writers of the table share it. */
+import type { Log } from "../../base/log.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import {
   type GivenTypes,
   otherColumns,
 } from "../../formats/cells/given_types.ts";
 import type { TableName } from "../../connector/contract.ts";
+import { digest } from "../../connector/digest.ts";
 import type { TableDefinition } from "../../connector/table_definition.ts";
 import type { NewColumn } from "../table_change.ts";
 
@@ -27,6 +29,48 @@ export interface Declared {
   readonly isLoose?: boolean | undefined;
 }
 
+/** Tables store this start of a comment, so it never changes. */
+export const copiedMark = "Conveyor copied this type";
+
+/** The comment of a column with a declared type. Servers respell a type, so the digest shows a change at the source. */
+export function copiedComment(sql: string): string {
+  return `${copiedMark}, and a replace changes it with the source (${
+    digest([sql]).slice(0, 8)
+  })`;
+}
+
+/** The copied columns whose source has another type now. Without `sql`, the values decide. */
+export async function changedAtSource<
+  C extends { readonly name: string; readonly comment: string },
+>(
+  copied: CopiedTable | undefined,
+  columns: readonly C[],
+  declare: (definition: TableDefinition) => Promise<readonly Declared[]>,
+): Promise<readonly (C & Declared)[]> {
+  const marked = columns.filter(({ comment }) => comment.includes(copiedMark));
+  if (!copied || marked.length === 0) return [];
+  const declared = await declare(copied.definition);
+  return copied.definition.columns.flatMap(({ name }, n) => {
+    const column = marked.find((it) => it.name === name),
+      { sql } = declared[n]!;
+    return !column || sql && column.comment.includes(copiedComment(sql))
+      ? []
+      : [{ ...column, sql }];
+  });
+}
+
+export function reportFollowed(
+  log: Log,
+  table: string,
+  { name, sql }: { readonly name: string } & Declared,
+): void {
+  log.warn("Column gets another type, because that of its source has changed", {
+    table,
+    column: name,
+    type: sql ? withoutCollation(sql) : "by its values",
+  });
+}
+
 /** Gives the columns of a new table their declared types. With `isRefused`, the server has refused these. */
 export function withDeclared(
   copied: CopiedTable,
@@ -44,12 +88,16 @@ export function withDeclared(
     if (n < 0) return column;
     const { shown } = columns[n]!, { sql: wanted, isLoose } = declared[n]!;
     const sql = isRefused ? undefined : wanted;
-    const now = (sql ?? typeName(column.type)).replace(/ character set .*/, "");
+    const now = withoutCollation(sql ?? typeName(column.type));
     if (isLoose || sql !== wanted && now !== wanted) {
       retyped.push(`${copied.name}.${field} (${shown} to ${now || "no type"})`);
     }
     return sql ? { name, field, type: unknownType, declared: sql } : column;
   });
+}
+
+function withoutCollation(sql: string): string {
+  return sql.replace(/ (character set|collate) .*/, "");
 }
 
 /** A column whose type the option `types` decides does not get its declared type. */

@@ -99,12 +99,19 @@ for (const flavor of flavors) {
         /left_out/.test(await copy(folder, source, { mysql })),
         false,
       );
+      await server.query(
+        "alter table app.users modify name char(20) not null",
+        "update app.users set name = 'A longer name' where id = 1",
+      );
       await copy(folder, source, { mysql });
       const shapeOf = async (database: string) =>
         (await server.client(
           `show create table ${database}.users; select * from ${database}.users`,
         ))
-          .replace(/ (CHARACTER SET|DEFAULT CHARSET|COLLATE)[ =]\w+/g, "");
+          .replace(
+            / (CHARACTER SET|DEFAULT CHARSET|COLLATE)[ =]\w+| COMMENT 'Conveyor copied.*?'/g,
+            "",
+          );
       assertEquals(await shapeOf("d"), await shapeOf("app"));
     });
 

@@ -341,6 +341,42 @@ const situations: Record<string, Situation> = {
     );
   },
 
+  async "a replace follows the types of the source, and a later run adds a key"(
+    server,
+    folder,
+    from,
+  ) {
+    await server.sql.unsafe(
+      `create schema grows; grant usage on schema grows to reader; 
+      create table grows.t (id int, name varchar(2) default 'a', total numeric(3, 1)); insert into grows.t values (1)`,
+    );
+    const source = from({ snapshot: ["grows.t"], definitions: true });
+    const replace = () =>
+      copy(folder, source, into(server, "l", { replace: true }));
+    await replace();
+    await server.sql.unsafe(
+      `alter table grows.t alter name type varchar(9); update grows.t set name = 'longer'`,
+    );
+    assertMatch(await replace(), /another type.*name/);
+    await server.sql.unsafe(
+      `alter table grows.t alter total type numeric(9, 3); update grows.t set total = 1.234`,
+    );
+    await replace();
+    const query = "select 1 as id, date '2026-01-31' as day";
+    await copy(folder, { postgres: { url: server.url, query } }, {
+      postgres: {
+        url: server.url,
+        table: "l.t",
+        create: true,
+        key: ["id"],
+        on_conflict: "update",
+      },
+    });
+    const [found] = await server
+      .sql`select concat_ws(' ', name, total, pg_typeof(day)) as text from l.t`;
+    assertEquals(found!.text, "longer 1.234 date");
+  },
+
   async "the values of SQLite must prove a type, and the rows a constraint"(
     server,
     folder,
@@ -456,7 +492,12 @@ const situations: Record<string, Situation> = {
         copy(folder, from({ snapshot: ["many.*"] }), to)
       );
       assert((await tablesIn(server, "g")).length === 20);
-      assertTrips(trips, 60 + each * 20);
+      // A timer makes these, so a slow run has more. A look needs a connection of its own.
+      const beats = trips.filter((it) => it === "Q select");
+      const looks = trips.filter((it) =>
+        /pg_try_advisory_xact_lock|pg_blocking_pids/.test(it)
+      );
+      assertTrips(trips, 54 + each * 20 + beats.length + 5 * looks.length);
     }
   },
 };

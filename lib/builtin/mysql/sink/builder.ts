@@ -21,7 +21,7 @@ import {
 import { mysqlKeyChars, mysqlSetupTimeoutMs } from "../limits.ts";
 import { strictSettings } from "../pool.ts";
 import { mysqlFamily } from "../type_names.ts";
-import { type MySqlColumn, readCatalog } from "./table.ts";
+import { definitionIn, type MySqlColumn, readCatalog } from "./table.ts";
 import { partsOf } from "./table_names.ts";
 
 export async function openBuilder(options: SinkOptions): Promise<Builder> {
@@ -80,12 +80,10 @@ function clausesOf(
   };
   /** The column loses the sink's mark, because a widening would undo the change. */
   const change = (name: string, edit: (definition: string) => string): void => {
-    const start = `  ${quoted(columnOf(name).name)} `;
-    const stored = version.split("\n").find((line) => line.startsWith(start))!
-      .slice(start.length)
+    const stored = definitionIn({ version }, columnOf(name).name)
       .replace(
-        /( DEFAULT NULL)?( COMMENT 'Conveyor chose [^']*')?( CHECK \(json_valid.*\))?,?$/,
-        "",
+        /( DEFAULT NULL)?(?: COMMENT 'Conveyor chose [^']*'|( COMMENT 'Conveyor [^']*'))?$/,
+        "$2",
       );
     changed.set(name, edit(changed.get(name) ?? stored));
   };

@@ -3,9 +3,10 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { isSameType } from "../../../table/data_type.ts";
 import { digest } from "../../../connector/digest.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
-import type {
-  CopiedTable,
-  Declared,
+import {
+  copiedComment,
+  type CopiedTable,
+  type Declared,
 } from "../../../sql/definitions/copied_table.ts";
 import { primaryKeyOf } from "../../../sql/new_columns.ts";
 import type { TableOptions } from "../../../sql/options.ts";
@@ -170,7 +171,9 @@ export class CreatedTable implements TableStore<MySqlColumn> {
     }
     const columns = added.map((each) =>
       each.declared
-        ? `${quoted(each.name)} ${each.declared}`
+        ? `${quoted(each.name)} ${each.declared} comment '${
+          copiedComment(each.declared)
+        }'`
         : this.#definition(each.name, each, key, isTyped ? commentOf(each) : "")
     );
     if (key) {

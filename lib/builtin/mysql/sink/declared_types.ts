@@ -1,16 +1,25 @@
 /** The types of a copied table. If only some values have a type here, as NaN has none, the values decide. */
-import { fitsDigits } from "../../../table/data_type.ts";
+import type { Log } from "../../../base/log.ts";
+import { fitsDigits, unknownType } from "../../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../../table/postgres_types.ts";
 import type {
   DefinedColumn,
   TableDefinition,
 } from "../../../connector/table_definition.ts";
-import type { Declared } from "../../../sql/definitions/copied_table.ts";
-import type { Connection } from "../connection.ts";
+import {
+  changedAtSource,
+  copiedComment,
+  type Declared,
+  reportFollowed,
+} from "../../../sql/definitions/copied_table.ts";
+import type { TableOptions } from "../../../sql/options.ts";
+import type { Catalog } from "../../../sql/table.ts";
+import { type Connection, quoted } from "../connection.ts";
 import { mysqlKeyChars, mysqlVarcharMax } from "../limits.ts";
 import { mysqlFamily } from "../type_names.ts";
-import { sqlTypeOf } from "./column_types.ts";
+import { commentOf, sqlTypeOf } from "./column_types.ts";
 import { stringOf } from "./literals.ts";
+import { definitionIn, type MySqlColumn } from "./table.ts";
 
 export async function declaredTypes(
   connection: Connection,
@@ -42,6 +51,39 @@ export async function declaredTypes(
   });
 }
 
+const typeAtStart =
+  /^\w+(\(('[^']*'|[^)'])*\))?( unsigned)?( zerofill)?( CHARACTER SET \w+)?( COLLATE \w+)?/;
+
+/** Gives a new draft the types that its source has now. A column keeps its NOT NULL, its default and its counter. */
+export async function followSource(
+  connection: Connection,
+  { copied, table }: TableOptions,
+  draft: string,
+  catalog: Catalog<MySqlColumn>,
+  log: Log,
+): Promise<void> {
+  const key = catalog.keys[0]?.columns ?? [];
+  for (
+    const each of await changedAtSource(
+      copied,
+      catalog.columns,
+      (it) => declaredTypes(connection, it, key),
+    )
+  ) {
+    const { name, sql, comment } = each;
+    const definition = definitionIn(catalog, name)
+      .replace(
+        comment,
+        sql ? copiedComment(sql) : commentOf({ type: unknownType }),
+      )
+      .replace(typeAtStart, () => sql ?? exactText("longtext", connection));
+    await connection.query(
+      `alter table ${draft} modify ${quoted(name)} ${definition}`,
+    );
+    reportFollowed(log, table, each);
+  }
+}
+
 /** These collations merge no two texts. */
 export function exactText(type: string, { isMariaDb }: Connection): string {
   return `${type} character set utf8mb4 collate utf8mb4_${
@@ -50,7 +92,7 @@ export function exactText(type: string, { isMariaDb }: Connection): string {
 }
 
 function nearest(
-  { type, types, isLoose }: DefinedColumn,
+  { type, types, isLoose, isRequired }: DefinedColumn,
   charsMax: number,
   connection: Connection,
 ): Declared {
@@ -78,6 +120,10 @@ function nearest(
     };
   }
   if (named.kind === "uuid") return { sql: exactText("char(36)", connection) };
+  // With NOT NULL, no value could widen the column, so it must follow its source.
+  if (isRequired && /^(int|long)$/.test(named.kind)) {
+    return { sql: sqlTypeOf(named) };
+  }
   if (named.kind === "short") return { sql: nameOfType(named) };
   if (named.kind === "time" && named.form !== "instant") {
     return { sql: sqlTypeOf(named) };

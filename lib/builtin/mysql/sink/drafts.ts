@@ -17,6 +17,7 @@ import {
   type OpenDrafts,
   otherRun,
 } from "../../../sql/replace/draft_writer.ts";
+import { copiedMark } from "../../../sql/definitions/copied_table.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
@@ -25,11 +26,18 @@ import { tableMisfit } from "../../../sql/table.ts";
 import { textType } from "../../../sql/table_change.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
-import { isServerError, serverFault, serverOf, wordsOf } from "../faults.ts";
+import {
+  isServerError,
+  isTemporary,
+  serverFault,
+  serverOf,
+  wordsOf,
+} from "../faults.ts";
 import { mysqlDraftBeatMs, mysqlDraftIdleMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
 import { strictSettings } from "../pool.ts";
 import { CreatedTable } from "./created_table.ts";
+import { followSource } from "./declared_types.ts";
 import { checkForeignKeys } from "./foreign_keys.ts";
 import { stringOf } from "./literals.ts";
 import {
@@ -41,7 +49,7 @@ import {
   type TablePlace,
   untype,
 } from "./renames.ts";
-import { nameOf, readCatalog } from "./table.ts";
+import { definitionIn, nameOf, readCatalog } from "./table.ts";
 import { partsOf } from "./table_names.ts";
 
 export const drafts: Drafts<SinkOptions> = {
@@ -177,6 +185,7 @@ class MySqlDrafts implements OpenDrafts {
     const catalog = await readCatalog(connection, options);
     if (!catalog) return draft;
     await connection.query(`create table ${name} like ${table}`);
+    await followSource(connection, options, name, catalog, this.log);
     draft.formerTypes.add(catalog.columns);
     if (!options.infer_types) return draft;
     return {
@@ -316,8 +325,16 @@ class MySqlDrafts implements OpenDrafts {
       },
     );
     const oldColumns = before.columns.map(({ name }) => name);
+    const followed = after.columns.filter(({ name, comment }) =>
+      before.columns.some((old) =>
+        old.name === name && old.comment.startsWith(copiedMark) &&
+        old.comment !== comment
+      )
+    ).map(({ name }) => name);
     if (
-      madeFrom && widened.some(({ from, type }) => !isSameType(from.type, type))
+      madeFrom &&
+      (followed.length > 0 ||
+        widened.some(({ from, type }) => !isSameType(from.type, type)))
     ) {
       if (
         before.version !== madeFrom ||
@@ -337,6 +354,20 @@ class MySqlDrafts implements OpenDrafts {
         old: `${name}_old`,
         rename: `${target} to ${name}_old, ${name} to ${target}`,
       };
+    }
+    for (const column of followed) {
+      await connection.query(
+        `alter table ${target} modify ${quoted(column)} ${
+          definitionIn(after, column)
+        }`,
+      )
+        .catch((error) => {
+          if (!isServerError(error) || isTemporary(error)) throw error;
+          this.log.warn(
+            "Column keeps its old type after all. Remove the cause, or drop the table",
+            { table: place.name, column, reason: wordsOf(error) },
+          );
+        });
     }
     if (added.length + widened.length > 0) {
       await store.change({ isTyped: before.isTyped, added, widened });

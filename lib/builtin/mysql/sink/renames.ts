@@ -10,6 +10,7 @@ import { FixedColumn, type Widening } from "../../../sql/table_change.ts";
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import { CreatedTable } from "./created_table.ts";
+import { definitionIn } from "./table.ts";
 
 export interface TablePlace {
   readonly database: string;
@@ -34,7 +35,7 @@ export async function untype(
     if (from && reason) fixed.set(name, reason);
     else if (from) free.push({ name, from, type: unknownType });
   }
-  if (free.length === 0) return;
+  if (obstacle) return;
   const store = new CreatedTable(connection, { ...options, table });
   const change = async (widened: readonly Widening[]): Promise<void> => {
     try {
@@ -46,7 +47,7 @@ export async function untype(
       else for (const each of widened) await change([each]);
     }
   };
-  await change(free);
+  if (free.length > 0) await change(free);
   return catalog.version;
 }
 
@@ -77,11 +78,9 @@ function isEdited(
   { keys, version }: Catalog,
 ): boolean {
   const isKey = keys[0]?.columns.includes(name) ?? false;
-  const line = version.split("\n").find((it) =>
-    it.startsWith(`  ${quoted(name)} `)
-  );
-  const ownText = isKey ? /` varchar.*_bin/ : /` longtext.*_bin/;
-  return isNotNull !== isKey || isText && !ownText.test(line ?? "");
+  const ownText = isKey ? /^varchar.*_bin/ : /^longtext.*_bin/;
+  return isNotNull !== isKey ||
+    isText && !ownText.test(definitionIn({ version }, name));
 }
 
 /** False also if the user has the privilege only by a pattern. */

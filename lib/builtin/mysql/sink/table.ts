@@ -1,5 +1,6 @@
 /** Reads the table of a sink from the server. */
 import { textIn } from "../../../table/number_text.ts";
+import { copiedMark } from "../../../sql/definitions/copied_table.ts";
 import {
   days,
   decimals,
@@ -52,6 +53,19 @@ export function versionIn([row]: readonly object[]): string {
   return Object.values(row!)[1].replace(/ AUTO_INCREMENT=\d+/, "");
 }
 
+/** The definition of a column after its name, as MODIFY takes it. */
+export function definitionIn(
+  { version }: Pick<Catalog, "version">,
+  column: string,
+): string {
+  const start = `\n  ${quoted(column)} `,
+    from = version.indexOf(start) + start.length;
+  return version.slice(from, version.indexOf("\n", from)).replace(
+    /( CHECK \(json_valid.*\))?,?$/,
+    "",
+  );
+}
+
 /** Undefined if the table does not exist. The connection must take scripts. */
 export async function readCatalog(
   connection: Connection,
@@ -82,7 +96,9 @@ export async function readCatalog(
     columns: shown.filter(({ Extra }) =>
       !/(VIRTUAL|STORED) GENERATED/.test(Extra)
     ).map(columnOf),
-    isTyped: shown.some(({ Comment }) => chosenIn(Comment)),
+    isTyped: shown.some(({ Comment }) =>
+      chosenIn(Comment) || Comment.startsWith(copiedMark)
+    ),
     keys: Array.from(keys.values(), (parts) => ({
       columns: parts.flatMap((part) => part.Column_name ?? []),
       isPlain: parts.every((part) => part.Column_name && !part.Sub_part),

@@ -1,18 +1,26 @@
 /** The steps of `replace` for all tables of a stage. A missing table costs no round trip of its own. */
 import { quote } from "../../../base/errors.ts";
+import type { Log } from "../../../base/log.ts";
 import type { Draft } from "../../../connector/contract.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import {
+  changedAtSource,
+  copiedComment,
+  reportFollowed,
+} from "../../../sql/definitions/copied_table.ts";
 import {
   draftPrefix,
   newDraftName,
   type OpenDraft,
 } from "../../../sql/replace/draft_writer.ts";
+import type { TableOptions } from "../../../sql/options.ts";
 import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { draftOption } from "../../../sql/replace/options.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { postgresLockTimeoutMs } from "../limits.ts";
+import { declaredTypes } from "../sink/declared_types.ts";
 import {
   draftsIn,
   locate,
@@ -25,7 +33,7 @@ import { chosenOf, draftStatements, ownColumns } from "./statements.ts";
 type Queries = Pick<Sql, "unsafe" | "typed">;
 
 export interface PlannedDraft extends OpenDraft {
-  readonly options: SinkOptions;
+  readonly options: SinkOptions & TableOptions;
   readonly schema: string;
   readonly prefix: string;
   readonly bareName: string;
@@ -106,6 +114,7 @@ export async function firstTaken(
 export async function makeDrafts(
   sql: Sql,
   drafts: readonly PlannedDraft[],
+  log: Log,
 ): Promise<void> {
   const left = await draftsIn(sql, drafts.map(({ schema }) => schema));
   const places = await placesOf(sql, drafts.map(({ options }) => options));
@@ -120,12 +129,33 @@ export async function makeDrafts(
       if (reason) draft.formerTypes.fixed.set(name, reason);
       else untyped.push(name);
     }
+    const followed = await changedAtSource(
+      options.copied,
+      table?.isOwned ? table.columns.filter((it) => !it.isInView) : [],
+      (definition) => declaredTypes(sql, definition),
+    );
+    for (const each of followed) {
+      reportFollowed(log, options.table, each);
+      if (!each.sql) untyped.push(each.name);
+    }
     const statements = [
       ...left.filter((it) => it.schema === schema && it.name.startsWith(prefix))
         .map(({ found }) => `drop table if exists ${found} cascade`),
       ...table
         ? draftStatements(table, identifier(schema), bareName, untyped)
         : [],
+      ...followed.flatMap(({ name, sql }) =>
+        sql
+          ? [
+            `alter table ${draft.name} alter ${
+              identifier(name)
+            } type ${sql} using null`,
+            `comment on column ${draft.name}.${identifier(name)} is '${
+              copiedComment(sql)
+            }'`,
+          ]
+          : []
+      ),
     ];
     if (statements.length === 0) continue;
     await sql.unsafe(

@@ -115,7 +115,10 @@ class PostgresDrafts implements OpenDrafts {
     );
     void this.#beat();
     this.#mayExist = true;
-    await withDatabase(options, (sql) => makeDrafts(sql, this.drafts)).catch(
+    await withDatabase(
+      options,
+      (sql) => makeDrafts(sql, this.drafts, this.#log),
+    ).catch(
       (error) => {
         if (!isTimeout(error)) throw error;
         throw new ConveyorError(

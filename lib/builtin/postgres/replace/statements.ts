@@ -135,9 +135,12 @@ function changesOf(
   const isOwn = before ? before.comment.startsWith("'Conveyor ") : create;
   if (!isOwn) return [];
   const column = identifier(name);
+  // A plain cast can spare the rewrite, which `freezes` relies on.
   const change = !before ? `add ${column} ${type}` : before.type !== type &&
     `alter ${column} type ${type} using ${
-      type === "jsonb" ? `to_jsonb(${column})` : `${column}::text::${type}`
+      type === "jsonb"
+        ? `to_jsonb(${column})`
+        : `(${column}::text || '')::${type}`
     }`;
   return [
     ...change ? [`alter table ${table} ${change}`] : [],

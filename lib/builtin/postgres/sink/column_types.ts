@@ -3,6 +3,7 @@ import { type DataType, unknownType } from "../../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../../table/postgres_types.ts";
 import { noteIn, noteOf } from "../../../table/usual_type.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { copiedMark } from "../../../sql/definitions/copied_table.ts";
 import type { FormerTypes } from "../../../sql/replace/former_types.ts";
 import {
   booleanWords,
@@ -75,8 +76,8 @@ export function canWiden(
   return type.kind === "bigDecimal" || type.kind === "boolean";
 }
 
-export function isChosenComment(comment: string | null): boolean {
-  return chosenComment.test(comment ?? "");
+export function marksTypedTable(comment: string | null): boolean {
+  return chosenComment.test(comment ?? "") || !!comment?.startsWith(copiedMark);
 }
 
 /** Undefined if the column has no mark, or if a user has changed its type. */

@@ -3,6 +3,7 @@ import { quote } from "../../../base/errors.ts";
 import { nameOfType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { NameRules } from "../../../sql/column_names.ts";
+import { copiedComment } from "../../../sql/definitions/copied_table.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import {
@@ -168,9 +169,10 @@ function statementsOf(
       } using ${conversionOf(each)}`
     ),
   ];
-  const chosen = [...added.filter((it) => !it.declared), ...widened];
-  const comments = chosen.map((column) => {
-    const comment = isTyped
+  const comments = [...added, ...widened].map((column) => {
+    const comment = "declared" in column
+      ? copiedComment(column.declared!)
+      : isTyped
       ? commentOf(column)
       : canWiden(column.type) && madeComment;
     return `comment on column ${table}.${identifier(column.name)} is ${

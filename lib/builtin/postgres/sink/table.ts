@@ -20,8 +20,8 @@ import {
 import {
   canWiden,
   chosenIn,
-  isChosenComment,
   madeComment,
+  marksTypedTable,
 } from "./column_types.ts";
 import { lockTimeoutOf, type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -111,7 +111,7 @@ export async function readCatalog(
     throw tableMisfit(options, "the user lacks the INSERT privilege");
   }
   const columns = entry.columns.map((each) => columnOf(each, options));
-  const isTyped = columns.some(({ comment }) => isChosenComment(comment));
+  const isTyped = columns.some(({ comment }) => marksTypedTable(comment));
   return { ...entry, columns, isTyped };
 }
 
