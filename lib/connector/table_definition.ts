@@ -71,6 +71,6 @@ export interface ForeignKey {
   readonly referenced: readonly string[];
   /** Such as "ON DELETE CASCADE", which all databases write alike. */
   readonly actions: string;
-  /** True if only the commit checks it. */
-  readonly isDeferred?: boolean;
+  /** Set if a transaction can leave the check to its commit: how each one begins. */
+  readonly deferral?: "DEFERRED" | "IMMEDIATE" | null;
 }

@@ -63,6 +63,8 @@ export const mysqlScriptChars = 8 * mysqlStatementChars;
 export const mysqlKeyChars = 768;
 /** Length of a copied `varchar`. A longer one becomes `longtext`, because a row has room for only 16,383 characters. */
 export const mysqlVarcharMax = 2_000;
+/** The characters of a CHAR column, by a rule of the server. */
+export const mysqlCharMax = 255;
 /** Time for which the sink waits for the lock of a table or a row. Then it tries again later. */
 export const mysqlLockTimeoutMs = 2_000;
 /** In a cluster, the server ends a sink's transaction after this idle time. */

@@ -68,7 +68,10 @@ export function declaredType(
   }
   const isExact = named.kind === "bigDecimal" ||
     "scale" in named && named.scale > 0;
-  return { isLoose: isLoose || isExact || /^(list|other)$/.test(named.kind) };
+  const isText = named.kind === "time"
+    ? named.form !== "date"
+    : /^(json|list|other)$/.test(named.kind);
+  return { isLoose: isLoose || isExact || isText };
 }
 
 /** The name, the mark and the type of a column. A note comes last, where earlier versions pass over it. */

@@ -87,6 +87,8 @@ export async function copyCommand(
           const warning = await look.mergeWarning(target, written);
           if (warning) note(`Warning: ${warning}`);
           const columns = await look.targetColumns(target, copied);
+          // With definitions, the sink names the types of all tables.
+          if (copy.source.options.definitions) return columns;
           const declared = await look.sourceType(
             target,
             from!,

@@ -29,19 +29,18 @@ export function typeNotes(
       .map(({ column }) => quote(column)).join(", ");
   const textsOf = namesOf.bind(null, /text/i);
   const doubles = !isFile && namesOf(/^(real|double)/i, isExact);
-  const padded = textsOf((was) =>
-    was.kind === "other" && was.name === "character"
-  );
   const others = textsOf((was) =>
-    was.kind === "other"
-      ? was.name !== "character"
-      : was.kind === "time" && was.form === "clock"
+    sortsAsText(was) || !isFile && was.kind === "json"
+  );
+  const zoneless = namesOf(
+    /^datetime/i,
+    (was) => was.kind === "time" && was.form === "instant",
   );
   const times = !isFile &&
     textsOf((was) => was.kind === "time" && /^(local|instant)$/.test(was.form));
   return [
-    padded &&
-    `The texts of ${padded} keep the spaces with which the source pads them. To drop these, cast to text in a --query`,
+    zoneless &&
+    `The times of ${zoneless} are in UTC, and no longer have a zone`,
     others &&
     `The values of ${others} have become texts, which sort and compare in another way`,
     times &&
@@ -59,7 +58,9 @@ function fileNote(
 ): string | undefined {
   const lost = found.flatMap(({ column, type }) => {
     const was = typeAt(declared, [column]);
-    return isKept(was, type) ? [] : [[column, givenName(was)] as const];
+    return isKept(was, type) || sortsAsText(was) && type === "text"
+      ? []
+      : [[column, givenName(was)] as const];
   });
   if (lost.length === 0) return undefined;
   if (target !== "text") {
@@ -86,6 +87,13 @@ function isKept(was: DataType, found: string): boolean {
   if (was.kind === "string" && found === "date") return true;
   // A reader can take a fraction for a double.
   return isNumeric(was) && isNumeric(typeNamed(found)) && !isExact(was);
+}
+
+/** The source of a padded `character` names it itself. */
+function sortsAsText(type: DataType): boolean {
+  return type.kind === "other"
+    ? type.name !== "character"
+    : type.kind === "time" && type.form === "clock";
 }
 
 function isExact(type: DataType): boolean {

@@ -152,13 +152,14 @@ class Completion {
         "Columns have another type than at the source",
         ...made!.retyped,
       );
-      const folded = definition.family === this.#family
-        ? []
-        : definition.columns
-          .filter((it) => it.ignoresCase).map((it) =>
-            ["collation", it.name] as const
-          );
-      for (const [kind, part] of [...definition.leftOut, ...folded]) {
+      const folded = definition.columns.filter((it) => it.ignoresCase);
+      if (folded.length > 0 && definition.family !== this.#family) {
+        this.#note(
+          `Texts no longer ignore their case, so "a" does not find "A"`,
+          `${name} (${folded.map((it) => it.name).join(", ")})`,
+        );
+      }
+      for (const [kind, part] of definition.leftOut) {
         this.#note(leftOutTexts[kind], part ? `${name}.${part}` : name);
       }
     }

@@ -110,7 +110,7 @@ export function indexSql(
 }
 
 export function keySql(
-  { name, columns, referenced, actions, isDeferred }: KeyRule,
+  { name, columns, referenced, actions, deferral }: KeyRule,
   parent: string,
   quoted: (name: string) => string = identifier,
 ): string {
@@ -120,6 +120,6 @@ export function keySql(
     `CONSTRAINT ${quoted(name)} FOREIGN KEY (${own})`,
     `REFERENCES ${parent} (${others})`,
     actions,
-    isDeferred && "DEFERRABLE INITIALLY DEFERRED",
+    deferral && `DEFERRABLE INITIALLY ${deferral}`,
   ].filter(Boolean).join(" ");
 }

@@ -113,6 +113,11 @@ for (const flavor of flavors) {
             "",
           );
       assertEquals(await shapeOf("d"), await shapeOf("app"));
+      const sqlite = { path: "app.db", table: eachTable, create: true };
+      assertMatch(
+        await copy(folder, source, { sqlite }),
+        /ignore their case.*users .name, .*note/,
+      );
     });
 
     await t.step("a text of SQLite can be unique, and a parent", async () => {

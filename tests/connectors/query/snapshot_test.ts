@@ -267,7 +267,7 @@ const situations: Record<string, Situation> = {
         boss int references users on delete set null, seen timestamptz(3) default now(), tags varchar(3)[]);
       create table orders (id int primary key, "user" int references users deferrable initially deferred,
         total price check (total > 0), day date default current_date + 1);
-      create table lines ("order" int references orders on delete cascade);
+      create table lines ("order" int references orders on delete cascade deferrable);
       create index newest on orders (day desc, total); create index lowered on users (lower(name));
       insert into users (name, boss) values ('Ann', 2), ('Bob', null);
       insert into orders values (1, 1, 9.9); insert into lines values (1)`,
@@ -348,7 +348,7 @@ const situations: Record<string, Situation> = {
   ) {
     await server.sql.unsafe(
       `create schema grows; grant usage on schema grows to reader; 
-      create table grows.t (id int, name varchar(2) default 'a', total numeric(3, 1)); insert into grows.t values (1)`,
+      create domain grows.code as int not null; create table grows.t (id grows.code, name varchar(2) default 'a', total numeric(3, 1)); insert into grows.t values (1)`,
     );
     const source = from({ snapshot: ["grows.t"], definitions: true });
     const replace = () =>
@@ -357,6 +357,9 @@ const situations: Record<string, Situation> = {
     await server.sql.unsafe(
       `alter table grows.t alter name type varchar(9); update grows.t set name = 'longer'`,
     );
+    const [id] = await server
+      .sql`select attnotnull from pg_attribute where attrelid = 'l.t'::regclass and attnum = 1`;
+    assert(id!.attnotnull, "The NOT NULL of the domain is lost");
     assertMatch(await replace(), /another type.*name/);
     await server.sql.unsafe(
       `alter table grows.t alter total type numeric(9, 3); update grows.t set total = 1.234`,

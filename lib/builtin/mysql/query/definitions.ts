@@ -46,7 +46,6 @@ export async function readDefinitions(
     );
     const of = (kind: LeftOutKind, parts: readonly { name: string }[]) =>
       parts.map(({ name }) => [kind, name] as const);
-    const unique = indexes.flatMap((it) => it.isUnique ? it.parts : []);
     return {
       family: mysqlFamily,
       columns: columnsOf(schema, name).map(([name, shown, collation]) => {
@@ -57,8 +56,7 @@ export async function readDefinitions(
           ...typed,
           ...isJson && { own: "json" },
           isRequired: !!column?.isRequired && !hasZeroDefault(column),
-          ignoresCase: !!column?.ignoresCase &&
-            unique.some((it) => it.column === name),
+          ignoresCase: !!column?.ignoresCase,
           next: column?.isCounter ? next : undefined,
           default: column && plainDefault(column, typed.type),
         };

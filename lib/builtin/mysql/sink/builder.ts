@@ -124,7 +124,7 @@ function clausesOf(
       if (rule.kind !== "index") {
         const key = {
           ...rule,
-          isDeferred: false,
+          deferral: null,
           actions: rule.actions.replace("MATCH FULL", ""),
         };
         clauses.push(

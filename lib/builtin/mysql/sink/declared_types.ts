@@ -15,7 +15,7 @@ import {
 import type { TableOptions } from "../../../sql/options.ts";
 import type { Catalog } from "../../../sql/table.ts";
 import { type Connection, quoted } from "../connection.ts";
-import { mysqlKeyChars, mysqlVarcharMax } from "../limits.ts";
+import { mysqlCharMax, mysqlKeyChars, mysqlVarcharMax } from "../limits.ts";
 import { mysqlFamily } from "../type_names.ts";
 import { commentOf, sqlTypeOf } from "./column_types.ts";
 import { stringOf } from "./literals.ts";
@@ -110,13 +110,17 @@ function nearest(
   if (named.kind === "string" && named.length! <= charsMax) {
     return { sql: exactText(`varchar(${named.length})`, connection), isLoose };
   }
-  // This collation ignores the padding, and CHAR would cut it.
+  // CHAR cuts the padding. A longer text keeps it, and this collation ignores it.
   if (
     named.kind === "other" && named.name === "character" &&
     named.size! <= charsMax
   ) {
+    const isChar = named.size! <= mysqlCharMax;
     return {
-      sql: `varchar(${named.size}) character set utf8mb4 collate utf8mb4_bin`,
+      sql: `${
+        isChar ? "char" : "varchar"
+      }(${named.size}) character set utf8mb4 collate utf8mb4_bin`,
+      isLoose: !isChar,
     };
   }
   if (named.kind === "uuid") return { sql: exactText("char(36)", connection) };
@@ -135,6 +139,7 @@ function nearest(
       : { isLoose: true };
   }
   return {
-    isLoose: isLoose || /^(bigDecimal|list|other|zonedClock)$/.test(named.kind),
+    isLoose: isLoose ||
+      /^(bigDecimal|json|list|other|time|zonedClock)$/.test(named.kind),
   };
 }

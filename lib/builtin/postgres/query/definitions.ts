@@ -38,7 +38,8 @@ const columnsSql =
 
 const definitionsSql = `select
     to_json(array(
-      select json_build_object('name', attname, 'type', atttypid::bigint, 'modifier', atttypmod, 'isRequired', attnotnull,
+      select json_build_object('name', attname, 'type', atttypid::bigint, 'modifier', atttypmod,
+        'isRequired', attnotnull or (select typnotnull from pg_type where oid = atttypid),
         'default', case attgenerated when '' then coalesce(pg_get_expr(adbin, adrelid),
           (select pg_get_expr(typdefaultbin, 0) from pg_type where oid = atttypid)) end,
         'next', (
@@ -62,7 +63,7 @@ const definitionsSql = `select
 },
         'actions', coalesce(substring(pg_get_constraintdef(k.oid)
           from '[)] ((?:(?:MATCH FULL|ON (?:UPDATE|DELETE) (?:CASCADE|RESTRICT|SET NULL|SET DEFAULT)) ?)+)'), ''),
-        'isDeferred', condeferred)
+        'deferral', case when condeferred then 'DEFERRED' when condeferrable then 'IMMEDIATE' end)
       from pg_constraint k join pg_class p on p.oid = confrelid join pg_namespace s on s.oid = p.relnamespace
       where conrelid = c.oid and contype = 'f'
         and not exists (select from pg_constraint where oid = k.conparentid and conrelid = c.oid)

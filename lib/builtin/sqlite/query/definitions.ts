@@ -117,5 +117,8 @@ function keysOf(
       'actions', concat_ws(' ', 'ON UPDATE ' || nullif(on_update, 'NO ACTION'), 'ON DELETE ' || nullif(on_delete, 'NO ACTION'))) as json
     from pragma_foreign_key_list(?) group by id order by id desc`,
     table,
-  ).map(({ json }) => ({ ...JSON.parse(json), isDeferred }));
+  ).map(({ json }) => ({
+    ...JSON.parse(json),
+    deferral: isDeferred ? "DEFERRED" : null,
+  }));
 }

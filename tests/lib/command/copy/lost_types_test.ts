@@ -44,13 +44,19 @@ Deno.test("typeNotes() names the columns whose queries would change, with the ty
   );
 });
 
-Deno.test("typeNotes() names padded texts, and the times that a database has as text", () => {
+Deno.test("typeNotes() names each changed type once", () => {
   assertMatch(
     noteOf({
       name: ["character(9)", "TEXT"],
       at: ["timestamp without time zone", "TEXT"],
       day: ["date", "TEXT"],
+      doc: ["jsonb", "longtext"],
+      seen: ["timestamp with time zone", "datetime(6)"],
     }, "database"),
-    /^The texts of "name" keep .*\nThe times of "at" are .*$/,
+    /^The times of "seen" are in UTC.*\nThe values of "doc" .*\nThe times of "at" are .*$/,
+  );
+  assertMatch(
+    noteOf({ name: ["character(9)", "text"], span: ["interval", "text"] }),
+    /^The values of "span" .*$/,
   );
 });
