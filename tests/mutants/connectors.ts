@@ -387,6 +387,14 @@ export const connectorMutants: readonly Mutant[] = [{
       "format(case relkind when 'r' then 'only ' else '' end || '%I.%I', nspname, relname)",
   }],
 }, {
+  name: "a replace rounds the values of a column that has grown at the source",
+  job: "connectors/query/snapshot",
+  edits: [{
+    file: "lib/sql/definitions/copied_table.ts",
+    from: "if (!copied || marked.length === 0) return [];",
+    to: "if (!copied || marked.length >= 0) return [];",
+  }],
+}, {
   name: "a declared type of SQLite rounds the values that break it",
   job: "connectors/query/snapshot",
   edits: [{

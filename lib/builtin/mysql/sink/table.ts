@@ -123,7 +123,11 @@ function columnOf(shown: Shown): MySqlColumn {
   const chosen = isOwn && !hasDefault ? marked : undefined;
   return {
     ...{ name, type, comment, isText, isBytes, isIdentity, isNotNull, chosen },
-    literal: literalFor(name, type),
+    // In a copied CHAR, the spaces at the end are the padding of the source.
+    literal: literalFor(
+      name,
+      comment.startsWith(copiedMark) ? type.replace(/^char/, "varchar") : type,
+    ),
     isArray: false,
     isTime: false,
     dropsOffset: false,
