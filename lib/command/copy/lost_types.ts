@@ -36,11 +36,13 @@ export function typeNotes(
     /^datetime/i,
     (was) => was.kind === "time" && was.form === "instant",
   );
+  const flags = namesOf(/^tinyint/i, (was) => was.kind === "boolean");
   const times = !isFile &&
     textsOf((was) => was.kind === "time" && /^(local|instant)$/.test(was.form));
   return [
     zoneless &&
     `The times of ${zoneless} are in UTC, and no longer have a zone`,
+    flags && `The booleans of ${flags} have become the numbers 0 and 1`,
     others &&
     `The values of ${others} have become texts, which sort and compare in another way`,
     times &&

@@ -73,7 +73,7 @@ export async function sourceType(
   const isOpen = (name: string) =>
     /^(null|mixed)$/.test(typeAt(announced, [name]).kind);
   const mayBeLost = columns.some(({ column, type }) =>
-    isOpen(column) && (!to.database || /text|datetime/i.test(type))
+    isOpen(column) && (!to.database || /text|datetime|tinyint/i.test(type))
   );
   if (
     !mayBeLost || !from.hasFiles || from.isStream || flattens ||

@@ -140,6 +140,6 @@ function nearest(
   }
   return {
     isLoose: isLoose ||
-      /^(bigDecimal|json|list|other|time|zonedClock)$/.test(named.kind),
+      /^(bigDecimal|boolean|json|list|other|time|zonedClock)$/.test(named.kind),
   };
 }

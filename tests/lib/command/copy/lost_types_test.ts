@@ -51,9 +51,10 @@ Deno.test("typeNotes() names each changed type once", () => {
       at: ["timestamp without time zone", "TEXT"],
       day: ["date", "TEXT"],
       doc: ["jsonb", "longtext"],
+      paid: ["boolean", "tinyint(1)"],
       seen: ["timestamp with time zone", "datetime(6)"],
     }, "database"),
-    /^The times of "seen" are in UTC.*\nThe values of "doc" .*\nThe times of "at" are .*$/,
+    /^The times of "seen" are in UTC.*\nThe booleans of "paid" .*\nThe values of "doc" .*\nThe times of "at" are .*$/,
   );
   assertMatch(
     noteOf({ name: ["character(9)", "text"], span: ["interval", "text"] }),
