@@ -89,7 +89,7 @@ export const awsLoginWays = [
   "container_credentials",
 ];
 
-/** `all` has the options of which the login needs exactly one. */
+/** A login needs exactly one of the options in `all`. */
 export function awsLoginConflict(
   login: Readonly<Record<string, unknown>>,
   all: readonly string[] = awsLoginWays,

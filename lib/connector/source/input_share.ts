@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** How much of its input a source has read, for the bar of a run. The unit is the source's own: bytes or rows. */
 
-/** A message between threads costs time, so only such steps are told. */
+/** A message between threads costs time, so a source tells its share at most this often. */
 const steps = 1_000;
 /** Beyond this share the total was wrong, as a stale estimate is. The share is then told as infinite. */
 const overrun = 1.2;

@@ -54,7 +54,9 @@ const leftOutTexts: Record<LeftOutKind, string> = {
   check: "Checks are left out",
   collation: "Collations are left out, so texts can compare in another way",
   default: "Defaults that are expressions are left out",
+  deferral: "Unique keys are checked at once, as DEFERRABLE is left out",
   generated: "Generated columns have their values, but not their expressions",
+  identity: "Columns accept a given id, as GENERATED ALWAYS is left out",
   index:
     "Indexes with an expression, a condition or a special method are left out",
   partitioning: "Partitioned tables have become plain tables",

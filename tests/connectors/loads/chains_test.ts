@@ -34,7 +34,7 @@ const addresses = {
 /** The first row of a statement, as texts. */
 type Client = (statement: string) => Promise<unknown[]>;
 
-/** The words of `copy` that write to a place, and those that read it. */
+/** The arguments with which `copy` writes and reads a place. */
 interface Place {
   readonly to: string;
   readonly from: string;

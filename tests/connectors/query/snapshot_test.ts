@@ -318,10 +318,14 @@ const situations: Record<string, Situation> = {
       create: true,
       replace: true,
     };
-    assertMatch(
-      await copy(folder, source, { sqlite }),
-      /orders.total .app.price to REAL/,
+    await server.sql.unsafe(
+      "create table app.seats (id int generated always as identity, place int constraint one unique deferrable)",
     );
+    const changes = await copy(folder, source, { sqlite });
+    assertMatch(changes, /orders.total .app.price to REAL/);
+    assertMatch(changes, /GENERATED ALWAYS is left out.*seats.id/);
+    assertMatch(changes, /DEFERRABLE is left out.*seats.one/);
+    await server.sql`drop table app.seats`;
     await copy(folder, source, { sqlite });
     const padded = (name: string) =>
       copy(folder, {

@@ -24,7 +24,7 @@ const irregular: Readonly<Record<string, string>> = {
   connect_timeout: "PGCONNECT_TIMEOUT",
 };
 
-/** libpq does without these files if they are missing. So some machines name one that does not exist, on purpose. */
+/** libpq ignores these files if they are missing. So some machines name a missing file on purpose. */
 const optionalFile = /^ssl(rootcert|cert|crl|crldir)$/;
 
 /** The URL wins. A wrong one stays as it is, and the option refuses it. */

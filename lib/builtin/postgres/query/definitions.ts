@@ -79,6 +79,9 @@ const definitionsSql = `select
           where refobjid = attrelid and refobjsubid = attnum and seqincrement <> 1)
         union all select 'collation', attname from ${columnsSql}
           and attcollation <> (select typcollation from pg_type where oid = atttypid)
+        union all select 'identity', attname from ${columnsSql} and attidentity = 'a'
+        union all select 'deferral', conname from pg_constraint
+          where conrelid = c.oid and contype in ('p', 'u') and condeferrable
         union all select 'trigger', tgname from pg_trigger where tgrelid = c.oid and not tgisinternal
         union all select 'policy', polname from pg_policy where polrelid = c.oid
         union all select 'partitioning', '' where c.relkind = 'p'

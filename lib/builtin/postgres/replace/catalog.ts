@@ -148,7 +148,7 @@ export function locate(
 }
 
 /**
- * The statements that drop the copied foreign keys among these tables, and those that add them again. With the keys,
+ * Returns statements to drop the copied foreign keys among these tables, and to add the keys again. With the keys,
  * the server would search a child for each deleted row, and a new row could not take the unique value of an old one.
  */
 export function copiedKeys(

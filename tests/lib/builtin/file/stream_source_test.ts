@@ -276,7 +276,7 @@ Deno.test("a download reads its next pages, or names them", async () => {
   assertMatch(`${later.logged}`, /more rows.*has_more/);
 });
 
-Deno.test("a busy page is tried again, but one that fails, loops or never changes fails the download", async () => {
+Deno.test("a download tries a busy page again, and fails if a page fails, loops or never changes", async () => {
   await using server = new DownloadServer();
   server.files["/a.csv"] = linked("/b");
   const busy = { status: 429, headers: { "retry-after": "0.001" } };

@@ -3,7 +3,7 @@ import type { TargetKind } from "../../../../lib/command/copy/copy_pipeline.ts";
 import { typeNotes } from "../../../../lib/command/copy/lost_types.ts";
 import { typeNamed } from "../../../../lib/table/postgres_types.ts";
 
-/** Each column has its declared type, and the one that a reader finds. */
+/** Each column has its declared type, and the type that a reader finds. */
 function noteOf(
   columns: Record<string, [string, string]>,
   target: TargetKind = "text",
