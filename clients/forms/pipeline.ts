@@ -1477,6 +1477,8 @@ export type PipelineConnector = {
     } | undefined;
     /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
+    /** The connections that read or write a large table at once. The stage uses fewer if the server or `max_connections` allows no more. Default: `4`. */
+    connections?: number | `\${${string}}` | undefined;
     /** The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database. */
     tables?: ReadonlyArray<string> | undefined;
     /** Tables that the patterns in `tables` or `snapshot` do not stand for. */
@@ -1550,6 +1552,8 @@ export type PipelineConnector = {
     } | undefined;
     /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
+    /** The connections that read or write a large table at once. The stage uses fewer if the server or `max_connections` allows no more. Default: `4`. */
+    connections?: number | `\${${string}}` | undefined;
     /** The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
     table?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */

@@ -48,7 +48,11 @@ import {
   replaceField,
   requireEmptyField,
 } from "../../sql/replace/options.ts";
-import { postgresBatchBytes, postgresBatchRecords } from "./limits.ts";
+import {
+  postgresBatchBytes,
+  postgresBatchRecords,
+  postgresConnections,
+} from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
 import { fittingFacts } from "./mirror/fitting.ts";
 import { targetFields } from "./mirror/options.ts";
@@ -80,9 +84,16 @@ const server = {
   ),
 };
 
+const connections = optional(
+  integer(1, 16),
+  "The connections that read or write a large table at once. The stage uses fewer if the server or `max_connections` allows no more.",
+  { unset: `\`${postgresConnections}\``, since: 6 },
+);
+
 const sinkOptions = group(
   {
     ...server,
+    connections,
     table: optional(
       nameOption(text(), /schema|table/),
       "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
@@ -141,6 +152,7 @@ const migrationFields = {
 const sourceOptions = group(
   {
     ...server,
+    connections,
     tables: optional(
       list(
         since(
@@ -233,7 +245,7 @@ export type SourceOptions = ValueOf<typeof sourceOptions>;
 export type SinkOptions = ValueOf<typeof sinkOptions>;
 export type ServerOptions =
   & Pick<SinkOptions, "url" | "tls">
-  & Partial<Pick<SinkOptions, "max_connections">>;
+  & Partial<Pick<SinkOptions, "max_connections" | "connections">>;
 
 export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,

@@ -1,5 +1,7 @@
 /** The limits of the connector `postgres`. Each comment says what happens at the limit. */
 
+/** Connections that read or write a large table at once, unless the stage has `connections`. Further work waits. */
+export const postgresConnections = 4;
 /** Rows of a table from which a mirror uses COPY. A sink also needs `postgresSinkCopyBytesMin`. Fewer are inserted. */
 export const postgresCopyRowsMin = 200;
 /** The data of COPY is sent in pieces of this size, so the server works while the next is encoded. */

@@ -17,6 +17,7 @@ import {
   textParameter,
 } from "./database.ts";
 import type { ServerOptions } from "./definition.ts";
+import { postgresConnections } from "./limits.ts";
 import { loginPlanOf } from "./login/login_plan.ts";
 
 const pools = new Shared<Pool<PooledClient>>();
@@ -44,6 +45,13 @@ export function joinDatabase(
 export function poolSizeOf({ url, max_connections }: ServerOptions): number {
   return max_connections ??
     Number(loginPlanOf(url).known.connection_limit ?? poolConnectionsMax);
+}
+
+/** The most connections that a stage uses for a large table. The default size of a pool does not bound the option. */
+export function connectionsOf(options: ServerOptions): number {
+  const { url, max_connections, connections = postgresConnections } = options;
+  const max = max_connections ?? loginPlanOf(url).known.connection_limit;
+  return Math.min(connections, Number(max ?? Infinity));
 }
 
 /** As DISCARD ALL, which cannot share a transaction, and so a server of a pooler, with another statement. */

@@ -41,6 +41,11 @@ export const recordCommands: readonly Command[] = [
       { name: "append", help: "add to the data of TO" },
       { name: "flatten", help: "make columns of nested objects" },
       {
+        name: "connections",
+        value: "N",
+        help: "the connections to each PostgreSQL for a large table; default 4",
+      },
+      {
         name: "write",
         value: "YAML",
         repeated: true,

@@ -2,6 +2,7 @@
 import { notAccepted } from "../../base/errors.ts";
 import type { Flags } from "../../cli/flags.ts";
 import type { Address } from "../../connector/address.ts";
+import { integerFlag } from "../integer_flag.ts";
 import {
   givenOptions,
   type Options,
@@ -69,6 +70,7 @@ export function copyOf(from: Address, to: Address, flags: Flags): Copy {
     source: {
       name: from.connector,
       options: {
+        ...connectionsAt(from, flags),
         ...sourceOptions(from, to, flags),
         ...setOptions(from, flags, !to.database),
       },
@@ -77,6 +79,7 @@ export function copyOf(from: Address, to: Address, flags: Flags): Copy {
       name: to.sinkConnector ?? to.connector,
       options: {
         ...sink,
+        ...connectionsAt(to, flags),
         ...to.place !== "-" && earlierData(flags),
         ...givenOptions(flags, "write"),
       },
@@ -95,6 +98,11 @@ export function pipelineOf({ source, sink, flattens }: Copy): object {
   ];
   const edges = [stages.map(({ id }) => id).join(" -> ")];
   return { id: "copy", stages, edges };
+}
+
+function connectionsAt({ connector }: Address, flags: Flags): Options {
+  const connections = integerFlag(flags, "connections", 1, 16);
+  return connections && connector === "postgres" ? { connections } : {};
 }
 
 /** What happens to the data that the target has. */
@@ -155,6 +163,11 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
     ],
     ["key", !to.database, "TO is no database"],
     ["into", !to.database, "TO is no database"],
+    [
+      "connections",
+      from.connector !== "postgres" && to.connector !== "postgres",
+      "neither FROM nor TO is PostgreSQL",
+    ],
   ];
   for (const [flag, isBroken, reason] of rules) {
     if (has(flag) && isBroken) throw notAccepted(`--${flag}`, reason);

@@ -61,6 +61,18 @@ Deno.test("--format is for the target if its name has none, and else for the sou
   }
 });
 
+Deno.test("--connections is for each end that is PostgreSQL", () => {
+  const ends = {
+    [`${pg} ${pg} --table a --into b`]: [2, 2],
+    [`${pg} a.db --table a`]: [2, undefined],
+    [`${my} ${pg} --table a`]: [undefined, 2],
+  };
+  for (const [words, wanted] of Object.entries(ends)) {
+    const { source, sink } = copy(`${words} --connections 2`);
+    assertEquals([source, sink].map((it) => it.options.connections), wanted);
+  }
+});
+
 Deno.test("copy refuses to read its own output, and flags that it would ignore", () => {
   const refusals = {
     "a.csv a.csv": "same as FROM",
@@ -75,6 +87,8 @@ Deno.test("copy refuses to read its own output, and flags that it would ignore",
     "a.csv b.csv --key id": "no database",
     "a.csv a.db --replace --append": "does not go with",
     "a.csv a.db --data-dir state": "keeps no state",
+    "a.csv a.db --connections 2": "is PostgreSQL",
+    [`a.csv ${pg} --connections 0`]: "from 1 to 16",
     "a.csv b.xlsx": "not written",
     "a.csv out": "no known ending",
     "a.csv kafka://host:9092/t": "only be read",
