@@ -5,13 +5,14 @@
  */
 import { viewRecordsMax } from "./limits.ts";
 import type { FieldReader } from "./field_reader.ts";
+import type { RecordId } from "./messages/common.ts";
 import { RepeatedText } from "./text_cache.ts";
 import { WireError } from "./wire.ts";
 
 /** Ids from conveyor.common.RecordId messages, by index. Entries from `count` on are outdated. */
 export class RecordIds {
   count = 0;
-  readonly sourceIds: string[] = [];
+  sourceIds: string[] = [];
   partitions: Uint32Array = new Uint32Array(0);
   /** The two halves of the sequence numbers. */
   sequenceLows: Uint32Array = new Uint32Array(0);
@@ -36,6 +37,22 @@ export class RecordIds {
   reset(): void {
     this.count = 0;
     this.#sourceId.reset();
+  }
+
+  /** Replaces all ids with `count` ids that have consecutive numbers. */
+  fill(
+    first: Pick<RecordId, "sourceId" | "partition" | "sequenceNumber">,
+    count: number,
+  ): void {
+    this.count = count;
+    this.sourceIds = new Array(count).fill(first.sourceId);
+    this.partitions = new Uint32Array(count).fill(first.partition);
+    const lows = this.sequenceLows = new Uint32Array(count);
+    const low = Number(first.sequenceNumber & 0xffff_ffffn);
+    const high = Number(first.sequenceNumber >> 32n);
+    for (let i = 0; i < count; i++) lows[i] = low + i;
+    this.sequenceHighs = new Uint32Array(count).fill(high)
+      .fill(high + 1, 2 ** 32 - low);
   }
 
   /** Adds an empty id for the record at `offset`. Returns its index. */

@@ -37,6 +37,12 @@ export interface RecordRanges {
    * buffer continues after them.
    */
   readonly tail: Uint8Array;
+  /** If it is defined, only its result has the bytes. */
+  serialized?(): RecordRanges;
+}
+
+export function withBytes(records: RecordRanges): RecordRanges {
+  return records.serialized?.() ?? records;
 }
 
 /** Records that are neighbours in one view. */
@@ -65,9 +71,10 @@ export class RecordJoin {
     return this.addRange(view, 0, view.count);
   }
 
-  /** Adds the records of `view` from index `from` to before `to`. */
-  addRange(view: RecordRanges, from: number, to: number): this {
+  /** Adds the records from index `from` to before `to`. */
+  addRange(records: RecordRanges, from: number, to: number): this {
     if (from === to) return this;
+    const view = withBytes(records);
     this.count += to - from;
     this.byteLength += framedLength(view, from, to);
     const last = this.#parts[this.#parts.length - 1];

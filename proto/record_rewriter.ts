@@ -7,7 +7,7 @@
  */
 import { FieldReader, varintSize } from "./field_reader.ts";
 import { rewrittenBytesKept } from "./limits.ts";
-import type { RecordRanges } from "./record_join.ts";
+import { type RecordRanges, withBytes } from "./record_join.ts";
 import { grown } from "./record_ids.ts";
 
 /** RecordBatch.records */
@@ -49,8 +49,9 @@ export class RecordRewriter implements RecordRanges {
     this.length = this.count = 0;
   }
 
-  /** Adds record `i` of `records`, with serialized entries of metadata. They replace earlier ones. */
-  add(records: RecordRanges, i: number, metadata: Uint8Array = none): void {
+  /** Adds record `i` of `from`, with serialized entries of metadata. They replace earlier ones. */
+  add(from: RecordRanges, i: number, metadata: Uint8Array = none): void {
+    const records = withBytes(from);
     const start = records.starts[i]!;
     const end = records.ends[i]!;
     this.#open(end - start + records.tail.length + metadata.length);
@@ -59,8 +60,9 @@ export class RecordRewriter implements RecordRanges {
     this.#write(metadata);
   }
 
-  /** Adds record `i` of `records` with this idempotency key. */
-  addWithKey(records: RecordRanges, i: number, key: Uint8Array): void {
+  /** Adds record `i` of `from` with this idempotency key. */
+  addWithKey(from: RecordRanges, i: number, key: Uint8Array): void {
+    const records = withBytes(from);
     const keyBytes = 1 + varintSize(key.length) + key.length;
     this.#openId(records, i, "key", keyBytes);
     this.#copy(records.bytes, keptInId);
@@ -70,12 +72,13 @@ export class RecordRewriter implements RecordRanges {
     this.#write(records.tail);
   }
 
-  /** Adds record `i` of `records` with another source, partition and number, as serialized fields of RecordId. */
+  /** Adds record `i` of `from` with another source, partition and number, as serialized fields of RecordId. */
   addWithIdentity(
-    records: RecordRanges,
+    from: RecordRanges,
     i: number,
     identity: Uint8Array,
   ): void {
+    const records = withBytes(from);
     this.#openId(records, i, "identity", identity.length);
     this.#write(identity);
     this.#copy(records.bytes, keptInId);
@@ -83,8 +86,9 @@ export class RecordRewriter implements RecordRanges {
     this.#write(records.tail);
   }
 
-  /** Adds record `i` of `records` with this tag in its id, or with none for 0. */
-  addWithTag(records: RecordRanges, i: number, tag: number): void {
+  /** Adds record `i` of `from` with this tag in its id, or with none for 0. */
+  addWithTag(from: RecordRanges, i: number, tag: number): void {
+    const records = withBytes(from);
     this.#openId(records, i, "tag", tag === 0 ? 0 : 2 + varintSize(tag));
     this.#copy(records.bytes, keptInId);
     if (tag !== 0) {

@@ -41,7 +41,7 @@ export class RecordView {
   /** True only if each record has an idempotency key. Records in an unusual layout can make it false. */
   hasAllKeys = true;
   readonly ids: RecordIds = new RecordIds();
-  readonly recordTypes: string[] = [];
+  recordTypes: string[] = [];
   /** RecordBatch.batch_id of the batch that was read last. */
   batchId = "";
   /** Number of ranges. Those from `count` on are not read yet. */
@@ -58,6 +58,11 @@ export class RecordView {
   /** How many records there will be after `readNoted`. */
   get noted(): number {
     return this.#ranges;
+  }
+
+  /** A view with the same records, whose `bytes` has them. The view of a block makes it when it is asked. */
+  serialized(): RecordView {
+    return this;
   }
 
   /** Removes all records and switches to `bytes`. The columns keep their memory. */

@@ -18,6 +18,7 @@ import type { DatedKeys, UserLogin } from "./login/aws_options.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
+import type { Block } from "../data/block.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { TypeRule } from "../table/usual_type.ts";
 import type { Pulse } from "./connection/pulse.ts";
@@ -297,7 +298,7 @@ export interface Reader {
    * the records of the previous one. All partitions share one limit for the records in flight, so a
    * driver with many partitions must bound what it has fetched for all of them together.
    */
-  read(start: ReadStart): AsyncIterable<ReadEvent>;
+  read(start: ReadStart): AsyncIterable<SourceEvent>;
   /**
    * The cluster has stored this cursor, so the server may forget the records up to it. After a
    * partition has moved between routers, `read` can still get an earlier cursor.
@@ -310,9 +311,12 @@ export interface Reader {
   close?(): void | Promise<void>;
 }
 
+/** A source that `wantsBlocks` may send a block. The host has copied it when it asks for the next event. */
+export type SourceEvent = ReadEvent<BatchBuilder | Block>;
+
 /** The first event of a read clears the previous error from the status. */
-export type ReadEvent =
-  | ReadRecords
+export type ReadEvent<Rows = BatchBuilder> =
+  | ReadRecords<Rows>
   | ReadGap
   /** The cursor moves without a record. */
   | { readonly kind: "progress"; readonly cursor: string }
@@ -346,10 +350,10 @@ export interface ReadGap {
   readonly isLikeRemoval?: boolean;
 }
 
-export interface ReadRecords {
+export interface ReadRecords<Rows = BatchBuilder> {
   readonly kind: "records";
   /** Any number of records, each with an idempotency key. The batch belongs to the host now. */
-  readonly batch: BatchBuilder;
+  readonly batch: Rows;
   /**
    * The position after record `i`. It must not lie beyond a later record. The host asks for few
    * cursors, when their records are settled. So this function should not keep payloads in memory.

@@ -40,6 +40,8 @@ export interface SinksBehind {
   readonly isDirect: boolean;
   /** True if any of them is a mirror with `hasTransactions`. */
   readonly needCommits: boolean;
+  /** True if the source should send blocks. */
+  readonly takeBlocks?: boolean;
 }
 
 export interface LocalFiles {
@@ -67,6 +69,8 @@ interface SourceFacts {
   readonly keysFrom?: "content" | "stage and content";
   /** True if none of its records has a key. */
   readonly lacksKeys?: boolean;
+  /** True if it can send rows as blocks. It asks `wantsBlocks`. */
+  readonly sendsBlocks?: boolean;
   /** True if its records have what a mirror needs. The option for that is `existing_rows`. */
   readonly feedsMirror?: boolean;
   /** Why it cannot read its records again, and the way out. `ctl offsets reset` is then refused. */
@@ -132,6 +136,8 @@ interface SinkFacts {
   readonly needsProtocol?: string;
   /** The batches of a stage that sets none. */
   readonly batch?: MessageInit<BatchPolicy>;
+  /** Set if it gains from blocks. A policy replaces `batch` if the sink's source sends them. */
+  readonly takesBlocks?: boolean | MessageInit<BatchPolicy>;
   /** Names the place in which its records must have different idempotency keys: `the index "orders"`. */
   readonly keyScope?: string | undefined;
   /** What harm an old record can do there. The text follows the name of the stage. */

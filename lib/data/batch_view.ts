@@ -7,6 +7,7 @@ import { FieldReader } from "../../proto/field_reader.ts";
 import type { Record, RecordId } from "../../proto/messages/common.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
 import { cachedText, RepeatedText, textIn } from "../../proto/text_cache.ts";
+import type { Block } from "./block.ts";
 
 /** The positions of one part of each record. A missing part is empty. */
 export interface Column {
@@ -25,14 +26,12 @@ export type EntryVisitor = (
 const empty: Uint8Array = new Uint8Array(0);
 
 export class BatchView {
-  /** The buffer that all positions refer to, in two forms. */
-  readonly bytes: Uint8Array;
-  readonly view: DataView;
-  readonly count: number;
-  /** The serialized Record messages, without tag and length. */
-  readonly records: Column;
-  readonly keys: Column;
-  readonly payloads: Column;
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  readonly #count: number;
+  readonly #records: Column;
+  readonly #keys: Column;
+  readonly #payloads: Column;
   readonly #types: Column;
   readonly #cells: Column;
   readonly #type: RepeatedText = new RepeatedText();
@@ -44,15 +43,54 @@ export class BatchView {
   constructor(bytes: Uint8Array, part?: readonly Column[]) {
     const reader = this.#reader = new FieldReader(bytes);
     const columns = part ?? emptyColumns(reader);
-    this.bytes = bytes;
-    this.view = reader.view;
-    this.records = columns[0]!;
-    this.keys = columns[1]!;
-    this.payloads = columns[2]!;
+    this.#bytes = bytes;
+    this.#view = reader.view;
+    this.#records = columns[0]!;
+    this.#keys = columns[1]!;
+    this.#payloads = columns[2]!;
     this.#types = columns[3]!;
     this.#cells = columns[4]!;
-    this.count = this.records.starts.length;
+    this.#count = this.#records.starts.length;
     if (!part) this.#index();
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** The buffer that all positions refer to, in two forms. */
+  get bytes(): Uint8Array {
+    return this.#bytes;
+  }
+
+  get view(): DataView {
+    return this.#view;
+  }
+
+  /** The serialized Record messages, without tag and length. */
+  get records(): Column {
+    return this.#records;
+  }
+
+  get keys(): Column {
+    return this.#keys;
+  }
+
+  get payloads(): Column {
+    return this.#payloads;
+  }
+
+  /** Defined if the whole batch is rows of blocks. Their shapes can differ. */
+  get blocks(): readonly Block[] | undefined {
+    return undefined;
+  }
+
+  /**
+   * Defined if the batch has rows of blocks: its parts in their order, each with one block or with records. The flow
+   * does not cut the batch of a sink with a linger, so that sink needs this to gain from a batch that has both.
+   */
+  get runs(): readonly BatchView[] | undefined {
+    return undefined;
   }
 
   /** The batch in a serialized WriteBatchRequest or ProcessBatchRequest of this router. */
@@ -198,15 +236,15 @@ export class BatchView {
     const reader = this.#reader;
     reader.pos = 0;
     for (let i = 0; reader.next(0x12); i++) {
-      note(this.records, i, reader);
+      note(this.#records, i, reader);
       let hasEntry = false;
       for (const end = reader.valueEnd; reader.pos < end;) {
         const tag = reader.field();
         if (tag === 0x22) {
-          note(this.payloads, i, reader);
+          note(this.#payloads, i, reader);
           this.#hasEarlyEntry ||= hasEntry;
         } else if (tag === 0x2a) hasEntry = true;
-        else if (tag === 0x1a) note(this.keys, i, reader);
+        else if (tag === 0x1a) note(this.#keys, i, reader);
         else if (tag === 0x12) note(this.#types, i, reader);
         else if (tag === 0xa2) note(this.#cells, i, reader);
         reader.skipValue(tag);

@@ -22,6 +22,7 @@ import { targetsOf } from "../records/pipeline/route.ts";
 import { assumedKey, guessedKey } from "../records/pipeline/assumed_key.ts";
 import type { CompiledStage, StageRoutes } from "../records/pipeline/types.ts";
 import { connectorBatch } from "./batch_checks.ts";
+import { blockBatch } from "./block_paths.ts";
 import { commitStages, mirrorStages } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
@@ -29,10 +30,14 @@ import type { PlannedStage } from "./reading.ts";
 const policyCodec = codecNamed<BatchPolicy>("conveyor.router.BatchPolicy");
 
 export function compileWithFacts(
-  { config, stages, reading }: Plan,
+  plan: Plan,
   isStored: boolean,
 ): PipelineResult {
-  const batched = { ...config, stages: stages.map(withBatch) };
+  const { config, stages, reading } = plan;
+  const batched = {
+    ...config,
+    stages: stages.map((it) => withBatch(plan, it)),
+  };
   const result = compilePipeline(batched, isStored);
   if (result.kind === "invalid") return result;
   const untyped = untypedStages(result.pipeline.stages, stages);
@@ -134,8 +139,9 @@ function withCommitsFor(
 }
 
 /** A stage that sets only the size of its batches keeps the linger of its connector. */
-function withBatch(stage: PlannedStage): Stage {
-  const { config } = stage, defaults = connectorBatch(stage);
+function withBatch(plan: Plan, stage: PlannedStage): Stage {
+  const { config } = stage;
+  const defaults = blockBatch(plan, stage) ?? connectorBatch(stage);
   if (defaults === undefined || config.batch?.linger) return config;
   // Encoding and decoding fills in the missing fields.
   const batch = policyCodec.decode(policyCodec.encode(defaults));

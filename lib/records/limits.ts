@@ -143,6 +143,8 @@ export const batchLingerMs = 0;
 export const batchLingerMsMax = 60_000;
 /** Waiting records that a batch takes by default. */
 export const batchRecordsWaiting = 2_000;
+/** Neighbouring rows of blocks that get a call of their own. Fewer share a call with the records around them. */
+export const blockCallRowsMin = 1_000;
 /** A stage with such a `max_records` wants small batches, and gets no warning of their bytes. */
 export const smallBatchRecords = 100;
 /** Upper bounds for the attempts and the factor of a retry policy. */

@@ -15,6 +15,7 @@ import { runKeys } from "../../connector/login/aws_run_keys.ts";
 import { InputShare } from "../../connector/source/input_share.ts";
 import { fieldTypes } from "../../sql/field_types.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
+import { asRecords } from "../../data/block_records.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { Grants } from "../../hosting/stages/grants.ts";
 import { resolveConnector } from "../../hosting/stages/secrets.ts";
@@ -146,7 +147,7 @@ export class Sample implements PipelineTypes {
         if (event.kind === "gap") log.warn(event.what);
         if (event.kind !== "records") continue;
         if (event.type) await this.announce(event.type);
-        const view = viewOf(event.batch);
+        const view = viewOf(asRecords(event.batch));
         for (let i = 0; i < view.count; i++) {
           this.records.push(view.record(i));
           this.#bytes += view.payload(i).length;

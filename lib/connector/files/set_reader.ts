@@ -11,14 +11,15 @@ import { logTo } from "../../base/log.ts";
 import { leftOut } from "../../base/problem.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { asRecords } from "../../data/block_records.ts";
 import { otherColumns } from "../../formats/cells/given_types.ts";
 import { DamagedFile } from "../../formats/format.ts";
 import type { FoundTable } from "../../formats/table_files.ts";
 import { unknownType } from "../../table/data_type.ts";
 import type {
   Reader,
-  ReadEvent,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../contract.ts";
 import { snapshotName, type SnapshotTable } from "../snapshot.ts";
@@ -57,7 +58,7 @@ export class SetReader<Options extends SetOptions> implements Reader {
     this.#stage = stage;
   }
 
-  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read(start: ReadStart): AsyncGenerator<SourceEvent> {
     const { run, log } = this.#stage, head = `tables:${run!.id}:`;
     if (run!.listsTables) return yield* this.#list(start);
     const tables = this.#tables ??= await this.#begin(start);
@@ -81,7 +82,7 @@ export class SetReader<Options extends SetOptions> implements Reader {
     this.#stack.dispose();
   }
 
-  async *#list(start: ReadStart): AsyncGenerator<ReadEvent> {
+  async *#list(start: ReadStart): AsyncGenerator<SourceEvent> {
     for (const table of await this.#chosen(start)) {
       const columns = await this.#firstColumns(table, start) ?? [];
       const batch = new BatchBuilder();
@@ -146,7 +147,8 @@ export class SetReader<Options extends SetOptions> implements Reader {
       if (event.kind !== "records") continue;
       // JSON has no header, and no type for a field without a plain value.
       const origin = { sourceId: "", partition: 0, sequenceNumber: 1n };
-      const row = new BatchView(event.batch.serialize(origin)).payload(0);
+      const row = new BatchView(asRecords(event.batch).serialize(origin))
+        .payload(0);
       return [...new Set([...fieldNames(row), ...table.columns])];
     }
     return table.columns.size > 0 ? [...table.columns] : undefined;
@@ -156,7 +158,7 @@ export class SetReader<Options extends SetOptions> implements Reader {
     table: SetTable,
     start: ReadStart,
     head = "",
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const { target_types: all } = this.#options, own = `${table.name}.`;
     const target_types = all && new Map(
       Array.from(

@@ -235,6 +235,8 @@ const recordTag = 0x12;
 
 function copyOf(batch: BatchView, indexes: readonly number[]): BatchView {
   if (indexes.length === batch.count) return batch;
+  const from = indexes[0]!, to = indexes.at(-1)! + 1;
+  if (to - from === indexes.length && batch.runs) return batch.slice(from, to);
   const { starts, ends } = batch.records, out = new ByteWriter();
   for (const i of indexes) {
     const record = out.open(recordTag);

@@ -10,13 +10,14 @@ import { abortable } from "../../base/abortable.ts";
 import type { Log } from "../../base/log.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
+import { asRecords } from "../../data/block_records.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { tombstoneName } from "../../data/tombstone.ts";
 import { ByteReader } from "../../formats/byte_reader.ts";
 import { branchesName } from "../../formats/message_codec.ts";
 import { Misfit } from "../../formats/misfit.ts";
-import type { ReadEvent, ReadRecords } from "../contract.ts";
+import type { ReadEvent, ReadRecords, SourceEvent } from "../contract.ts";
 import type { Facts } from "../facts.ts";
 import { mayHaveIdHeaders, metadataIn, takeIdHeaders } from "./framing.ts";
 import { decodedEventBytes } from "./limits.ts";
@@ -61,12 +62,15 @@ export class DecodedRecords {
   }
 
   async *events(
-    events: AsyncIterable<ReadEvent>,
+    events: AsyncIterable<SourceEvent>,
     signal: AbortSignal,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     for await (const event of events) {
       if (event.kind !== "records" || event.batch.count === 0) yield event;
-      else yield* this.#split(event, signal);
+      else {yield* this.#split(
+          { ...event, batch: asRecords(event.batch) },
+          signal,
+        );}
     }
   }
 

@@ -1,4 +1,5 @@
 /** Asks the sources of a pipeline's mirrors for new copies. A gap on the way to a mirror always needs one. */
+import { permittedVariable } from "../../base/permissions.ts";
 import { asConveyorError, Code } from "../../base/errors.ts";
 import type {
   MirrorFeed,
@@ -7,6 +8,7 @@ import type {
 } from "../../connector/contract.ts";
 import type { SinksBehind } from "../../connector/facts.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
+import { sendsBlocks } from "../../plan/block_paths.ts";
 import {
   mirrorSource,
   mirrorStages,
@@ -72,13 +74,15 @@ export function feedOf(
   };
 }
 
-/** In the present version of the source's pipeline. */
+/** In the present version of the source's pipeline. A test can switch blocks off, to compare both ways. */
 export function storedSinksBehind(
   { pipelines }: GapState,
   { pipelineId, stageId }: StageName,
 ): SinksBehind {
   const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
-  return sinksBehind(plan, stageId);
+  const isOff = permittedVariable("CONVEYOR_TEST_BLOCKS") === "off";
+  const takeBlocks = !isOff && sendsBlocks(plan, stageId);
+  return { ...sinksBehind(plan, stageId), takeBlocks };
 }
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */

@@ -10,6 +10,8 @@ import {
 import { secretHider } from "../../base/secret_hider.ts";
 import { setOptionFlags } from "../../base/option_words.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { BlockBatch } from "../../data/block_batch.ts";
+import { hasBlocks } from "../../data/block_wire.ts";
 import { moves } from "../../cutover/moves.ts";
 import type { ReadRequest } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
@@ -251,7 +253,9 @@ export class DriverHost implements DriverCalls {
     signal: AbortSignal,
   ): Promise<WriteAnswer> {
     const writer = await this.#opened() as Writer;
-    const batch = BatchView.ofRequest(request.bytes);
+    const batch = hasBlocks(request.bytes)
+      ? BlockBatch.ofMessage(request.bytes)
+      : BatchView.ofRequest(request.bytes);
     const checkLease = this.#lease.checkOf(request.leaseId);
     if (checkLease) await checkLease();
     // The retry of a call that has timed out may have been written already.

@@ -1,9 +1,9 @@
 /** Lets a read pass a gap only when the cluster has stored it, and with `stop`, when it is accepted. */
 import type {
   Reader,
-  ReadEvent,
   ReadGap,
   ReadStart,
+  SourceEvent,
 } from "../../connector/contract.ts";
 
 /** The gaps of one source. */
@@ -18,7 +18,7 @@ export async function* gatedEvents(
   reader: Reader,
   start: ReadStart,
   gaps: SourceGaps,
-): AsyncGenerator<ReadEvent> {
+): AsyncGenerator<SourceEvent> {
   const { partition, signal } = start;
   /** True if a gap is stored, and the records before it are still to come. */
   let isAhead = false;

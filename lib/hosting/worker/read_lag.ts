@@ -3,7 +3,7 @@
  * lag is zero, and the server is not asked. A source that has ended does not see new data, so its server is asked.
  */
 import { systemClock } from "../../base/clock.ts";
-import type { Reader, ReadEvent } from "../../connector/contract.ts";
+import type { Reader, SourceEvent } from "../../connector/contract.ts";
 import type { CursorRead } from "../../connector/cursor/cursor_read.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import type { Lag } from "../../connector/lag.ts";
@@ -14,7 +14,7 @@ import type { LagRequest } from "./worker_calls.ts";
 interface Watch {
   readonly read: Pick<CursorRead, "isEnding" | "ledger">;
   /** Undefined before the first event. */
-  last: ReadEvent["kind"] | undefined;
+  last: SourceEvent["kind"] | undefined;
   /** Why the source reads nothing more. */
   ended?: string | undefined;
 }
@@ -34,7 +34,7 @@ export class ReadLag {
   }
 
   /** Returns the function that notes each event of the read. */
-  watch(partition: number, read: Watch["read"]): (event: ReadEvent) => void {
+  watch(partition: number, read: Watch["read"]): (event: SourceEvent) => void {
     const watch: Watch = { read, last: undefined };
     this.#watches.set(partition, watch);
     return (event) => {

@@ -1,7 +1,11 @@
 /** The events of a read that repeats settled records for a repair. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { isTransient } from "../../base/retry.ts";
-import type { Reader, ReadEvent, ReadStart } from "../../connector/contract.ts";
+import type {
+  Reader,
+  ReadStart,
+  SourceEvent,
+} from "../../connector/contract.ts";
 
 /**
  * Ends at the `stored` cursor, or at the present end of the source if that cursor does not come again. Throws DataLoss
@@ -11,7 +15,7 @@ export async function* rereadEvents(
   reader: Reader,
   start: ReadStart,
   stored: string | undefined,
-): AsyncGenerator<ReadEvent> {
+): AsyncGenerator<SourceEvent> {
   if (start.cursor === stored) return yield { kind: "end" };
   try {
     for await (const event of reader.read({ ...start, isReread: true })) {
@@ -27,7 +31,7 @@ export async function* rereadEvents(
   }
 }
 
-function passes(event: ReadEvent, cursor: string | undefined): boolean {
+function passes(event: SourceEvent, cursor: string | undefined): boolean {
   if (event.kind === "progress") return event.cursor === cursor;
   if (event.kind !== "records") return false;
   for (let i = 0; i < event.batch.count; i++) {

@@ -3,6 +3,9 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import { BatchView } from "../../data/batch_view.ts";
+import { Block } from "../../data/block.ts";
+import { extraBytesOf, recordsOf } from "../../data/block_records.ts";
+import { writeParts } from "../../data/block_wire.ts";
 import {
   largeRecordMessage,
   waitsAtRecord,
@@ -16,8 +19,8 @@ import type { Backlog } from "../../connector/backlog.ts";
 import type {
   PipelineTypes,
   Reader,
-  ReadEvent,
   ReadStart,
+  SourceEvent,
 } from "../../connector/contract.ts";
 import type { Listener } from "../../connector/listener_contract.ts";
 import { CursorRead } from "../../connector/cursor/cursor_read.ts";
@@ -144,7 +147,9 @@ export class SourceReads {
         if (event.kind === "records" && event.batch.count > 0) {
           if (event.type) await this.#parts.types?.announce(event.type);
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
-          await this.#send(request, event.batch, first)
+          await (event.batch instanceof Block
+            ? this.#sendBlock(request, event.batch, first)
+            : this.#send(request, event.batch, first))
             .finally(() => admitted = this.#queue.admitted);
         } else if (isFirst) this.#showWorking(request);
         if (event.kind === "progress") read.skip(event.cursor);
@@ -209,8 +214,10 @@ export class SourceReads {
     refuse?: (i: number, reason: string) => void,
   ): Promise<void> {
     const { read, sourceId, partition, recordBytesMax } = request;
+    const bytesOf = (from: number, to: number) =>
+      batch.serializedMax(sourceId, from, to);
     for (let from = 0, to; from < batch.count; from = to) {
-      to = partEnd(batch, from, request);
+      to = partEnd(batch.count, from, request, bytesOf);
       const count = to - from;
       const id = { sourceId, partition, sequenceNumber: first + BigInt(from) };
       const bytes = batch.serialize(id, from, to);
@@ -238,27 +245,53 @@ export class SourceReads {
     }
   }
 
+  /** The limits for a large record are about its exact size, so a large row goes as a record. */
+  async #sendBlock(
+    request: Request,
+    block: Block,
+    number: bigint,
+  ): Promise<void> {
+    const { read, sourceId, partition, batchBytes } = request;
+    const { borders, shape } = block, extra = extraBytesOf(shape);
+    const bytesOf = (from: number, to: number) =>
+      borders[to]! - borders[from]! + (to - from) * extra;
+    for (let from = 0, to; from < block.count; from = to) {
+      to = partEnd(block.count, from, request, bytesOf);
+      const rows = block.slice(from, to), blockBytes = bytesOf(from, to);
+      const sequenceNumber = number + BigInt(from);
+      if (blockBytes > batchBytes) {
+        await this.#send(request, recordsOf(rows), sequenceNumber);
+        continue;
+      }
+      const first = { sourceId, partition, sequenceNumber };
+      const bytes = writeParts([{ block: rows, first }]);
+      const sent = { read, bytes, count: rows.count, blockBytes };
+      await this.#queue.add(sent, false).sent;
+    }
+  }
+
   /** An empty batch clears the previous error from the status. */
   #showWorking({ read }: Request): void {
     void this.#parts.admit([{ read, bytes: new Uint8Array(0), count: 0 }]);
   }
 }
 
-function cursorsIn(event: ReadEvent): number {
+function cursorsIn(event: SourceEvent): number {
   if (event.kind === "records") return event.batch.count;
   return event.kind === "progress" ? 1 : 0;
 }
 
 /** The end of the records from `from` on that fit into one batch. A larger record goes alone. */
 function partEnd(
-  batch: BatchBuilder,
+  end: number,
   from: number,
-  { sourceId, batchRecords, batchBytes }: Request,
+  { batchRecords, batchBytes }: Request,
+  bytesOf: (from: number, to: number) => number,
 ): number {
-  const left = batch.count - from;
+  const left = end - from;
   let count = Math.ceil(left / Math.ceil(left / batchRecords));
   while (
-    count > 1 && batch.serializedMax(sourceId, from, from + count) > batchBytes
+    count > 1 && bytesOf(from, from + count) > batchBytes
   ) count = Math.ceil(count / 2);
   return from + count;
 }

@@ -39,7 +39,6 @@ export class RecordReader {
   /** Opens a batch. */
   open(view: RecordView): void {
     this.#view = view;
-    this.#fields.reset(view.bytes);
     this.failures = 0;
   }
 
@@ -80,8 +79,10 @@ export class RecordReader {
     if (this.#valueTurns[key] !== this.turn) {
       this.#valueTurns[key] = this.turn;
       const fields = this.#fields;
-      fields.pos = this.#view!.starts[this.#index]!;
-      fields.end = this.#view!.ends[this.#index]!;
+      const { bytes, starts, ends } = this.#view!.serialized();
+      if (fields.buf !== bytes) fields.reset(bytes);
+      fields.pos = starts[this.#index]!;
+      fields.end = ends[this.#index]!;
       this.#values[key] = this.#readers[key]!.value(fields, this.#keys[key]!);
     }
     return this.#values[key];

@@ -149,14 +149,16 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.hasReceived = true;
     this.hasReachedEnd ||= isEnd && !signal.aborted;
     if (count === 0) return;
-    const { length } = bytes;
+    const { blockBytes } = batch, length = blockBytes ?? bytes.length;
     this.#session.expect(count, length);
     while (this.#lacksRoom) await this.#woken();
     if (signal.aborted) return;
     if (batch.hasNext) this.#session.holdCalls();
     try {
       // With the whole buffer, the flow can free the memory at once.
-      this.#session.accept(new Uint8Array(bytes.buffer), 0, length);
+      const whole = new Uint8Array(bytes.buffer);
+      if (blockBytes === undefined) this.#session.accept(whole, 0, length);
+      else this.#session.acceptBlock(whole);
     } catch (error) {
       this.#stop(asConveyorError(error));
     }

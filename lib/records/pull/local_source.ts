@@ -57,6 +57,8 @@ export interface SentBatch {
   /** A serialized RecordBatch with consecutive numbers, at the start of a buffer of its own. */
   readonly bytes: Uint8Array;
   readonly count: number;
+  /** Set if `bytes` is the message of a block: about the bytes of its records. */
+  readonly blockBytes?: number;
   /** True for the empty batch that follows all records of a read with `until`. */
   readonly isEnd?: boolean;
   /** True if batches of other partitions follow at once. */

@@ -156,7 +156,7 @@ export class InboundBatch {
 
   /** The serialized original record. Only valid while the batch is open. */
   recordAt(place: number): Uint8Array {
-    const { bytes, starts, ends } = this.view;
+    const { bytes, starts, ends } = this.view.serialized();
     return bytes.subarray(starts[place]!, ends[place]!);
   }
 

@@ -19,6 +19,9 @@ import {
 import type { RecordRange } from "../../../../proto/messages/common.ts";
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { setIngestionTime } from "../../../../proto/ingestion_time.ts";
+import type { BadTexts } from "../../../../proto/bad_texts.ts";
+import type { RecordView } from "../../../../proto/record_view.ts";
+import { BlockView } from "../block_view.ts";
 import { admit } from "./admission.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import { ResendOrder } from "./resend_order.ts";
@@ -157,13 +160,29 @@ export class SourceSession implements BatchSender, Producer {
    * treat a rejection as final.
    */
   accept(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
-    const { context, sources, pipelineId } = this.#host;
+    if (!this.#isOpenFor(bytes)) return;
+    const view = this.#host.context.views.records.take();
+    this.#add(view, readBatch(view, bytes, start, end), end - start);
+  }
+
+  /** The same for the message of a block, which only a connector of this router can send. */
+  acceptBlock(message: Uint8Array): void {
+    if (!this.#isOpenFor(message)) return;
+    const view = new BlockView(message);
+    this.#add(view, new Map(), view.recordBytes);
+  }
+
+  #isOpenFor(bytes: Uint8Array): boolean {
+    const { context } = this.#host;
     if (context.isDraining) throw stopping("accept records");
     // A stream can still hold messages after its end. They get no answer, so their source sends them again.
-    if (this.closed) return context.ports.release(bytes);
-    const view = context.views.records.take();
-    const badTexts = readBatch(view, bytes, start, end);
-    this.#batches.requireRoom(view, end - start);
+    if (this.closed) context.ports.release(bytes);
+    return !this.closed;
+  }
+
+  #add(view: RecordView, badTexts: BadTexts, size: number): void {
+    const { context, sources, pipelineId } = this.#host;
+    this.#batches.requireRoom(view, size);
     const { count, ids } = view;
     const [sourceId] = ids.sourceIds;
     const isPulled = this.#pulledFrom !== undefined;
@@ -174,7 +193,6 @@ export class SourceSession implements BatchSender, Producer {
     const credit = isPulled ? count : this.#credit.spend(count, this.#source);
     this.#isSilent = false;
     const arrivedMs = context.ports.clock.monotonicMs();
-    const size = end - start;
     this.#batches.add({ view, badTexts, bytes: size, credit, arrivedMs });
     this.#inFlight += count;
     this.update();

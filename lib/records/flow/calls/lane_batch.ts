@@ -8,6 +8,7 @@
  */
 import { grown, type RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordJoin } from "../../../../proto/record_join.ts";
+import type { RecordView } from "../../../../proto/record_view.ts";
 import { laneRecordsKept } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
@@ -139,18 +140,28 @@ export class LaneBatch {
   /** Joins the records in these positions. Clears `join` first, as a failed request may have left records in it. */
   joinTo(join: RecordJoin, positions: Uint32Array): void {
     join.clear();
+    this.eachRange(
+      positions,
+      (view, from, to) => join.addRange(view, from, to),
+    );
+  }
+
+  /** Visits the records in these positions. Neighbours in a buffer come together. */
+  eachRange(
+    positions: Uint32Array,
+    visit: (view: RecordView, from: number, to: number) => unknown,
+  ): void {
     const { bufferOf, indexes } = this;
     const count = positions.length;
     for (let n = 0; n < count;) {
       const number = bufferOf[positions[n]!]!;
       const from = indexes[positions[n]!]!;
       let to = from + 1;
-      // Neighbours in a buffer are copied together.
       for (n++; n < count; n++, to++) {
         const position = positions[n]!;
         if (bufferOf[position] !== number || indexes[position] !== to) break;
       }
-      join.addRange(this.buffers[number]!.view, from, to);
+      visit(this.buffers[number]!.view, from, to);
     }
   }
 

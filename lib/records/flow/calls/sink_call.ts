@@ -3,6 +3,7 @@
  * Calls a sink. A written record is settled, unless the sink answers that it is pending. Then it is settled after a
  * flush. A sink that drops repeated records gets an idempotency key with each record.
  */
+import { blockRequest, cutAtBlocks, hasBlockRows } from "./block_call.ts";
 import { callIds, joinTagged } from "./equal_ids.ts";
 import { newIdempotencyKey } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
@@ -44,6 +45,7 @@ export class SinkCall implements StageCall {
   readonly #batch: LaneBatch;
   readonly #sink: PendingSink;
   readonly #isTagged: boolean;
+  readonly #hasBlocks: boolean;
 
   /** `stageHash` identifies the stage in lineages. */
   constructor(
@@ -58,10 +60,16 @@ export class SinkCall implements StageCall {
     this.#stageHash = stageHash;
     this.#views = writes;
     this.#batch = batch;
+    const isConnector = settings.selector.hosted?.kind === "connector";
     const isInOrder = instance.answersInOrder || settings.delivery === "pull" ||
-      settings.selector.hosted?.kind === "connector";
+      isConnector;
     const ids = callIds(batch, positions, isInOrder ? "in order" : "together");
-    this.positions = this.sent = ids.positions;
+    this.#hasBlocks = isConnector && hasBlockRows(batch);
+    // A sink that waits for full batches makes a file of each call.
+    const mayCut = this.#hasBlocks && settings.batch.lingerMs === 0;
+    this.positions = this.sent = mayCut
+      ? cutAtBlocks(batch, ids.positions)
+      : ids.positions;
     this.#isTagged = ids.isTagged;
     this.#sink = { instance, incarnation: instance.port.incarnation };
   }
@@ -69,7 +77,11 @@ export class SinkCall implements StageCall {
   encode(batchId: string): Uint8Array {
     const { retry, selector: { serviceName } } = this.#settings;
     const { exactlyOnce = false, mayNeedKeys = false } = this.#sink.instance;
-    this.#join((exactlyOnce || mayNeedKeys) && !this.#hasRightKeys());
+    const needsKeys = (exactlyOnce || mayNeedKeys) && !this.#hasRightKeys();
+    const blocks = this.#hasBlocks && !needsKeys &&
+      blockRequest(this.#batch, this.positions);
+    if (blocks) return blocks;
+    this.#join(needsKeys);
     const request = join.writeRequest(serviceName, batchId, {
       requireAck: true,
       timeoutMs: retry.attemptTimeoutMs,

@@ -8,6 +8,7 @@
 import { AckTracker } from "../acks/ack_tracker.ts";
 import { Budget } from "../acks/budget.ts";
 import { CallHold } from "../call_hold.ts";
+import { BlockView } from "../block_view.ts";
 import { CallLedger } from "../call_ledger.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
 import { housekeepingMs } from "../../limits.ts";
@@ -100,6 +101,7 @@ export class Flow implements AsyncDisposable {
       taps: this.taps,
       views,
       releaseBatch: (view) => {
+        if (view instanceof BlockView) return ports.release(view.message);
         ports.release(view.bytes);
         views.records.give(view);
       },

@@ -1,0 +1,199 @@
+/**
+ * A batch with blocks, as a sink sees it. A sink that knows blocks reads `blocks` or `runs`. For all other code, the
+ * batch makes its records when one of them is first needed. So no sink can miss a row, and a sink that gives up on a
+ * block goes on with the same batch.
+ */
+import type { Record, RecordId } from "../../proto/messages/common.ts";
+import type { Timestamp } from "../../proto/messages/google.ts";
+import { RecordJoin } from "../../proto/record_join.ts";
+import { BatchView, type Column, type EntryVisitor } from "./batch_view.ts";
+import { type Block, widthOf } from "./block.ts";
+import {
+  type NumberedBlock,
+  readParts,
+  serializedRecords,
+  sliceOf,
+} from "./block_wire.ts";
+
+type Part = NumberedBlock | BatchView;
+
+const none = new Uint8Array(0);
+
+export class BlockBatch extends BatchView {
+  readonly #parts: readonly Part[];
+  /** The index of the first record of each part, and the count. */
+  readonly #starts: number[] = [0];
+  /** The part that was found last. */
+  #at = 0;
+  #made: BatchView | undefined;
+
+  constructor(parts: readonly Part[]) {
+    super(none);
+    this.#parts = parts;
+    for (const part of parts) {
+      const { count } = isBlock(part) ? part.block : part;
+      this.#starts.push(this.#starts.at(-1)! + count);
+    }
+  }
+
+  /** The batch in a message of `writeParts`. */
+  static ofMessage(message: Uint8Array): BlockBatch {
+    return new BlockBatch(
+      Array.from(
+        readParts(message),
+        (it) => it instanceof Uint8Array ? new BatchView(it) : it,
+      ),
+    );
+  }
+
+  /** For tests, and for a sink that writes some rows of a block as records. */
+  static of(...blocks: readonly Block[]): BlockBatch {
+    let next = 0n;
+    return new BlockBatch(blocks.map((block) => {
+      const first = { sourceId: "", partition: 0, sequenceNumber: next };
+      next += BigInt(block.count);
+      return { block, first };
+    }));
+  }
+
+  override get count(): number {
+    return this.#starts.at(-1)!;
+  }
+
+  override get blocks(): readonly Block[] | undefined {
+    const parts = this.#parts;
+    return parts.length > 0 && parts.every(isBlock)
+      ? parts.map(({ block }) => block)
+      : undefined;
+  }
+
+  override get runs(): readonly BatchView[] {
+    return this.#parts.map((it) => isBlock(it) ? new BlockBatch([it]) : it);
+  }
+
+  override slice(from: number, to: number): BatchView {
+    const starts = this.#starts;
+    const parts = this.#parts.flatMap((part, n): Part[] => {
+      const start = Math.max(0, from - starts[n]!);
+      const end = Math.min(to, starts[n + 1]!) - starts[n]!;
+      if (start >= end) return [];
+      return [
+        isBlock(part) ? sliceOf(part, start, end) : part.slice(start, end),
+      ];
+    });
+    return new BlockBatch(parts);
+  }
+
+  override recordType(i: number): string {
+    const part = this.#find(i);
+    return isBlock(part)
+      ? part.block.shape.recordType ?? ""
+      : part.recordType(this.#inPart(i));
+  }
+
+  override metadata(i: number): Record["metadata"] {
+    const part = this.#find(i), row = this.#inPart(i);
+    if (!isBlock(part)) return part.metadata(row);
+    const { shape, numbers } = part.block, { metadata, numbered } = shape;
+    return numbered === undefined ? { ...metadata } : {
+      ...metadata,
+      [numbered]: `${numbers[(row + 1) * widthOf(shape) - 1]}`,
+    };
+  }
+
+  override hasSameEnd(i: number, k: number): boolean {
+    if (this.#made) return this.#made.hasSameEnd(i, k);
+    const other = this.#find(k), part = this.#find(i);
+    return isBlock(part)
+      ? isBlock(other) && part.block.shape === other.block.shape &&
+        part.block.shape.numbered === undefined
+      : part === other && part.hasSameEnd(this.#inPart(i), this.#inPart(k));
+  }
+
+  override get bytes(): Uint8Array {
+    return this.#records.bytes;
+  }
+
+  override get view(): DataView {
+    return this.#records.view;
+  }
+
+  override get records(): Column {
+    return this.#records.records;
+  }
+
+  override get keys(): Column {
+    return this.#records.keys;
+  }
+
+  override get payloads(): Column {
+    return this.#records.payloads;
+  }
+
+  override hasCells(i: number): boolean {
+    const part = this.#find(i);
+    return !isBlock(part) && part.hasCells(this.#inPart(i));
+  }
+
+  override cells(i: number): string | undefined {
+    const part = this.#find(i);
+    return isBlock(part) ? undefined : part.cells(this.#inPart(i));
+  }
+
+  override idempotencyKey(i: number): Uint8Array {
+    return this.#records.idempotencyKey(i);
+  }
+
+  override id(i: number): RecordId {
+    return this.#records.id(i);
+  }
+
+  override eventTime(i: number): Timestamp | undefined {
+    return this.#records.eventTime(i);
+  }
+
+  override ingestionTime(i: number): Timestamp | undefined {
+    return this.#records.ingestionTime(i);
+  }
+
+  override eachEntry(i: number, visit: EntryVisitor): void {
+    this.#records.eachEntry(i, visit);
+  }
+
+  get #records(): BatchView {
+    return this.#made ??= new BatchView(joined(this.#parts.map(bytesOf)));
+  }
+
+  #find(i: number): Part {
+    const starts = this.#starts;
+    while (i < starts[this.#at]!) this.#at--;
+    while (i >= starts[this.#at + 1]!) this.#at++;
+    return this.#parts[this.#at]!;
+  }
+
+  /** The index of record `i` in the part that was found last. */
+  #inPart(i: number): number {
+    return i - this.#starts[this.#at]!;
+  }
+}
+
+function isBlock(part: Part): part is NumberedBlock {
+  return !(part instanceof BatchView);
+}
+
+function bytesOf(part: Part): Uint8Array {
+  if (isBlock(part)) return serializedRecords(part);
+  const { bytes, count, records } = part;
+  const starts = Uint32Array.from(records.starts);
+  const ends = Uint32Array.from(records.ends);
+  return new RecordJoin()
+    .addAll({ bytes, count, starts, ends, packed: true, tail: none }).batch("");
+}
+
+/** Serialized batches that follow each other are one batch. */
+function joined(batches: readonly Uint8Array[]): Uint8Array {
+  if (batches.length === 1) return batches[0]!;
+  const all = new Uint8Array(batches.reduce((sum, it) => sum + it.length, 0));
+  batches.reduce((at, it) => (all.set(it, at), at + it.length), 0);
+  return all;
+}

@@ -1,0 +1,111 @@
+/** Makes the records that a block stands for. They are those that its source would have made of the same rows. */
+import { BatchBuilder, NumberedFields, sharedFields } from "./batch_builder.ts";
+import { type Block, BlockCells, type BlockShape, widthOf } from "./block.ts";
+import { append, type ByteWriter, constant, viewOf } from "./byte_writer.ts";
+import { writeCellJson } from "./cell_json.ts";
+
+const nullValue = constant("null");
+/** The tags and lengths of a record, its id and its numbers take about this many bytes. */
+const framingBytes = 64;
+
+/** `tail` has further serialized fields for each record. */
+export function recordsOf(block: Block, tail?: Uint8Array): BatchBuilder {
+  const { shape, numbers, count } = block;
+  const { columns, key, keyNumbers = 1, numbered } = shape;
+  const { labels, keyStart, before, after, fields } = textsOf(shape);
+  const numberedFields = numbered === undefined
+    ? undefined
+    : new NumberedFields(shape, numbered);
+  const batch = new BatchBuilder(), { payload, idempotencyKey } = batch;
+  const cells = new BlockCells(block), width = widthOf(shape);
+  /** The start and the end of each value of the row in `payload`. */
+  const places = new Int32Array(2 * columns.length);
+  for (let i = 0; i < count; i++) {
+    append(payload, before);
+    for (let n = 0; n < columns.length; n++) {
+      places[2 * n] = writeLabel(payload, labels[n]!, n).length;
+      if (!cells.next()) append(payload, nullValue);
+      else {
+        const { view, start, end } = cells;
+        writeCellJson(payload, columns[n]!.form, view, start, end);
+      }
+      places[2 * n + 1] = payload.length;
+    }
+    append(payload, after);
+    if (key) {
+      for (let k = 0; k < key.length; k++) {
+        const n = key[k]!;
+        writeLabel(batch.key, labels[n]!, k)
+          .range(payload.view, places[2 * n]!, places[2 * n + 1]!);
+      }
+      batch.key.byte(0x7d);
+    }
+    append(idempotencyKey, keyStart).decimal(numbers[i * width]!);
+    for (let k = 1; k < keyNumbers; k++) {
+      idempotencyKey.byte(0x3a).decimal(numbers[i * width + k]!);
+    }
+    numberedFields?.write(batch.fields, numbers[i * width + keyNumbers]!);
+    append(batch.fields, fields);
+    if (tail?.length) batch.fields.raw(tail);
+    batch.end();
+  }
+  return batch;
+}
+
+export function asRecords(rows: BatchBuilder | Block): BatchBuilder {
+  return rows instanceof BatchBuilder ? rows : recordsOf(rows);
+}
+
+/** About the bytes that the record of a row has besides its line. */
+export function extraBytesOf(shape: BlockShape): number {
+  return textsOf(shape).extraBytes;
+}
+
+function writeLabel(
+  out: ByteWriter,
+  label: DataView,
+  place: number,
+): ByteWriter {
+  return append(out.byte(place === 0 ? 0x7b : 0x2c), label);
+}
+
+interface Texts {
+  /** `"id":` for each column. */
+  readonly labels: readonly DataView[];
+  readonly keyStart: DataView;
+  readonly before: DataView;
+  readonly after: DataView;
+  /** The serialized fields that follow the numbered ones. */
+  readonly fields: DataView;
+  readonly extraBytes: number;
+}
+
+const known = new WeakMap<BlockShape, Texts>();
+
+function textsOf(shape: BlockShape): Texts {
+  let texts = known.get(shape);
+  if (texts) return texts;
+  const { columns, key = [], around = ["", ""], numbered, eventTime } = shape;
+  const labels = columns.map(({ name }) =>
+    constant(`${JSON.stringify(name)}:`)
+  );
+  const time = eventTime &&
+    { ...eventTime, seconds: BigInt(eventTime.seconds) };
+  const all = sharedFields({ ...shape, key: undefined, eventTime: time });
+  const parts = {
+    keyStart: constant(shape.keyStart),
+    before: constant(around[0]),
+    after: constant(`}${around[1]}`),
+  };
+  const extraBytes = [
+    ...labels,
+    ...key.flatMap((n) => [labels[n]!, labels[n]!]),
+    ...Object.values(parts),
+  ].reduce((sum, each) => sum + each.byteLength + 1, all.length + framingBytes);
+  const fields = numbered === undefined
+    ? all
+    : sharedFields({ eventTime: time });
+  texts = { ...parts, labels, fields: viewOf(fields), extraBytes };
+  known.set(shape, texts);
+  return texts;
+}

@@ -1,0 +1,32 @@
+/**
+ * Decides which sources send blocks. The flow can turn a block into records wherever it needs them, so this is a
+ * choice of speed alone, and an edit of the pipeline may outdate it.
+ */
+import type { MessageInit } from "../../proto/codec.ts";
+import type { BatchPolicy } from "../../proto/messages/router.ts";
+import type { Plan } from "./plan.ts";
+import type { PlannedStage } from "./reading.ts";
+
+/** True if the source can send blocks, and all its records go straight to sinks that take them. */
+export function sendsBlocks({ config, stages }: Plan, id: string): boolean {
+  const stageOf = (id: string) => stages.find((each) => each.id === id);
+  const source = stageOf(id);
+  const edges = config.edges.filter(({ fromStage }) => fromStage === id);
+  return !!source?.facts.sendsBlocks && !config.buffer &&
+    source.config.routingRules.length === 0 && edges.length > 0 &&
+    edges.every(({ toStage, condition }) =>
+      !condition && stageOf(toStage)?.facts.takesBlocks
+    );
+}
+
+/** The default batches of a sink that has its own for blocks, if all stages before it send blocks. */
+export function blockBatch(
+  plan: Plan,
+  { id, facts: { takesBlocks } }: PlannedStage,
+): MessageInit<BatchPolicy> | undefined {
+  if (typeof takesBlocks !== "object") return undefined;
+  const getsBlocks = plan.config.edges.every(({ fromStage, toStage }) =>
+    toStage !== id || sendsBlocks(plan, fromStage)
+  );
+  return getsBlocks ? takesBlocks : undefined;
+}
