@@ -12,10 +12,11 @@ const framingBytes = 64;
 export function recordsOf(block: Block, tail?: Uint8Array): BatchBuilder {
   const { shape, numbers, count } = block;
   const { columns, key, keyNumbers = 1, numbered } = shape;
+  const { recordType = "", metadata = {} } = shape;
   const { labels, keyStart, before, after, fields } = textsOf(shape);
   const numberedFields = numbered === undefined
     ? undefined
-    : new NumberedFields(shape, numbered);
+    : new NumberedFields({ recordType, metadata }, numbered);
   const batch = new BatchBuilder(), { payload, idempotencyKey } = batch;
   const cells = new BlockCells(block), width = widthOf(shape);
   /** The start and the end of each value of the row in `payload`. */

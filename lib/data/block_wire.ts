@@ -62,8 +62,11 @@ export function* readParts(message: Uint8Array): Generator<WirePart, void> {
     at += headBytes;
     const [shape, place, numbers, borders, lines] = Array.from(
       sizes,
-      (size) =>
-        message.subarray(at, (at += padded(size)) - padded(size) + size),
+      (size) => {
+        const section = message.subarray(at, at + size);
+        at += padded(size);
+        return section;
+      },
     ) as [Uint8Array, Uint8Array, Uint8Array, Uint8Array, Uint8Array];
     if (shape.length === 0) {
       yield lines;
