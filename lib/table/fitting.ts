@@ -9,6 +9,7 @@ import {
   entryFor,
   integers,
   type Numbers,
+  type TimeType,
 } from "./data_type.ts";
 import { bigDigitsMax, bigScaleMax, certainHexChars } from "./limits.ts";
 import {
@@ -44,12 +45,8 @@ export function fits(
       return isString
         ? isCell && booleanIn(bytes, start + 1, end - 1) !== undefined
         : first === 0x74 || first === 0x66;
-    case "time": {
-      const time = isString && timeIn(bytes, start + 1, end - 1);
-      return !!time && time.digits <= type.digits &&
-        (time.form === type.form ||
-          time.form === "date" && type.form === "local");
-    }
+    case "time":
+      return isString && timeFits(type, bytes, start + 1, end - 1);
     case "string":
       return isString &&
         (end - start - 2 <= (type.length ?? Infinity) ||
@@ -76,6 +73,18 @@ export function fits(
         ? isCell && numberFits(type, bytes, start + 1, end - 1, true)
         : /^(float|double|bigDecimal)$/.test(type.kind);
   }
+}
+
+/** For a text without quotes. */
+export function timeFits(
+  { form, digits }: TimeType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  const time = timeIn(bytes, start, end);
+  return !!time && time.digits <= digits &&
+    (time.form === form || time.form === "date" && form === "local");
 }
 
 /** True for null, and for an empty cell. */

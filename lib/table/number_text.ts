@@ -108,6 +108,7 @@ export function isFloatText(
   const isShort = significant <= (bits === 32 ? 6 : 15);
   if (isShort && digits < 38 && usedScale < 38) return true;
   if (significant > 100) return false;
+  if (bits === 64 && !Number.isNaN(exactDouble(bytes, start, end))) return true;
   const text = textIn(bytes, start, end);
   const value = bits === 32 ? Math.fround(Number(text)) : Number(text);
   if (value === 0 || !Number.isFinite(value)) return false;
@@ -116,6 +117,52 @@ export function isFloatText(
   const given = significantDigits(text);
   return given === significantDigits(shortest) ||
     given === significantDigits(value.toPrecision(significant));
+}
+
+const powers = Array.from({ length: 23 }, (_, n) => Number(`1e${n}`));
+
+/**
+ * The double of a text such as `0.14285714285714285`, without a string. It is NaN unless the text has up to 18
+ * digits after its leading zeros and no exponent, and the double surely prints as these digits.
+ */
+export function exactDouble(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  const first = bytes[start] === minus ? start + 1 : start;
+  let high = 0, low = 0, unit = 1, wholeEnd = end;
+  for (let at = first; at < end; at++) {
+    const digit = bytes[at]! - zero;
+    if (digit >>> 0 > 9) {
+      if (bytes[at] !== point || wholeEnd < end || at + 1 === end) return NaN;
+      wholeEnd = at;
+    } else if (at < end - 8) high = 10 * high + digit;
+    else low = 10 * low + digit, unit *= 10;
+  }
+  const power = powers[wholeEnd === end ? 0 : end - wholeEnd - 1];
+  if (wholeEnd - first > 1 ? bytes[first] === zero : wholeEnd === first) {
+    return NaN;
+  }
+  // The digits without the point are `high + low`, and a double holds each of the two.
+  if (power === undefined || high > 2e10) return NaN;
+  high *= unit;
+  const sign = first > start ? -1 : 1, guess = (high + low) / power;
+  if (high + low < 1e15) return sign * guess;
+  const product = guess * power;
+  const rest = high - product + low - productError(guess, power, product);
+  const value = guess + rest / power * (1 + 1e-9);
+  const isSure = value === guess + rest / power * (1 - 1e-9) &&
+    Math.abs(rest - (value - guess) * power) < 0.499;
+  return isSure ? sign * value : NaN;
+}
+
+/** What the rounded `product` of `a` and `b` lacks, by Dekker's halves of 26 bits. */
+function productError(a: number, b: number, product: number): number {
+  const splitter = 2 ** 27 + 1;
+  const a1 = splitter * a - (splitter * a - a), a2 = a - a1;
+  const b1 = splitter * b - (splitter * b - b), b2 = b - b1;
+  return a1 * b1 - product + a1 * b2 + a2 * b1 + a2 * b2;
 }
 
 function significantDigits(text: string): string {

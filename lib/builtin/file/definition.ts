@@ -41,6 +41,7 @@ import {
 import {
   parquetConflict,
   parquetFields,
+  parquetTakesBlocks,
 } from "../../connector/files/parquet_options.ts";
 import { partitionField } from "../../connector/files/partitions.ts";
 import { headersField } from "../../connector/http/http_options.ts";
@@ -380,6 +381,7 @@ function sinkFacts(options: FileSinkOptions): Facts {
     ...(folder !== undefined || isParquet) &&
       { batch: bulkBatch(1_000, { ...options, format }) },
     worksBetweenWrites: isParquet,
+    ...parquetTakesBlocks(options, format) && { takesBlocks: true },
     replacesBy: [],
     ...draftFacts(options, path ? "file" : "folder", path ?? folder!),
   };

@@ -38,6 +38,7 @@ import {
   failureAt,
   writeEncoded,
 } from "../../connector/sink/write_encoded.ts";
+import { draftOption } from "../../sql/replace/options.ts";
 import {
   append,
   faultOfHeader,
@@ -147,7 +148,11 @@ async function binaryWriter(
     : await writing(options, () => parquetFile(options, stage));
   const store = await writing(options, () => cleanFolder(options, stage, file));
   const upkeep = file &&
-    { purpose: `add them to "${path}"`, work: file.join.bind(file) };
+    {
+      purpose: `add them to "${path}"`,
+      work: file.join.bind(file),
+      isAtEnd: !!draftOption(options),
+    };
   const files = await binaryFiles(format, options, stage, {
     store,
     place,
@@ -188,7 +193,7 @@ function wholeFiles(
     finish: (waitMs) => files.finish?.(waitMs),
     close: () => files.close?.(),
     async write(batch, call) {
-      const { row, file, foldersOf, stored: note } = await writing(
+      const { row, file, foldersOf, blockFile, stored: note } = await writing(
         options,
         () => files.forBatch(batch),
       );
@@ -204,6 +209,11 @@ function wholeFiles(
         );
         note?.(path, bytes, below);
       };
+      const whole = await writing(options, () => blockFile?.(batch));
+      if (whole) {
+        await queue.run(call, () => writing(options, () => write(whole, "")));
+        return [];
+      }
       return await writeRows(
         batch,
         encode,

@@ -33,6 +33,7 @@ import {
 import {
   parquetConflict,
   parquetFields,
+  parquetTakesBlocks,
 } from "../../connector/files/parquet_options.ts";
 import { partitionField } from "../../connector/files/partitions.ts";
 import {
@@ -301,6 +302,8 @@ function sinkFacts(
     needsJson: needsJson(options.format),
     batch: bulkBatch(5_000, options),
     worksBetweenWrites: options.format === "parquet",
+    ...parquetTakesBlocks(options, objectFormat(options)) &&
+      { takesBlocks: true },
     replacesBy: [],
     keyScope: `the objects of "${pipelineId}/${stageId}"`,
     ...draftFacts(

@@ -35,6 +35,7 @@ import { AwsCredentials } from "../../connector/login/aws_credentials.ts";
 import { sharingTargetsMax } from "../../connector/names/limits.ts";
 import { OpenTargets } from "../../connector/names/open_targets.ts";
 import {
+  isRecordTemplate,
   type NameOf,
   namesFor,
   type Naming,
@@ -78,6 +79,7 @@ interface Target {
   readonly stage: StageName;
   readonly files: BatchFiles;
   readonly call: WriteCall;
+  fileOf(entries: readonly Entry[]): Promise<Uint8Array>;
 }
 
 /** One of several tables of a prefix. */
@@ -164,7 +166,11 @@ async function objectWriter(
         Promise.resolve(files.forBatch(batch)),
         call.signal,
       );
-      const target = { bucket, options, stage, files: made, call };
+      const fileOf = (entries: readonly Entry[]) =>
+        made.file(entries.map(({ row }) => row));
+      const target = { bucket, options, stage, files: made, fileOf, call };
+      const whole = await blockObject(target, batch);
+      if (whole) return await storeByPrefix(whole.target, whole.entries);
       const prefixes: string[] = [];
       const encode: Encode = (batch, i, out) => {
         prefixes[i] = named(batch, i) + made.foldersOf(batch, i);
@@ -207,6 +213,30 @@ async function objectFiles(
       ? await compressed(out.written, compression)
       : out.written;
   }, options.partition_by);
+}
+
+/**
+ * Undefined unless a batch with blocks is one object. Its name and its digest still come from its records,
+ * because the same rows can come as records after a crash.
+ */
+async function blockObject(
+  target: Target,
+  batch: BatchView,
+): Promise<{ target: Target; entries: readonly Entry[] } | undefined> {
+  const { files, options } = target;
+  if (isRecordTemplate(options.prefix)) return;
+  const whole = await files.blockFile?.(batch);
+  if (!whole) return;
+  const { prefix } = options, row = new Uint8Array(0);
+  const entries = Array.from({ length: batch.count }, (_, i) => (
+    { i, prefix, row, id: batch.idempotencyKey(i), content: batch.payload(i) }
+  ));
+  // An earlier object can have the first rows.
+  const fileOf = async ([first]: readonly Entry[]) =>
+    first!.i === 0
+      ? whole
+      : (await files.blockFile!(batch.slice(first!.i, batch.count)))!;
+  return { target: { ...target, fileOf }, entries };
 }
 
 function entriesOf(
@@ -290,12 +320,12 @@ async function store(target: Target, entries: readonly Entry[]): Promise<void> {
 
 /** Returns false if the object exists. */
 async function create(
-  { bucket, options, files, call }: Target,
+  { bucket, options, files, fileOf, call }: Target,
   key: string,
   entries: readonly Entry[],
 ): Promise<boolean> {
   const compression = fileCompression(options);
-  const bytes = await files.file(entries.map(({ row }) => row));
+  const bytes = await fileOf(entries);
   const isCreated = await upload(bucket, {
     key,
     headers: {

@@ -28,6 +28,8 @@ export interface ParquetSettings extends FolderSettings {
   /** Replaces the rewrite of earlier files, and runs after each write. */
   readonly upkeep?: {
     readonly purpose: string;
+    /** True if nobody reads the files before the end of the run, so the work runs only then. */
+    readonly isAtEnd: boolean;
     work(schema: FolderSchema, signal: AbortSignal): Promise<void>;
   };
 }
@@ -54,6 +56,7 @@ export class ParquetFolder implements SinkFiles {
       upkeep?.purpose ?? "give its earlier files the new columns",
       (signal) => this.#keepUp(signal),
       stage,
+      upkeep?.isAtEnd,
     );
     this.#schema = new FolderSchema(
       store,
@@ -102,6 +105,15 @@ export class ParquetFolder implements SinkFiles {
       async file(rows) {
         await (accepted ??= schema.accept(encoder.type, given !== undefined));
         return await encoder.file(rows, schema.styleOf(encoder.type));
+      },
+      async blockFile(rows) {
+        if (own !== batch || partitions.length > 0) return;
+        const bytes = await encoder.blockFile?.(
+          rows,
+          (it) => schema.styleOf(it),
+        );
+        if (bytes) await (accepted ??= schema.accept(encoder.type));
+        return bytes;
       },
       stored: (path, bytes, prefix) => {
         this.#merger?.add(path, bytes, prefix, () => this.#upkeep.request());

@@ -45,6 +45,14 @@ export const parquetFields = {
   ),
 };
 
+/** Partitions and a given schema need records. */
+export function parquetTakesBlocks(
+  options: { readonly partition_by: unknown; readonly value_schema: unknown },
+  format: string,
+): boolean {
+  return format === "parquet" && !options.partition_by && !options.value_schema;
+}
+
 export function parquetConflict(
   options: ValuesOf<typeof parquetFields>,
   format: string,

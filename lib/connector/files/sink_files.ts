@@ -22,6 +22,8 @@ export interface SinkFiles extends Pick<Writer, "finish" | "close"> {
 export interface BatchFiles extends FileWriter {
   /** The folders of record `i`, with a slash after each. */
   foldersOf(batch: BatchView, i: number): string;
+  /** The one file of a batch with blocks. Undefined if the batch must take the way of `row`. */
+  blockFile?(batch: BatchView): Promise<Uint8Array | undefined>;
   /** Notes a new file. `prefix` is the start of its path that describes its rows. */
   stored?(path: string, bytes: Uint8Array, prefix: string): void;
 }

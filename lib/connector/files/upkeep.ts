@@ -24,13 +24,16 @@ export class Upkeep {
   #running: Promise<unknown> = Promise.resolve();
   #isWanted = false;
   #isBusy = false;
-  #isClosing = false;
+  /** True if the work runs only in `finish` and `close`. */
+  #isAtEnd: boolean;
 
   constructor(
     purpose: string,
     work: (signal: AbortSignal) => Promise<void>,
     stage: StageContext,
+    isAtEnd = false,
   ) {
+    this.#isAtEnd = isAtEnd;
     this.#purpose = purpose;
     this.#work = work;
     this.#stage = stage;
@@ -44,7 +47,7 @@ export class Upkeep {
   /** The work runs after a pause. */
   request(): void {
     this.#isWanted = true;
-    if (this.#cancelTimer || this.#isBusy || this.#isClosing) return;
+    if (this.#cancelTimer || this.#isBusy || this.#isAtEnd) return;
     this.#cancelTimer = systemScheduler.after(this.#pauseMs, () => {
       this.#run().catch((error) => this.#warn(error));
     });
@@ -66,7 +69,7 @@ export class Upkeep {
 
   /** Does the work that is left, as far as the time allows. The next start does the rest. */
   async close(): Promise<void> {
-    this.#isClosing = true;
+    this.#isAtEnd = true;
     const stop = () => this.#timeUp.abort(new Error("the stage has stopped"));
     const cancel = systemScheduler.after(mergeCloseMs, stop);
     const last = this.#isWanted ? this.#run() : this.#running;

@@ -2,6 +2,7 @@
 import { crc32, gzipSync } from "node:zlib";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { PageCompression } from "../format.ts";
+import { parquetPagesBytes } from "../limits.ts";
 import { snappy } from "../snappy.ts";
 import { zstdFrame } from "../zstd.ts";
 import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
@@ -13,6 +14,9 @@ const packers = {
   snappy,
   zstd: (page: Uint8Array) => zstdFrame(page, false),
 };
+
+/** The levels and the values of the page that is being packed. */
+const page = new ByteWriter();
 
 /** Levels as runs of equal values. The compression takes care of short runs. */
 class Levels {
@@ -76,8 +80,7 @@ export class ColumnWriter {
     this.#inPage++;
   }
 
-  /** `page` is a buffer for the work. */
-  endPage(page: ByteWriter): void {
+  endPage(): void {
     const { physical, type } = this.#plan.type, { written } = this.values;
     page.length = 0;
     this.#repetitions?.moveTo(page);
@@ -103,8 +106,13 @@ export class ColumnWriter {
     });
     this.#unpackedBytes += this.#pages.length - start + page.length;
     this.#pages.raw(packed);
+    if (page.length > 2 * parquetPagesBytes) page.free();
     this.#count += this.#inPage;
     this.#inPage = this.values.length = 0;
+  }
+
+  get packedBytes(): number {
+    return this.#pages.length;
   }
 
   get unpackedBytes(): number {

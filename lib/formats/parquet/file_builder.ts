@@ -29,32 +29,18 @@ export interface FileStyle {
 export async function parquetFile(
   type: ValueType,
   rows: readonly Uint8Array[],
-  { compression, omitted = [], notes }: FileStyle,
+  style: FileStyle,
 ): Promise<Uint8Array> {
-  const splitter = new Splitter(type, compression, omitted),
-    { columns, elements } = splitter;
-  const page = new ByteWriter(), file = new ByteWriter().raw(magic);
-  for (let n = 0; n < rows.length; await nextTurn()) {
-    n = splitter.addRows(rows, n);
-    for (const column of columns) column.endPage(page);
+  const file = new FileBuilder(type, style);
+  let view: DataView | undefined;
+  for (const { buffer, byteOffset, length } of rows) {
+    if (buffer !== view?.buffer) view = new DataView(buffer);
+    file.addRow(view, byteOffset, length);
+    if (!file.isPageFull) continue;
+    file.endPage();
+    await nextTurn();
   }
-  page.free();
-  const count = BigInt(rows.length);
-  const size = columns.reduce((sum, each) => sum + each.unpackedBytes, 0);
-  const group = {
-    1: columns.map((each) => each.moveTo(file)),
-    2: BigInt(size),
-    3: count,
-  };
-  return appendFooter(file, {
-    1: 1,
-    2: elements,
-    3: count,
-    4: count > 0n ? [group] : [],
-    5: notes && noteFields(notes),
-    6: writerName,
-    7: columns.map(() => ({ 1: {} })),
-  });
+  return file.end();
 }
 
 export function noteFields(notes: NonNullable<FileStyle["notes"]>): Fields[] {
@@ -71,7 +57,7 @@ export function appendFooter(file: ByteWriter, footer: Fields): Uint8Array {
 }
 
 /** The place of a value in the file. */
-interface Slot {
+export interface Slot {
   readonly kind: "leaf" | "object" | "list";
   /** Its levels if it is not null. */
   readonly defined: number;
@@ -87,24 +73,25 @@ interface Slot {
 const keyType = Object.assign(new ValueType(), { leaf: stringType });
 
 /** Splits rows into columns, as Dremel does it. */
-class Splitter {
-  readonly columns: ColumnWriter[] = [];
-  readonly elements: Fields[];
-  readonly #compression: PageCompression;
+export class FileBuilder {
+  /** One for each field of a row. */
+  readonly fields: readonly Slot[];
+  readonly #columns: ColumnWriter[] = [];
+  readonly #elements: Fields[];
+  readonly #style: FileStyle;
   readonly #root: Slot;
   #view: DataView = new DataView(new ArrayBuffer(0));
   #objects = 0;
+  #rows = 0;
+  #pageRows = 0;
+  #pageBytes = 0;
 
-  constructor(
-    { fields }: ValueType,
-    compression: PageCompression,
-    omitted: readonly string[],
-  ) {
-    this.#compression = compression;
+  constructor({ fields }: ValueType, style: FileStyle) {
+    const { omitted = [] } = this.#style = style;
     const { length } = fields.filter(({ name }) => !omitted.includes(name));
-    this.elements = [{ 4: "schema", 5: length }];
-    const parts = fields.map(({ name, type }) => {
-      const { columns, elements } = this;
+    this.#elements = [{ 4: "schema", 5: length }];
+    const parts = this.fields = fields.map(({ name, type }) => {
+      const columns = this.#columns, elements = this.#elements;
       const before = [columns.length, elements.length] as const;
       const slot = this.#slot(type, [name], 1, 0);
       // The values of an omitted field go to columns that are never written.
@@ -115,24 +102,67 @@ class Splitter {
       kind: "object",
       defined: 0,
       repeated: 0,
-      columns: this.columns,
+      columns: this.#columns,
       parts,
       leaf: jsonType,
       seenIn: 0,
     };
   }
 
-  /** Adds the rows of one page from `first` on. Returns the index of the next row. */
-  addRows(rows: readonly Uint8Array[], first: number): number {
-    const last = Math.min(rows.length, first + parquetPageRows);
-    let n = first;
-    for (let bytes = 0; n < last && bytes < parquetPagesBytes; n++) {
-      const { buffer, byteOffset, length } = rows[n]!;
-      if (buffer !== this.#view.buffer) this.#view = new DataView(buffer);
-      this.#add(this.#root, byteOffset, 0);
-      bytes += length;
-    }
-    return n;
+  get isPageFull(): boolean {
+    return this.#pageRows >= parquetPageRows ||
+      this.#pageBytes >= parquetPagesBytes;
+  }
+
+  /** Adds a row of a RowEncoder. */
+  addRow(view: DataView, at: number, size: number): void {
+    this.#view = view;
+    this.#add(this.#root, at, 0);
+    this.countRow(size);
+  }
+
+  /** Adds a value of a RowEncoder to a field. When each field has got one, `countRow` must follow. */
+  addValue(field: Slot, view: DataView): void {
+    this.#view = view;
+    this.#add(field, 0, 0);
+  }
+
+  addNull(field: Slot): void {
+    addAbsent(field, 0, 0);
+  }
+
+  countRow(size: number): void {
+    this.#pageRows++;
+    this.#pageBytes += size;
+  }
+
+  endPage(): void {
+    for (const column of this.#columns) column.endPage();
+    this.#rows += this.#pageRows;
+    this.#pageRows = this.#pageBytes = 0;
+  }
+
+  /** Returns the whole file. */
+  end(): Uint8Array {
+    if (this.#pageRows > 0) this.endPage();
+    const columns = this.#columns, { notes } = this.#style;
+    const file = new ByteWriter().raw(magic), count = BigInt(this.#rows);
+    file.reserve(columns.reduce((sum, it) => sum + it.packedBytes + 512, 0));
+    const size = columns.reduce((sum, each) => sum + each.unpackedBytes, 0);
+    const group = {
+      1: columns.map((each) => each.moveTo(file)),
+      2: BigInt(size),
+      3: count,
+    };
+    return appendFooter(file, {
+      1: 1,
+      2: this.#elements,
+      3: count,
+      4: count > 0n ? [group] : [],
+      5: notes && noteFields(notes),
+      6: writerName,
+      7: columns.map(() => ({ 1: {} })),
+    });
   }
 
   #slot(
@@ -141,7 +171,7 @@ class Splitter {
     defined: number,
     repeated: number,
   ): Slot {
-    const { kind, fields, item } = type, from = this.columns.length;
+    const { kind, fields, item } = type, from = this.#columns.length;
     const own = {
       3: type === keyType ? Repetition.Required : Repetition.Optional,
       4: path.at(-1),
@@ -153,14 +183,14 @@ class Splitter {
         kind,
         defined,
         repeated,
-        columns: this.columns.slice(from),
+        columns: this.#columns.slice(from),
         parts,
         leaf,
         seenIn: 0,
       }
     );
     if (kind === "object" && fields.length > 0) {
-      this.elements.push({ ...own, 5: fields.length });
+      this.#elements.push({ ...own, 5: fields.length });
       return slot(
         kind,
         fields.map(({ name, type }) =>
@@ -170,7 +200,7 @@ class Splitter {
     }
     if (kind === "list" || kind === "map") {
       const isMap = kind === "map", middle = isMap ? "key_value" : "list";
-      this.elements.push(
+      this.#elements.push(
         {
           ...own,
           5: 1,
@@ -193,11 +223,11 @@ class Splitter {
           : [part(item!, "element", 2)],
       );
     }
-    this.elements.push({ ...own, 1: leaf.physical, ...leaf.element });
-    this.columns.push(
+    this.#elements.push({ ...own, 1: leaf.physical, ...leaf.element });
+    this.#columns.push(
       new ColumnWriter(
         { type: leaf, path, defined, repeated },
-        this.#compression,
+        this.#style.compression,
       ),
     );
     return slot("leaf", []);

@@ -8,6 +8,7 @@ import { avroType } from "../avro/schema.ts";
 import { EncodeAgain } from "../binary_format.ts";
 import type { Schema } from "../message_codec.ts";
 import { Misfit } from "../misfit.ts";
+import { BlockFile } from "./block_file.ts";
 import { withTextAt } from "./column_choice.ts";
 import { dataTypeOf, rowType, valueTypeOf } from "./column_types.ts";
 import { type FileStyle, parquetFile } from "./file_builder.ts";
@@ -22,6 +23,11 @@ export interface FileEncoder {
   /** As in `FileWriter`. */
   row(batch: BatchView, i: number, out: ByteWriter): void;
   file(rows: readonly Uint8Array[], style: FileStyle): Promise<Uint8Array>;
+  /** The file of a whole batch with blocks. Undefined if the batch must take the way of `row`. */
+  blockFile?(
+    batch: BatchView,
+    styleOf: (type: DataType) => FileStyle,
+  ): Promise<Uint8Array | undefined>;
 }
 
 /** Throws InvalidSchema. */
@@ -77,19 +83,11 @@ export class GrowingEncoder implements FileEncoder {
       this.#encoder.encode(batch, i, out);
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
-      const { atSource, reading, former } = this.#growth;
-      if (this.#sampled !== batch) {
-        const shown = (columns: DataType) =>
-          shownColumns(batch, columns, atSource, reading);
-        this.#grow(
-          former?.needed(this.type, atSource, shown, batch.hasCells(i)) ??
-            shown(this.type),
-        );
-        this.#sampled = batch;
-      }
-      if (error instanceof Unstorable) {
-        this.#grow(withTextAt(this.type, error.path));
-      }
+      if (
+        this.#growsFor(batch, batch.hasCells(i)) ||
+        error instanceof Unstorable &&
+          this.#grows(withTextAt(this.type, error.path))
+      ) throw new EncodeAgain();
       throw new ConveyorError(
         Code.InvalidArgument,
         `The payload does not fit the Parquet schema of the earlier records: ${error.sentence}. Convert it in a function, or set ${
@@ -105,12 +103,39 @@ export class GrowingEncoder implements FileEncoder {
     return parquetFile(this.#encoder.type, rows, style);
   }
 
-  #grow(needed: DataType): void {
+  async blockFile(
+    batch: BatchView,
+    styleOf: (type: DataType) => FileStyle,
+  ): Promise<Uint8Array | undefined> {
+    for (const { runs } = batch; runs;) {
+      const file = new BlockFile(this.#encoder, styleOf(this.type));
+      try {
+        return await file.of(runs);
+      } catch (error) {
+        // `row` meets the same error, and blames its record.
+        if (!(error instanceof Misfit)) break;
+        if (!this.#growsFor(batch, file.hasCells)) break;
+      }
+    }
+  }
+
+  #growsFor(batch: BatchView, hasCells: boolean): boolean {
+    if (this.#sampled === batch) return false;
+    const { atSource, reading, former } = this.#growth;
+    const shown = (columns: DataType) =>
+      shownColumns(batch, columns, atSource, reading);
+    const needed = former?.needed(this.type, atSource, shown, hasCells) ??
+      shown(this.type);
+    this.#sampled = batch;
+    return this.#grows(needed);
+  }
+
+  #grows(needed: DataType): boolean {
     const type = this.#growth.join(this.type, needed);
-    if (isSameType(type, this.type)) return;
+    if (isSameType(type, this.type)) return false;
     this.type = type;
     this.#encoder = new RowEncoder(valueTypeOf(type), this.#growth.reading);
     this.#sampled = undefined;
-    throw new EncodeAgain();
+    return true;
   }
 }

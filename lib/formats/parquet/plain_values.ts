@@ -8,8 +8,8 @@ import {
   integers,
   type TimeType,
 } from "../../table/data_type.ts";
-import { fits } from "../../table/fitting.ts";
-import { digitsEnd, textIn } from "../../table/number_text.ts";
+import { fits, timeFits } from "../../table/fitting.ts";
+import { digitsEnd, exactDouble, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import { Misfit } from "../misfit.ts";
 import { dayOf, hasText } from "../times.ts";
@@ -58,6 +58,8 @@ export function isCountedTime(
   end: number,
 ): boolean {
   if (type.kind !== "time") return false;
+  // An ordinary time begins with a quote and another digit than zero.
+  if (bytes[start] === 0x22 && bytes[start + 1]! - 0x31 >>> 0 < 9) return false;
   const text = textIn(bytes, start, end);
   return /^-?\d{1,19}$/.test(text)
     ? !hasText(Number(text), type)
@@ -85,6 +87,9 @@ export function writePlain(
   if (type.kind === "boolean" && (first === 0x74 || first === 0x66)) {
     return void out.byte(first === 0x74 ? 1 : 0);
   }
+  if (first === 0x22 && writeShortTime(leaf, bytes, start + 1, end - 1, out)) {
+    return;
+  }
   if (type.kind === "double" && (isCell || first !== 0x22)) {
     // Most programs write the shortest text of a double.
     const text = textIn(bytes, start + inset, end - inset),
@@ -98,10 +103,6 @@ export function writePlain(
     if (isTaken) return encode(leaf, value, out);
     throw Misfit.of(`must fit the type ${wordsFor(type)}`, value);
   }
-  const count = type.kind === "time" && end - start > 2
-    ? countIn(bytes, start + 1, end - 1, type)
-    : NaN;
-  if (Number.isSafeInteger(count)) return writeInteger(leaf, count, out);
   if (first !== 0x22 || end - start === 2) {
     return encode(leaf, fieldJson(json, start, end), out);
   }
@@ -121,7 +122,7 @@ function encode(leaf: LeafType, value: unknown, out: ByteWriter): void {
 const powers = Array.from({ length: 16 }, (_, n) => Number(`1e${n}`));
 
 /** Up to 15 digits without an exponent, a double holds a number. False if the value or the column is of another kind. */
-function writeShortNumber(
+export function writeShortNumber(
   leaf: LeafType,
   bytes: Uint8Array,
   start: number,
@@ -129,7 +130,13 @@ function writeShortNumber(
   out: ByteWriter,
 ): boolean {
   const first = bytes[start] === 0x2d ? start + 1 : start;
-  if (end - first > 15) return false;
+  if (end - first > 15) {
+    if (leaf.physical !== Physical.Double) return false;
+    const value = exactDouble(bytes, start, end);
+    if (Number.isNaN(value)) return false;
+    writeIeee(out, value, 64);
+    return true;
+  }
   let value = 0, point = end;
   for (let at = first; at < end; at++) {
     const digit = bytes[at]! - 0x30;
@@ -157,6 +164,72 @@ function writeShortNumber(
   if (leaf.type.kind !== "long" && !isInRange(value, leaf.type)) return false;
   writeInteger(leaf, value, out);
   return true;
+}
+
+/** For a text without quotes. False if it does not fit, if its count is large, or if the column is no time. */
+export function writeShortTime(
+  leaf: LeafType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): boolean {
+  const { type } = leaf;
+  if (type.kind !== "time" || !timeFits(type, bytes, start, end)) return false;
+  const count = countIn(bytes, start, end, type);
+  if (!Number.isSafeInteger(count)) return false;
+  writeInteger(leaf, count, out);
+  return true;
+}
+
+/** For a text without quotes. False unless it is a UUID in lower case. */
+export function writeUuid(
+  view: DataView,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): boolean {
+  if (end - start !== 36) return false;
+  const bytes = out.reserve(16), to = out.length;
+  for (let at = start + 8; at <= start + 23; at += 5) {
+    if (view.getUint8(at) !== 0x2d) return false;
+  }
+  let all = 0;
+  for (let n = 0; n < 16; n++) {
+    const byte = hexPairs[view.getUint16(start + uuidPlaces[n]!)]!;
+    bytes[to + n] = byte;
+    all |= byte;
+  }
+  if (all >= 0) out.length += 16;
+  return all >= 0;
+}
+
+/** For a text without quotes. It appends the length too. False unless it is `\x` and hex digits in lower case. */
+export function writeHex(
+  view: DataView,
+  start: number,
+  end: number,
+  out: ByteWriter,
+): boolean {
+  const size = (end - start) / 2 - 1;
+  if (size >>> 0 !== size || view.getUint16(start) !== 0x5c78) return false;
+  const bytes = out.reserve(4 + size), to = out.length + 4;
+  out.view.setInt32(out.length, size, true);
+  for (let n = 0; n < size; n++) {
+    const byte = hexPairs[view.getUint16(start + 2 + 2 * n)]!;
+    if (byte < 0) return false;
+    bytes[to + n] = byte;
+  }
+  out.length = to + size;
+  return true;
+}
+
+const uuidPlaces = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
+/** The value of each two characters, or -1. */
+const hexPairs = new Int16Array(65_536).fill(-1);
+for (let byte = 0; byte < 256; byte++) {
+  const text = byte.toString(16).padStart(2, "0");
+  hexPairs[text.charCodeAt(0) << 8 | text.charCodeAt(1)] = byte;
 }
 
 function isInRange(value: number, type: DataType): boolean {

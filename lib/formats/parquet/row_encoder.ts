@@ -46,6 +46,16 @@ export class RowEncoder {
     if (this.type.fields.length === 0) throw new Misfit("must have a field");
   }
 
+  /** Writes the one item of a JSON array as the value of a field. Throws a Misfit. */
+  encodeItem(field: number, array: ByteWriter, out: ByteWriter): void {
+    const parts = this.#parts[0]!, { type } = this.type.fields[field]!;
+    const flags = scanJson(array.view, 0, array.length, parts);
+    if (!flags || parts.count !== 1) throw new Misfit("must be JSON");
+    this.#hasEscapes = (flags & JsonFlag.Escapes) !== 0;
+    const start = parts.valueStarts[0]!, end = parts.valueEnds[0]!;
+    this.#value(type, array, start, end, 0, out);
+  }
+
   #value(
     type: ValueType,
     json: JsonSource,

@@ -3,11 +3,15 @@
  * on single values. This file adds lists, structs and maps.
  */
 import type { BatchView } from "../../data/batch_view.ts";
+import { type Block, BlockCells, type BlockShape } from "../../data/block.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
+import { writeCellJson } from "../../data/cell_json.ts";
 import { isNullCell } from "../../data/cell_marks.ts";
 import {
   JsonFlag,
   type JsonLayout,
   JsonParts,
+  type JsonSource,
   scanJson,
 } from "../../data/json_scan.ts";
 import { basicType } from "../../table/basic_type.ts";
@@ -69,13 +73,24 @@ export function shownColumns(
   reading: Reading,
 ): DataType {
   const hint = reading.infers ? atSource : basicType(atSource);
-  const sample = new RowSample(batch, new Place(columns, hint), reading);
-  for (let i = 0; i < batch.count; i++) sample.add(i);
+  const sample = new RowSample(new Place(columns, hint), reading);
+  for (const run of batch.runs ?? [batch]) {
+    const block = run.blocks?.[0];
+    if (block && hasPlainRows(block.shape)) sample.addBlock(block);
+    else for (let i = 0; i < run.count; i++) sample.add(run, i);
+  }
   return sample.type;
 }
 
+/** True if each row is a payload whose fields are the columns. */
+export function hasPlainRows({ around, columns }: BlockShape): boolean {
+  return !around && columns.length <= inferredColumnsMax &&
+    new Set(columns.map(({ name }) => name)).size === columns.length;
+}
+
 class RowSample {
-  readonly #batch: BatchView;
+  /** The JSON of the present value. */
+  #json: JsonSource = new ByteWriter();
   readonly #root: Place;
   readonly #reading: Reading;
   readonly #parts: JsonParts[] = [new JsonParts()];
@@ -85,8 +100,7 @@ class RowSample {
   #layout: JsonLayout | undefined;
   #names: readonly string[] = [];
 
-  constructor(batch: BatchView, root: Place, reading: Reading) {
-    this.#batch = batch;
+  constructor(root: Place, reading: Reading) {
     this.#root = root;
     this.#reading = reading;
     this.#size = sizeOf(root.column);
@@ -98,8 +112,9 @@ class RowSample {
   }
 
   /** Passes over what the encoder will refuse. */
-  add(i: number): void {
-    const batch = this.#batch, parts = this.#parts[0]!;
+  add(batch: BatchView, i: number): void {
+    this.#json = batch;
+    const parts = this.#parts[0]!;
     const { view, bytes, payloads: { starts, ends } } = batch;
     const flags = scanJson(view, starts[i]!, ends[i]!, parts);
     if (!(flags & JsonFlag.Object) || parts.count > inferredColumnsMax) return;
@@ -124,6 +139,24 @@ class RowSample {
     }
   }
 
+  addBlock(block: Block): void {
+    const { columns } = block.shape, cells = new BlockCells(block);
+    const places = columns.map(({ name }) => this.#field(this.#root, name));
+    const json = this.#json = new ByteWriter();
+    for (let row = 0; row < block.count; row++) {
+      for (let n = 0; n < columns.length; n++) {
+        const place = places[n], { form } = columns[n]!;
+        if (!cells.next() || !place) continue;
+        json.length = 0;
+        writeCellJson(json, form, cells.view, cells.start, cells.end);
+        let start = 0, end = json.length;
+        while (json.bytes[start]! <= 0x20) start++;
+        while (json.bytes[end - 1]! <= 0x20) end--;
+        this.#add(place, start, end, 1);
+      }
+    }
+  }
+
   #add(
     place: Place,
     start: number,
@@ -131,7 +164,7 @@ class RowSample {
     depth: number,
     isCell = false,
   ): void {
-    const first = this.#batch.bytes[start];
+    const first = this.#json.bytes[start];
     if (first === 0x6e || place.isJson) return;
     if (first !== 0x5b && first !== 0x7b) {
       return this.#scalar(place, start, end, isCell);
@@ -142,7 +175,7 @@ class RowSample {
       return;
     }
     const parts = this.#parts[depth] ??= new JsonParts();
-    scanJson(this.#batch.view, start, end, parts);
+    scanJson(this.#json.view, start, end, parts);
     if (first === 0x5b) place.items ??= itemPlace(place, "list");
     else if ((column.kind === "null" ? hint : column).kind === "map") {
       place.values ??= itemPlace(place, "map");
@@ -153,14 +186,14 @@ class RowSample {
     }
     for (let n = 0; n < parts.count; n++) {
       const inner = first === 0x5b ? place.items! : place.values ??
-        this.#field(place, nameOf(this.#batch, parts, n)) ??
+        this.#field(place, nameOf(this.#json, parts, n)) ??
         this.#becomeMap(place);
       this.#add(inner, parts.valueStarts[n]!, parts.valueEnds[n]!, depth + 1);
     }
   }
 
   #scalar(place: Place, start: number, end: number, isCell: boolean): void {
-    const { bytes } = this.#batch, { column, hint } = place;
+    const { bytes } = this.#json, { column, hint } = place;
     if (column.kind !== "null") {
       if (fitsColumn(column, bytes, start, end, isCell, this.#reading)) return;
       const before = place.scalars as DataType ?? widenable(column);

@@ -1,6 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
-import { isFloatText, numberIn } from "../../../lib/table/number_text.ts";
+import {
+  exactDouble,
+  isFloatText,
+  numberIn,
+} from "../../../lib/table/number_text.ts";
 import { json } from "../../fixtures/table/values.ts";
+import { Chance } from "../../simulation/chance.ts";
 
 Deno.test("numberIn() counts the digits behind the exponent", () => {
   const samples = {
@@ -31,5 +36,30 @@ Deno.test("isFloatText() takes the shortest and the long text of doubles of each
       const number = numberIn(bytes, start, end)!;
       assert(isFloatText(number, 64, bytes, start, end), text);
     }
+  }
+});
+
+Deno.test("exactDouble() gives the nearest double, and only if it prints as the text", () => {
+  const doubleOf = (text: string): number => {
+    const [bytes, start, end] = json(text);
+    return exactDouble(bytes, start, end);
+  };
+  const chance = new Chance(1, "doubles");
+  let found = 0;
+  for (let n = 0; n < 50_000; n++) {
+    const drawn = chance.between(-1, 1) * 10 ** (chance.below(24) - 5);
+    const near = chance.pick([`${drawn}`, drawn.toPrecision(16 + n % 4)]);
+    const text = n % 3 ? near : near.replace(/\d$/, `${chance.below(10)}`);
+    const value = doubleOf(text);
+    if (Number.isNaN(value)) continue;
+    found++;
+    const digits = text.replace(/[-.]/g, "").replace(/^0+/, "");
+    const printed = value.toPrecision(digits.length).replace(/[-.]|e.*/g, "");
+    assertEquals([value, printed.replace(/^0+/, "")], [Number(text), digits]);
+  }
+  assert(found > 25_000, `only ${found}`);
+  const others = "9007199254740993 1. .5 - 01 1.2.3 1e3 4503599627370496.5";
+  for (const text of others.split(" ")) {
+    assertEquals(doubleOf(text), NaN, text);
   }
 });
