@@ -4,13 +4,20 @@
  * of 0 and 20 ms. Each run has new databases, and their rows are compared. Exits with 1 above a bar.
  */
 import { parseArgs } from "node:util";
-import { assert, assertEquals } from "@std/assert";
-import postgres from "postgres";
+import { assert } from "@std/assert";
 import { print } from "../../lib/base/platform.ts";
-import { home18, PostgresServer } from "../connectors/servers/postgres.ts";
-import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { until } from "../fixtures/time/until.ts";
 import { median } from "./load.ts";
+import {
+  type Database,
+  dumpOf,
+  mirror,
+  once,
+  type Run,
+  secondsOf,
+  Servers,
+  shell,
+} from "./two_servers.ts";
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -22,19 +29,6 @@ const { values: flags, positionals } = parseArgs({
     rounds: { type: "string", default: "3" },
   },
 });
-
-interface Database extends AsyncDisposable {
-  /** Through the link. */
-  readonly url: string;
-  readonly directUrl: string;
-  readonly sql: postgres.Sql;
-}
-
-interface Run {
-  readonly source: Database;
-  readonly target: Database;
-  readonly folder: OnceFolder;
-}
 
 /** Each side resolves with its seconds. */
 interface Job {
@@ -106,21 +100,17 @@ assert(
   `The jobs are ${Object.keys(jobs).join(", ")}`,
 );
 
-await using from = await PostgresServer.start({ version: 18, roundTripMs: 0 });
-await using to = await PostgresServer.start({ version: 18, roundTripMs: 0 });
-for (const server of [from, to]) {
-  await server.restart("fsync=on", "ssl=off", "max_wal_size=8GB");
-}
+await using servers = await Servers.start();
 for (const name of names) {
   for (const ms of flags.ms) await measure(name, jobs[name]!, ms);
 }
 
 async function measure(name: string, job: Job, ms: string): Promise<void> {
-  from.link.roundTripMs = to.link.roundTripMs = Number(ms);
+  for (const { link } of servers.both) link.roundTripMs = Number(ms);
   const own: number[] = [], native: number[] = [];
   for (let round = 0; round < Number(flags.rounds); round++) {
-    own.push(await timeOf(job, job.conveyor));
-    native.push(await timeOf(job, job.native));
+    own.push(await servers.timeOf(job.prepare, job.conveyor));
+    native.push(await servers.timeOf(job.prepare, job.native));
   }
   const ratio = median(own) / median(native), bar = job.bars[ms];
   print(
@@ -130,25 +120,6 @@ async function measure(name: string, job: Job, ms: string): Promise<void> {
     } s, ${ratio.toFixed(2)} ×${bar ? `, the bar is ${bar}` : ""}\n`,
   );
   if (bar && ratio > bar) Deno.exitCode = 1;
-}
-
-async function timeOf(job: Job, side: Job["native"]): Promise<number> {
-  await using source = await database(from);
-  await using target = await database(to);
-  using folder = new OnceFolder();
-  const run = { source, target, folder };
-  await job.prepare(run);
-  for (const { sql } of [source, target]) await sql`checkpoint`;
-  const seconds = await side(run);
-  const tables = await source
-    .sql`select tablename from pg_tables where schemaname = 'public'`;
-  for (const { tablename } of tables) {
-    const sum = `select count(*), sum(hashtext(t::text)) from ${tablename} t`;
-    assertEquals([...await target.sql.unsafe(sum)], [
-      ...await source.sql.unsafe(sum),
-    ], tablename);
-  }
-  return seconds;
 }
 
 function firstCopy(tables: number, rows: number, bars: Job["bars"]): Job {
@@ -189,72 +160,4 @@ async function writeBacklog({ sql }: Database): Promise<string> {
     end loop; end $do$`);
   await sql`checkpoint`;
   return `select from t${last % backlogTables} where id = ${last}`;
-}
-
-async function database(server: PostgresServer): Promise<Database> {
-  await server.sql`create database far`;
-  const [url, directUrl] = [server.url, server.directUrl]
-    .map((each) => each.replace(/postgres$/, "far")) as [string, string];
-  const sql = postgres(directUrl, { max: 1, onnotice: () => {} });
-  const drop = async (): Promise<void> => {
-    await sql.end();
-    // Behind the link, the end of a replication connection takes a moment.
-    await until(async () =>
-      (await server.sql`select from pg_replication_slots where active`)
-        .length === 0
-    );
-    await server.sql`drop database far with (force)`;
-  };
-  return { url, directUrl, sql, [Symbol.asyncDispose]: drop };
-}
-
-function mirror({ source, target, folder }: Run, more = ""): Promise<number> {
-  const read = { url: source.url, tables: ["public.*"], existing_rows: true };
-  return once(
-    folder,
-    { postgres: read },
-    { url: target.url, mirror: true },
-    more,
-  );
-}
-
-function once(
-  folder: OnceFolder,
-  source: object,
-  sink: object,
-  more = "",
-): Promise<number> {
-  folder.pipeline({
-    read: { connector: source },
-    write: { connector: { postgres: sink } },
-  });
-  return secondsOf(
-    folder.run(`once p.yaml ${more}`.trim()).then(({ code, stderr }) =>
-      assertEquals(code, 0, stderr)
-    ),
-  );
-}
-
-function dumpOf(sourceUrl: string, targetUrl: string): string {
-  return `pg_dump --no-owner ${sourceUrl} | psql -Xq -v ON_ERROR_STOP=1 ${targetUrl}`;
-}
-
-function shell({ path }: OnceFolder, line: string): Promise<number> {
-  const command = new Deno.Command("bash", {
-    args: ["-o", "pipefail", "-c", line],
-    cwd: path,
-    env: { PATH: `${home18}/bin:${Deno.env.get("PATH")}` },
-  });
-  return secondsOf(
-    command.output().then(({ success, stderr }) =>
-      assert(success, new TextDecoder().decode(stderr))
-    ),
-  );
-}
-
-/** `work` must have just begun. */
-async function secondsOf(work: Promise<unknown>): Promise<number> {
-  const startMs = performance.now();
-  await work;
-  return (performance.now() - startMs) / 1_000;
 }

@@ -13,6 +13,7 @@ export const tasks: Readonly<Record<string, Task>> = {
   bench: {
     default: "micro",
     programs: {
+      bulk: run("tests/bench/bulk_bench.ts"),
       core: run("tests/bench/flow_core_bench.ts"),
       far: run("tests/bench/far_bench.ts"),
       flow: run("tests/bench/flow_bench.ts"),

@@ -1,0 +1,201 @@
+/**
+ * `deno task bench bulk [JOB…] [--rows N] [--rounds N]`: whole commands on one table of 12 columns, beside PostgreSQL's
+ * own tools and DuckDB. A narrow link carries 10 MB/s on each connection. Count, sum and maximum are compared. The job
+ * `growth` runs the commands again with ten times the rows. Exits with 1 above a bar.
+ */
+import { parseArgs } from "node:util";
+import { assert, assertEquals } from "@std/assert";
+import { inTime } from "../../lib/base/pause.ts";
+import { print } from "../../lib/base/platform.ts";
+import { serversFolder } from "../connectors/servers/server_program.ts";
+import { median } from "./load.ts";
+import { rssMaxOf } from "./process_usage.ts";
+import { dumpOf, type Run, Servers, shell } from "./two_servers.ts";
+
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    rows: { type: "string", default: "1000000" },
+    rounds: { type: "string", default: "3" },
+  },
+});
+
+const growthMax = 11, peakMibMax = 300;
+const columns =
+  `id bigint primary key, shop bigint, items int, price numeric(12,2), kilos float8, is_sent boolean,
+  due date, seen timestamptz, code uuid, state text, buyer text, remark text`;
+const values =
+  `n, n * 104729::bigint % 999983, n % 23, n % 90000 / 100.0, n / 3.0, n % 4 = 0, date '2025-03-01' + n % 700,
+  to_timestamp(1780000000 + n), md5(n::text)::uuid, (array['new', 'packed', 'gone'])[1 + n % 3], 'Jörg ' || n % 8999,
+  case when n % 9 > 0 then 'Call first, and use the back gate ' || md5((n % 66667)::text) end`;
+const totals =
+  "select concat_ws(' ', count(*), sum(price::numeric(12,2)), count(remark), max(buyer)) from";
+
+interface Job {
+  /** The most times as long as `native`. */
+  readonly bar: number;
+  readonly isNarrow?: boolean;
+  readonly writesFile?: boolean;
+  /** The arguments of `conveyor`, and a line for bash. */
+  conveyor(ends: Ends): string;
+  native(ends: Ends): string;
+}
+
+interface Ends {
+  readonly from: string;
+  readonly to: string;
+}
+
+const duck = (statement: string): string =>
+  `${serversFolder}/parquet/bin/python -c "import duckdb; ${statement}"`;
+const toParquet = (from: string): string =>
+  duck(
+    `duckdb.sql('copy (from read_csv(\\'${from}\\')) to \\'out.parquet\\'')`,
+  );
+const native = ({ from, to }: Ends): string => dumpOf(from, to);
+const copy = {
+  conveyor: ({ from, to }: Ends) => `copy ${from} ${to} --table big`,
+  native,
+};
+const mirror = { conveyor: () => "once p.yaml", native };
+
+const jobs: Readonly<Record<string, Job>> = {
+  copy: { ...copy, bar: 1.25 },
+  mirror: { ...mirror, bar: 1.5 },
+  "copy-narrow": { ...copy, bar: 0.5, isNarrow: true },
+  "mirror-narrow": { ...mirror, bar: 0.6, isNarrow: true },
+  load: {
+    bar: 1.6,
+    conveyor: ({ to }) => `copy big.csv ${to}`,
+    native: ({ to }) =>
+      `psql -X ${to} -c 'create table big (${
+        columns.replace(" primary key", "")
+      })' -c '\\copy big from big.csv csv header'`,
+  },
+  convert: {
+    bar: 3.5,
+    writesFile: true,
+    conveyor: () => "copy big.csv out.parquet",
+    native: () => toParquet("big.csv"),
+  },
+  export: {
+    bar: 1.2,
+    writesFile: true,
+    conveyor: ({ from }) => `copy ${from} out.parquet --table big`,
+    native: ({ from }) =>
+      `psql -X ${from} -c '\\copy big to stdout csv header' | ${
+        toParquet("/dev/stdin")
+      }`,
+  },
+};
+
+const known = [...Object.keys(jobs), "growth"];
+const names = positionals.length > 0 ? positionals : known;
+assert(
+  names.every((name) => known.includes(name)),
+  `The jobs are ${known.join(", ")}`,
+);
+
+await using servers = await Servers.start();
+for (const { link } of servers.both) {
+  Object.assign(link, { roundTripMs: 2, bytesPerSecond: 10e6 });
+}
+const rows = Number(flags.rows), growing = names.includes("growth");
+const seconds = new Map<string, number>();
+{
+  await using run = await filled(rows);
+  for (const [name, job] of Object.entries(jobs)) {
+    if (!names.includes(name) && (!growing || job.isNarrow)) continue;
+    const own: number[] = [], other: number[] = [];
+    for (let round = 0; round < Number(flags.rounds); round++) {
+      own.push((await checked(run, job, ownRun)).seconds);
+      other.push(await checked(run, job, nativeRun));
+    }
+    seconds.set(name, median(own));
+    const beside = `${median(own).toFixed(2)} s beside ${
+      median(other).toFixed(2)
+    } s`;
+    report(`${name}: ${beside},`, median(own) / median(other), job.bar);
+  }
+}
+if (growing) {
+  await using run = await filled(10 * rows);
+  for (const [name, job] of Object.entries(jobs)) {
+    if (job.isNarrow) continue;
+    const { seconds: all, peakMib } = await checked(run, job, ownRun);
+    report(`${name}, ten times the rows:`, all / seconds.get(name)!, growthMax);
+    report("  peak MiB", peakMib, peakMibMax);
+  }
+}
+
+function report(what: string, figure: number, bar: number): void {
+  print("stdout", `${what} ${figure.toFixed(2)}, the bar is ${bar}\n`);
+  if (figure > bar) Deno.exitCode = 1;
+}
+
+async function filled(count: number): Promise<Run & AsyncDisposable> {
+  const run = await servers.newRun(), { source, folder } = run;
+  await source.sql.unsafe(`create table big (${columns});
+    insert into big select ${values} from generate_series(1, ${count}) n`);
+  await source.sql`vacuum analyze big`;
+  await shell(
+    folder,
+    `psql -X ${source.directUrl} -c '\\copy big to big.csv csv header'`,
+  );
+  return run;
+}
+
+/** Runs a side with an empty target, and compares the result with the source. */
+async function checked<T>(
+  run: Run,
+  job: Job,
+  side: (run: Run, job: Job, ends: Ends) => Promise<T>,
+): Promise<T> {
+  const { source, target, folder } = run,
+    way = job.isNarrow ? "url" : "directUrl";
+  await target.sql`drop schema if exists conveyor cascade`;
+  await target.sql`drop table if exists big`;
+  await shell(folder, "rm -f out.parquet");
+  for (const { sql } of [source, target]) await sql`checkpoint`;
+  const result = await side(run, job, { from: source[way], to: target[way] });
+  const totalsAt = async ({ sql }: Run["source"]) =>
+    (await sql.unsafe(`${totals} big`).values())[0]![0];
+  if (job.writesFile) {
+    const query = `${totals} 'out.parquet'`.replaceAll("'", "\\'");
+    await shell(
+      folder,
+      `${duck(`print(duckdb.sql('${query}').fetchall()[0][0])`)} > totals`,
+    );
+  }
+  assertEquals(
+    job.writesFile ? folder.lines("totals")[0] : await totalsAt(target),
+    await totalsAt(source),
+  );
+  return result;
+}
+
+function nativeRun({ folder }: Run, job: Job, ends: Ends): Promise<number> {
+  return shell(folder, job.native(ends));
+}
+
+async function ownRun({ folder }: Run, job: Job, ends: Ends) {
+  const read = { url: ends.from, tables: ["public.big"], existing_rows: true };
+  folder.pipeline({
+    read: { connector: { postgres: read } },
+    write: { connector: { postgres: { url: ends.to, mirror: true } } },
+  });
+  const startMs = performance.now();
+  await using process = folder.start(job.conveyor(ends));
+  const ended = process.ended();
+  let peak = 0;
+  while (await inTime(100, ended) === undefined) {
+    try {
+      peak = rssMaxOf(process.pid);
+    } catch {
+      // The process has just ended.
+    }
+  }
+  assertEquals(await ended, 0, process.lines.join("\n"));
+  const seconds = (performance.now() - startMs) / 1_000;
+  return { seconds, peakMib: peak / 2 ** 20 };
+}
