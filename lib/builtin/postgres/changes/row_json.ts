@@ -1,19 +1,15 @@
-/**
- * Writes the rows of changes and queries as JSON. Values go from the server's text straight to JSON text, so
- * numbers keep their digits and times keep their microseconds.
- */
+/** Writes the rows of changes and queries as JSON. `cell_json.ts` has the form of each value. */
 import type { ByteWriter } from "../../../data/byte_writer.ts";
+import { type CellForm, writeCellJson } from "../../../data/cell_json.ts";
 import { writeJsonString } from "../../../data/json_string.ts";
 import { type Column, notSent, sqlNull, type Tuple } from "../wire/pgoutput.ts";
 
 const char = {
   space: 32,
   quote: 34,
-  plus: 43,
   C: 67,
   T: 84,
   Z: 90,
-  t: 116,
   y: 121,
   open: 123,
   close: 125,
@@ -21,6 +17,7 @@ const char = {
 
 /** Stands for the type of a timestamp that is in UTC, and has no zone in its text. */
 export const utcTimestamp = -1;
+const jsonb = 3802;
 
 /** Writes the columns that have a value, as an object. Returns their number. */
 export function writeRow(
@@ -49,74 +46,35 @@ export function writeCell(
   view: DataView,
   at: number,
 ): void {
-  if (at === sqlNull) out.text("null");
-  else writeValue(out, type, view, at + 4, at + 4 + view.getInt32(at));
+  if (at === sqlNull) return void out.text("null");
+  const start = at + 4, end = start + view.getInt32(at);
+  // The server writes `jsonb` in one line.
+  if (type === jsonb) out.range(view, start, end);
+  else if (type === utcTimestamp) writeUtcTimestamp(out, view, start, end);
+  else writeCellJson(out, cellFormOf(type), view, start, end);
 }
 
-function writeValue(
-  out: ByteWriter,
-  type: number,
-  view: DataView,
-  start: number,
-  end: number,
-): void {
+/** The form of the texts of a type, by its id. */
+export function cellFormOf(type: number): CellForm {
   switch (type) {
     case 16: // boolean
-      return void out.text(view.getUint8(start) === char.t ? "true" : "false");
+      return "boolean";
     case 20: // bigint
     case 21: // smallint
     case 23: // integer
-    case 3802: // jsonb
-      return void out.range(view, start, end);
     case 700: // real
     case 701: // double precision
     case 1700: // numeric
-      // NaN and Infinity end with a letter.
-      if (view.getUint8(end - 1) > 57) break;
-      return void out.range(view, start, end);
+      return "number";
     case 114: // json
-      return writeOneLine(out, view, start, end);
+    case jsonb:
+      return "json";
     case 1114: // timestamp
     case 1184: // timestamp with time zone
-      return writeTimestamp(out, view, start, end);
-    case utcTimestamp:
-      return writeUtcTimestamp(out, view, start, end);
+      return "timestamp";
+    default:
+      return "text";
   }
-  writeJsonString(out, view, start, end);
-}
-
-function writeOneLine(
-  out: ByteWriter,
-  view: DataView,
-  start: number,
-  end: number,
-): void {
-  const from = out.length;
-  const { bytes, length } = out.range(view, start, end);
-  for (let at = from; at < length; at++) {
-    if (bytes[at] === 10 || bytes[at] === 13) bytes[at] = char.space;
-  }
-}
-
-/** The first space becomes `T`, and the zone `+00` becomes `Z`. */
-function writeTimestamp(
-  out: ByteWriter,
-  view: DataView,
-  start: number,
-  end: number,
-): void {
-  const bytes = out.reserve(end - start + 2);
-  let to = out.length;
-  bytes[to++] = char.quote;
-  for (let at = start, spaces = 0; at < end; at++) {
-    const byte = view.getUint8(at);
-    if (byte === char.plus && view.getUint16(at + 1) === 0x3030) {
-      bytes[to++] = char.Z;
-      at += 2;
-    } else bytes[to++] = byte === char.space && spaces++ === 0 ? char.T : byte;
-  }
-  bytes[to] = char.quote;
-  out.length = to + 1;
 }
 
 function writeUtcTimestamp(
