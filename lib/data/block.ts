@@ -151,6 +151,12 @@ export function writeCellText(
   out.range(view, copied, end);
 }
 
+/** True if none of four bytes is a backslash, or is below 11 as a tab and a line feed are. */
+function isPlain(word: number): boolean {
+  const borrows = word - 0x0b0b0b0b | (word ^ 0x5c5c5c5c) - 0x01010101;
+  return (borrows & ~word & 0x80808080) === 0;
+}
+
 /** Reads the cells of a block, one after the other. */
 export class BlockCells {
   /** The value of the cell that `next` has read, without escapes. It is valid until the next call. */
@@ -160,11 +166,14 @@ export class BlockCells {
   readonly #lines: DataView;
   readonly #borders: Uint32Array;
   readonly #plain = new ByteWriter();
+  /** Four bytes can be read before this position. */
+  readonly #lastWord: number;
   #at: number;
 
   constructor({ bytes, borders }: Block) {
     this.view = this.#lines = viewOf(bytes);
     this.#borders = borders;
+    this.#lastWord = bytes.length - 3;
     this.#at = borders[0]!;
   }
 
@@ -176,7 +185,9 @@ export class BlockCells {
   /** Returns false if the cell is NULL. */
   next(): boolean {
     const view = this.#lines, start = this.#at;
-    for (let at = start;; at++) {
+    let at = start;
+    while (at < this.#lastWord && isPlain(view.getInt32(at, true))) at += 4;
+    for (;; at++) {
       const byte = view.getUint8(at);
       if (byte === backslash) return this.#withEscapes(start, at);
       // A tab or a line feed.

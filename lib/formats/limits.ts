@@ -84,6 +84,8 @@ export const parquetWindowsBytes = 16 * 1024 * 1024;
 /** Rows, and their bytes, after which a writer begins the next page of each column. */
 export const parquetPageRows = 20_000;
 export const parquetPagesBytes = 4 * 1024 * 1024;
+/** Bytes of the buffers of columns that a writer keeps for its next file. More is freed. */
+export const parquetSpareBytesMax = 12 * 1024 * 1024;
 /** Bytes of small files, as stored and unpacked, after which a joined file begins the next row group. */
 export const parquetGroupBytes = 16 * 1024 * 1024;
 export const parquetGroupUnpackedBytes = 128 * 1024 * 1024;

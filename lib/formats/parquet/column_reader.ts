@@ -63,17 +63,16 @@ export async function bytesAt(
   before: Uint8Array = new Uint8Array(0),
 ): Promise<Uint8Array> {
   if (!(start >= 0 && start + length <= input.size)) throw outside();
-  const out = new ByteWriter(new Uint8Array(before.length + length)).raw(
-    before,
-  );
+  let out: ByteWriter | undefined;
   for (let at = start, end = start + length; at < end;) {
     const bytes = await input.readAt(at, Math.min(end - at, parquetRangeBytes));
     if (bytes.length === 0) throw outside();
-    if (bytes.length === out.bytes.length) return bytes;
+    if (bytes.length === before.length + length) return bytes;
+    out ??= new ByteWriter(new Uint8Array(before.length + length)).raw(before);
     at += bytes.length;
     out.raw(bytes);
   }
-  return out.bytes;
+  return out?.bytes ?? before;
 }
 
 function outside(): Misfit {

@@ -2,7 +2,7 @@
 import { crc32, gzipSync } from "node:zlib";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { PageCompression } from "../format.ts";
-import { parquetPagesBytes } from "../limits.ts";
+import { parquetPagesBytes, parquetSpareBytesMax } from "../limits.ts";
 import { snappy } from "../snappy.ts";
 import { zstdFrame } from "../zstd.ts";
 import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
@@ -17,6 +17,24 @@ const packers = {
 
 /** The levels and the values of the page that is being packed. */
 const page = new ByteWriter();
+
+/** The buffers of the last file, in the order of its columns. New memory costs more than filling it does. */
+const spares: ByteWriter[] = [];
+let spareBytes = 0;
+
+function spareWriter(): ByteWriter {
+  const spare = spares.shift();
+  spareBytes -= spare?.bytes.length ?? 0;
+  return spare ?? new ByteWriter();
+}
+
+function release(writer: ByteWriter): void {
+  const size = writer.bytes.length;
+  if (spareBytes + size > parquetSpareBytesMax) return writer.free();
+  writer.length = 0;
+  spareBytes += size;
+  spares.push(writer);
+}
 
 /** Levels as runs of equal values. The compression takes care of short runs. */
 class Levels {
@@ -55,12 +73,12 @@ export interface ColumnPlan {
 
 export class ColumnWriter {
   /** The plain values of the open page. A boolean has one byte here. */
-  readonly values = new ByteWriter();
+  readonly values = spareWriter();
   readonly #plan: ColumnPlan;
   readonly #compression: PageCompression;
   readonly #definitions = new Levels();
   readonly #repetitions: Levels | undefined;
-  readonly #pages = new ByteWriter();
+  readonly #pages = spareWriter();
   #inPage = 0;
   #count = 0;
   #nulls = 0;
@@ -119,7 +137,7 @@ export class ColumnWriter {
     return this.#unpackedBytes;
   }
 
-  /** Appends and frees the pages, and returns the column's entry in the footer. */
+  /** Appends the pages, and returns the column's entry in the footer. It must be the last call. */
   moveTo(file: ByteWriter): Fields {
     const { type: { physical }, path } = this.#plan,
       start = BigInt(file.length);
@@ -129,8 +147,8 @@ export class ColumnWriter {
         new Uint8Array(BigInt64Array.of(value).buffer, 0, 4 * physical)
       ) ?? [];
     const packedBytes = BigInt(this.#pages.length);
-    this.#pages.free();
-    this.values.free();
+    release(this.values);
+    release(this.#pages);
     return {
       2: 0n,
       3: {
@@ -151,17 +169,10 @@ export class ColumnWriter {
   #widenRange(width: number): void {
     const { view, length } = this.values;
     if (length === 0) return;
-    const isLess = (a: number, b: number): boolean => {
-      const highA = view.getInt32(a + width - 4, true),
-        highB = view.getInt32(b + width - 4, true);
-      return highA === highB
-        ? view.getUint32(a, true) < view.getUint32(b, true)
-        : highA < highB;
-    };
     let least = 0, most = 0;
     for (let at = width; at < length; at += width) {
-      if (isLess(most, at)) most = at;
-      else if (isLess(at, least)) least = at;
+      if (isLess(view, most, at, width)) most = at;
+      else if (isLess(view, at, least, width)) least = at;
     }
     const valueAt = (at: number): bigint =>
       width === 4
@@ -172,6 +183,15 @@ export class ColumnWriter {
       [min, max] = this.#range ?? [low, high];
     this.#range = [low < min ? low : min, high > max ? high : max];
   }
+}
+
+/** Compares the integers at two positions. */
+function isLess(view: DataView, a: number, b: number, width: number): boolean {
+  const highA = view.getInt32(a + width - 4, true),
+    highB = view.getInt32(b + width - 4, true);
+  return highA === highB
+    ? view.getUint32(a, true) < view.getUint32(b, true)
+    : highA < highB;
 }
 
 function packedBits(flags: Uint8Array): Uint8Array {

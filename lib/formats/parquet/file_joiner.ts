@@ -5,7 +5,11 @@
 import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import type { BinaryInput } from "../binary_format.ts";
 import { ByteReader } from "../byte_reader.ts";
-import { parquetGroupBytes, parquetGroupUnpackedBytes } from "../limits.ts";
+import {
+  parquetGroupBytes,
+  parquetGroupUnpackedBytes,
+  readChunkBytes,
+} from "../limits.ts";
 import { magic } from "./codes.ts";
 import { bytesAt } from "./column_reader.ts";
 import { appendFooter, type FileStyle, noteFields } from "./file_builder.ts";
@@ -53,11 +57,12 @@ export async function* joinedFile(
       chunks.push({ 2: 0n, 3: { ...column, 9: BigInt(position) } });
       position += Number(column[7]);
       yield pages.written;
-      pages.free();
+      if (pages.bytes.length > 4 * pages.length) pages.free();
+      pages.length = 0;
     }
     groups.push({ 1: chunks, 2: group.unpackedBytes, 3: group.rows });
     count += group.rows;
-    group = new RowGroup();
+    group = new RowGroup(group.buffers);
   }
   yield magic;
   for await (const file of files) {
@@ -67,6 +72,7 @@ export async function* joinedFile(
     if (group.isFull) yield* endGroup();
   }
   if (group.rows > 0n) yield* endGroup();
+  for (const buffer of group.buffers) buffer.free();
   yield appendFooter(new ByteWriter(), {
     ...last,
     3: count,
@@ -93,9 +99,11 @@ export async function* groupFiles(
       3: { ...each, 9: each[9] + shift },
     }));
     file.length = 0;
-    file.raw(magic).raw(
-      await bytesAt(input, Number(start), Number(end - start)),
-    );
+    file.raw(magic).reserve(Number(end - start));
+    for (let at = Number(start); at < end; at += readChunkBytes) {
+      const size = Math.min(readChunkBytes, Number(end) - at);
+      file.raw(await bytesAt(input, at, size));
+    }
     yield appendFooter(file, { ...footer, 4: [{ ...group, 1: chunks }] });
   }
   file.free();
@@ -106,6 +114,9 @@ class RowGroup {
   rows = 0n;
   unpackedBytes = 0n;
   #fileBytes = 0;
+
+  /** Each row group reuses the buffers of the last. */
+  constructor(readonly buffers: ByteWriter[] = []) {}
 
   get isFull(): boolean {
     return this.#fileBytes >= parquetGroupBytes ||
@@ -127,7 +138,10 @@ class RowGroup {
         const start = Number(column[9]), own = this.columns[n];
         const pages = file.subarray(start, start + Number(column[7]));
         if (own) own.column = sumOf(own.column, column);
-        else this.columns.push({ column, pages: new ByteWriter() });
+        else {this.columns.push({
+            column,
+            pages: this.buffers[n] ??= new ByteWriter(),
+          });}
         this.columns[n]!.pages.raw(pages);
       }
     }

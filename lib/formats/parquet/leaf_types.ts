@@ -26,6 +26,8 @@ export interface LeafType {
   readonly physical: number;
   /** The further fields of its element in the schema. */
   readonly element?: Fields;
+  /** For an integer. `end` is too large. */
+  readonly range?: { readonly min: number; readonly end: number };
   /** Appends the plain bytes without their length. Throws a Misfit. */
   readonly encode: (value: unknown, out: ByteWriter) => unknown;
 }
@@ -101,8 +103,10 @@ function floatType(bits: 32 | 64): LeafType {
 function integerType(kind: IntegerKind): LeafType {
   const { bits, isSigned } = integers[kind]!, stored = bits === 64 ? 64 : 32;
   const first = isSigned ? Converted.Int8 : Converted.Uint8;
+  const end = 2 ** (isSigned ? bits - 1 : bits);
   return {
     type: { kind },
+    range: { min: isSigned ? -end : 0, end },
     physical: stored === 32 ? Physical.Int32 : Physical.Int64,
     ...(!isSigned || bits < 32) && {
       element: {

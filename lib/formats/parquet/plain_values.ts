@@ -2,12 +2,7 @@
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldJson } from "../../data/field.ts";
 import type { JsonSource } from "../../data/json_scan.ts";
-import {
-  type DataType,
-  entryFor,
-  integers,
-  type TimeType,
-} from "../../table/data_type.ts";
+import { type DataType, type TimeType } from "../../table/data_type.ts";
 import { fits, timeFits } from "../../table/fitting.ts";
 import { digitsEnd, exactDouble, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
@@ -153,7 +148,7 @@ export function writeShortNumber(
     writeIeee(out, value / powers[scale]!, 64);
     return true;
   }
-  if (leaf.type.kind === "decimal") {
+  if (leaf.physical === Physical.Fixed && leaf.type.kind === "decimal") {
     const unscaled = value * powers[leaf.type.scale - scale]!;
     const isExact = point - first <= leaf.type.digits &&
       Number.isSafeInteger(unscaled);
@@ -161,7 +156,8 @@ export function writeShortNumber(
     return isExact;
   }
   if (point < end || first > start && value === 0) return false;
-  if (leaf.type.kind !== "long" && !isInRange(value, leaf.type)) return false;
+  const { range } = leaf;
+  if (!range || value < range.min || value >= range.end) return false;
   writeInteger(leaf, value, out);
   return true;
 }
@@ -232,19 +228,14 @@ for (let byte = 0; byte < 256; byte++) {
   hexPairs[text.charCodeAt(0) << 8 | text.charCodeAt(1)] = byte;
 }
 
-function isInRange(value: number, type: DataType): boolean {
-  const range = entryFor(integers, type);
-  if (!range) return false;
-  const end = 2 ** (range.isSigned ? range.bits - 1 : range.bits);
-  return value < end && value >= (range.isSigned ? -end : 0);
-}
-
 /** A two's complement of `size` bytes. */
 function writeBigEndian(value: number, size: number, out: ByteWriter): void {
   const bytes = out.reserve(size);
+  let low = value | 0, high = Math.floor(value / 2 ** 32) | 0;
   for (let at = out.length + size - 1; at >= out.length; at--) {
-    bytes[at] = value & 255;
-    value = Math.floor(value / 256);
+    bytes[at] = low;
+    low = low >>> 8 | high << 24;
+    high >>= 8;
   }
   out.length += size;
 }
