@@ -1620,6 +1620,8 @@ export const protoLines: Record<string, string[]> = {
   "  uint32 max_batch_size = 4;",
   "  // Typical duration of one lookup in microseconds, for people to read.",
   "  uint64 avg_latency_us = 5;",
+  "  // Whether it must get the batches of a lane one after the other. If not, several can be in flight.",
+  "  optional bool needs_order = 20;",
   "}",
   ""
  ],
@@ -2225,6 +2227,8 @@ export const protoLines: Record<string, string[]> = {
   "  repeated RoutingRule routing_rules = 5;",
   "  // Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane,",
   "  // or \"auto\" for a stage with an address. Files can write \"auto\", which sets auto_parallelism.",
+  "  // With a number, each lane has one call open. Without, a lane of a lookup can have several, and so",
+  "  // can that of a transform that states max_concurrent_batches.",
   "  uint32 parallelism = 6;",
   "  // Settings for a transform, sent as transform_config.",
   "  map<string, string> config = 20;",
@@ -5185,7 +5189,9 @@ export const protoLines: Record<string, string[]> = {
   "  bool supports_streaming = 3;",
   "  // Largest number of records in one batch; 0: no limit.",
   "  uint32 max_batch_size = 4;",
-  "  // Largest number of batches in flight from one router or sidecar; 0: no limit.",
+  "  // Largest number of batches in flight from one router or sidecar; 0: no limit. With 2 or more, the",
+  "  // transform also allows several batches of one lane at once, so it can get the records of a key in",
+  "  // any order. The router still forwards the results in order.",
   "  uint32 max_concurrent_batches = 5;",
   "}",
   ""

@@ -157,7 +157,12 @@ export class PipelineTrial implements AsyncDisposable {
     { standIn, readSecrets }: TrialOptions,
   ): CompiledStage {
     const batch = { ...given.batch, lingerMs: 0 };
-    const stage = { ...given, batch, parallelism: 1, followsReplicas: false };
+    const lanes = {
+      parallelism: 1,
+      followsReplicas: false,
+      hasFixedLanes: true,
+    };
+    const stage = { ...given, ...lanes, batch };
     const isDedupe = stage.selector.hosted?.kind === "dedupe";
     if (stage.kind === "source" || isDedupe) return stage;
     const port = stage.kind === "sink"

@@ -107,7 +107,11 @@ function handlersOf(
         stats: statsOf(answers.filter((answer) => answer !== undefined)),
       };
     },
-    getCapabilities: () => ({ lookupId: id, supportsBatch: true }),
+    getCapabilities: () => ({
+      lookupId: id,
+      supportsBatch: true,
+      ...(order === "key" || concurrency === 1) && { needsOrder: true },
+    }),
   };
 }
 

@@ -126,6 +126,10 @@ export const parallelismMax = 1_024;
 /** Lanes of a stage with `parallelism: auto`, and the buckets of keys that they divide. Further replicas take turns. */
 export const autoLanesMax = 64;
 export const laneBuckets = 1_024;
+/** Batches in flight of a lane whose order allows it. Further ones wait in its queue. */
+export const overlapBatchesMax = 4;
+/** Time after a failure in which such a lane has one batch in flight. */
+export const overlapPauseMs = 5_000;
 /** Time for which records wait beside an idle replica before the status says so. */
 export const idleReplicaMs = 1_000;
 /** Records that wait before a stage: the default, and the upper bound of the setting. */

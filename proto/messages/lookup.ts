@@ -139,4 +139,9 @@ export interface Capabilities {
   maxBatchSize: number;
   /** Typical duration of one lookup in microseconds, for people to read. */
   avgLatencyUs: bigint;
+  /**
+   * Whether it must get the batches of a lane one after the other. If not,
+   * several can be in flight.
+   */
+  needsOrder?: boolean | undefined;
 }

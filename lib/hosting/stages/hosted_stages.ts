@@ -150,6 +150,7 @@ export class HostedStages {
     const instance: ServiceInstance<"sink"> = {
       id: selector.serviceName,
       exactlyOnce: true,
+      batchesMax: stage.kind === "lookup" ? Infinity : 1,
       port: {
         call: (request, limits) => {
           const here = () => this.#call(key, stage, request, limits);

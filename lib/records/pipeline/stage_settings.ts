@@ -66,6 +66,7 @@ export function stageSettings(
         faults,
       ),
     ...followsReplicas(stage) && { followsReplicas: true },
+    ...stage.parallelism > 0 && { hasFixedLanes: true },
     parallelism: read.count(
       `${path}.parallelism`,
       stage.parallelism,

@@ -37,6 +37,8 @@ export interface StageSettings {
   readonly parallelism: number;
   /** True if the stage begins with one lane, and gets one for each healthy replica. */
   readonly followsReplicas?: boolean;
+  /** True if the pipeline names the number of lanes. Each then has one call open. */
+  readonly hasFixedLanes?: boolean;
   /** Maximum number of records that wait before the stage. */
   readonly queueRecords: number;
   readonly batch: BatchSettings;

@@ -95,6 +95,15 @@ export class Replica implements ServiceInstance, Instance {
     return lowest(this.#stated.recordsMax, singles || 0);
   }
 
+  /** A transform can keep state, so it must state that it takes several. Single lookups overlap already. */
+  get batchesMax(): number {
+    const { callsMax, needsOrder } = this.#stated;
+    const overlaps = this.#parts.role === "lookup"
+      ? !this.#isSingle && !needsOrder
+      : Boolean(callsMax);
+    return overlaps ? this.#callsMax : 1;
+  }
+
   get hasRoom(): boolean {
     return this.calls + Number(this.#isAsking) < this.#callsMax;
   }

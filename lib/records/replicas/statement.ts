@@ -22,6 +22,8 @@ export interface Statement {
   readonly exactlyOnce?: boolean;
   /** True for a lookup that takes only one record in a call. */
   readonly lacksBatches?: boolean;
+  /** True for a lookup that must get the batches of a lane one after the other. */
+  readonly needsOrder?: boolean | undefined;
 }
 
 export interface Question {
@@ -50,8 +52,12 @@ export const questions: Readonly<Record<Role, Question>> = {
   lookup: {
     method: rawMethod(ofLookup),
     read: (answer) => {
-      const { maxBatchSize, supportsBatch } = ofLookup.response.decode(answer);
-      return { recordsMax: maxBatchSize, lacksBatches: !supportsBatch };
+      const stated = ofLookup.response.decode(answer);
+      return {
+        recordsMax: stated.maxBatchSize,
+        lacksBatches: !stated.supportsBatch,
+        needsOrder: stated.needsOrder,
+      };
     },
   },
   sink: {

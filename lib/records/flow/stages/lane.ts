@@ -2,7 +2,17 @@
  * A lane of a stage. It takes batches from its queue, calls the service, and settles, forwards, retries or
  * dead-letters the records. One call is in flight at a time. Retries go first, so that records reach the service in
  * the order of the queue.
+ *
+ * A lane can take a batch ahead, while other lanes have earlier batches of its queue. It then makes one call, and
+ * decides nothing before its turn. With batches of 100:
+ *
+ *   lane A calls with 1-100, lane B with 101-200, lane C with 201-300
+ *   B gets its answer, and holds it unread. The call of C fails, and C waits.
+ *   A gets its answer, and forwards 1-100. B reads its answer, and forwards 101-200. C calls again.
+ *
+ * If 100 had failed, and A needed other records to test the service, B and C would give their batches back.
  */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Fence } from "../acks/fence.ts";
 import { CallQueue } from "./call_queue.ts";
 import {
@@ -29,6 +39,19 @@ import type { EndedCall, StageService } from "./stage_service.ts";
 
 const isClosed = ({ isClosed }: Fence): boolean => isClosed;
 
+const untilTurn: Pause = { ms: Infinity, until: "time" };
+const unused = new ConveyorError(
+  Code.Canceled,
+  "The call was made ahead, and its answer was not used",
+);
+
+/** The answer to a call that was made ahead. */
+interface HeldAnswer<Kind extends ServedKind> {
+  readonly answer: Uint8Array | undefined;
+  readonly call: StageCall;
+  readonly ended: EndedCall<Kind>;
+}
+
 enum State {
   Idle,
   Calling,
@@ -48,6 +71,9 @@ export class Lane<Kind extends ServedKind> {
   readonly #outcomes: BatchOutcomes;
   /** Where the batch came from. */
   #supply: Supply | undefined;
+  /** True until the turn of a batch that was taken ahead. */
+  #isAhead = false;
+  #held: HeldAnswer<Kind> | undefined;
   /** Defined once a call for the batch has failed. */
   #retries: LaneRetries<Kind> | undefined;
   /** Finished records of the batch. */
@@ -63,13 +89,14 @@ export class Lane<Kind extends ServedKind> {
     stage: LaneStage,
     service: StageService<Kind>,
     planCall: PlanCall<Kind>,
+    queue: LaneQueue = new LaneQueue(stage.settings.batch),
   ) {
     this.#stage = stage;
     this.#service = service;
     this.#planCall = planCall;
-    const { run, settings: { index, batch } } = stage;
+    const { run, settings: { index } } = stage;
     this.#forward = (buffer, records) => run.forward(index, buffer, records);
-    this.queue = new LaneQueue(batch);
+    this.queue = queue;
     this.#outcomes = new BatchOutcomes(stage, this.batch);
     const wake = (): void => {
       this.wake();
@@ -98,6 +125,11 @@ export class Lane<Kind extends ServedKind> {
     return this.#state === State.Calling;
   }
 
+  /** True if it has neither a batch nor a call. */
+  get isFree(): boolean {
+    return this.batch.count === 0 && !this.busy;
+  }
+
   get holder(): string | undefined {
     return this.#stage.flusher?.holderOf(this.batch);
   }
@@ -109,6 +141,7 @@ export class Lane<Kind extends ServedKind> {
     this.#isPumping = true;
     while (this.#state === State.Idle && this.#hasCall()) this.#send();
     this.#isPumping = false;
+    this.#stage.nextBeside(this)?.pump();
   }
 
   /** Ends the wait for an instance, or for the whole service if `isBack` is true. */
@@ -121,6 +154,7 @@ export class Lane<Kind extends ServedKind> {
 
   /** If the whole batch is forwarded, clears it. */
   forwardBefore(end: number): boolean {
+    if (this.#isAhead) this.#beginTurn();
     const { count } = this.batch;
     this.batch.forwardFinished(this.#forward, end);
     if (end < count) return !this.#calls.some((position) => position < end);
@@ -132,11 +166,34 @@ export class Lane<Kind extends ServedKind> {
     return true;
   }
 
+  giveBack(): boolean {
+    if (!this.#isAhead) return false;
+    const { batch } = this, { count } = batch;
+    this.#service.pauseOverlap();
+    this.#dropAnswer();
+    const parts: [RecordBuffer, number[]][] = [];
+    for (const [buffer, index] of batch.unfinished()) {
+      if (parts.at(-1)?.[0] !== buffer) parts.push([buffer, []]);
+      parts.at(-1)![1].push(index);
+    }
+    for (const [buffer, indexes] of parts.reverse()) {
+      this.#stage.putBack(buffer, Uint32Array.from(indexes));
+    }
+    this.#calls.takeOut(() => true);
+    this.#done = 0;
+    batch.clear();
+    this.#supply = undefined;
+    this.#isAhead = false;
+    this.#stage.finished(count);
+    return true;
+  }
+
   /** Settles the records of its batch that are in these slots, unless a call is running. */
   skip(slots: ReadonlySet<number>): void {
     const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
     if (this.busy || !this.#calls.some(isSkipped)) return;
     this.#retries?.endInquiry();
+    if (this.#isAhead) this.#dropAnswer();
     this.#outcomes.skip(Uint32Array.from(this.#calls.takeOut(isSkipped)));
     this.#finish();
     if (this.#calls.isEmpty) this.#resume();
@@ -165,12 +222,14 @@ export class Lane<Kind extends ServedKind> {
     const count = this.#stage.takeable(supply.count);
     if (count === 0) return false;
     this.#supply = supply;
+    this.#isAhead = supply.isAhead === true;
     this.#take(count, (positions) => this.#calls.begin(positions));
     return true;
   }
 
   /** Adds queued records to the batch, to test whether others pass. Returns false if there are none. */
   #takeMore(): boolean {
+    this.#supply!.turns?.recall();
     const { count } = this.#supply!.queue;
     const more = this.#stage.takeableInDoubt(count, this.#calls.rest.length);
     if (more > 0) this.#take(more, (added) => this.#calls.append(added));
@@ -196,6 +255,9 @@ export class Lane<Kind extends ServedKind> {
       this.#retries?.instanceId,
       this.holder,
     );
+    if (this.#isAhead && choice && !this.#service.allowsAhead(choice)) {
+      return this.#pause(untilTurn);
+    }
     if (choice?.kind !== "call") return choice && this.#waitFor(choice);
     const { instance } = choice, { positions } = this.#calls.next;
     if (positions !== planned) {
@@ -213,16 +275,27 @@ export class Lane<Kind extends ServedKind> {
     }
     const sent = { fences, held: () => this.batch.unfinished() };
     this.#service.call(instance, request, length, sent, (answer, ended) => {
-      if (!this.#closed) this.#ended(this.#answered(answer, call, ended));
+      if (this.#closed) return;
+      const isGivenBack = this.batch.count === 0;
+      if (isGivenBack || this.#isAhead && fences.some(isClosed)) {
+        call.failed?.(unused);
+        return this.#ended(undefined);
+      }
+      this.#ended(this.#answered(answer, call, ended));
     }, (error, ended, mayBeOthers) => {
       call.failed?.(error);
       if (this.#closed) return;
+      if (this.batch.count === 0) return this.#ended(undefined);
       if (fences.some(isClosed)) {
         // The fence may be the cause, so the failure says nothing about the service or a record.
         this.#service.forgetFailures();
         return this.#ended(undefined);
       }
       if (ended.isUnanswered) this.#stage.counters.repeated += length;
+      if (this.#isAhead) {
+        this.#stage.counters.errors++;
+        return this.#ended(untilTurn);
+      }
       const step = this.#failures.failed(error, ended, mayBeOthers);
       this.#ended(this.#follow(step));
     });
@@ -248,6 +321,10 @@ export class Lane<Kind extends ServedKind> {
     call: StageCall,
     ended: EndedCall<Kind>,
   ): Pause | undefined {
+    if (this.#isAhead) {
+      this.#held = { answer, call, ended };
+      return untilTurn;
+    }
     const { batch } = this;
     const { run: { context: { ports } }, counters } = this.#stage;
     batch.refused = 0;
@@ -277,6 +354,30 @@ export class Lane<Kind extends ServedKind> {
     if (this.#retries) return this.#follow(this.#retries.passed());
     this.#finish();
     return undefined;
+  }
+
+  /** Reads the held answer, or makes the call that has waited. */
+  #beginTurn(): void {
+    const held = this.#held, { run } = this.#stage;
+    this.#isAhead = false;
+    this.#held = undefined;
+    if (this.busy) return;
+    this.#clearTimer();
+    this.#state = State.Calling;
+    this.#pause(held && this.#answered(held.answer, held.call, held.ended));
+    // A failure can have paused the run for an update. That must not start while other lanes are at work.
+    if (run.isPaused) {
+      run.context.ports.scheduler.after(0, () => run.callEnded());
+    }
+    if (!this.#calls.isEmpty) this.pump();
+  }
+
+  /** Ends the wait for its turn, as the records of the batch change. */
+  #dropAnswer(): void {
+    this.#held?.call.failed?.(unused);
+    this.#held = undefined;
+    this.#clearTimer();
+    if (!this.busy) this.#state = State.Idle;
   }
 
   /** Created when the first call for the batch fails. */

@@ -1,4 +1,5 @@
 /** The parts of a stage that its lanes use. */
+import type { RecordBuffer } from "../record_buffer.ts";
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { RetryingStage } from "./lane_retries.ts";
 import type { DealtLane, Supply } from "./lanes.ts";
@@ -10,6 +11,10 @@ export interface LaneStage extends RetryingStage {
   readonly flusher: SinkFlusher | undefined;
   /** Where a lane takes its next batch. Undefined if it has nothing to take. */
   supplyOf(lane: DealtLane): Supply | undefined;
+  /** Another lane of the same queue that may take a batch now. */
+  nextBeside(lane: DealtLane): DealtLane | undefined;
+  /** Queues records before all others. */
+  putBack(buffer: RecordBuffer, indexes: Uint32Array): void;
   /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
   takeable(count: number): number;
   /**

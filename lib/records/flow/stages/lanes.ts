@@ -5,12 +5,16 @@
  * With `parallelism: auto`, each healthy replica gets a lane. Keys belong to buckets, and a lane hands buckets over
  * only between two of its batches, together with their queued records. Records without a key would all wait in the
  * lane of their partition. So a transform or a lookup lets any lane take them, and forwards them in their old order.
+ *
+ * If order allows, a queue with a backlog gets further lanes, which take its next batches ahead. Users see them as one
+ * lane with several batches in flight.
  */
 import { autoLanesMax, laneBuckets } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { Replicas } from "../ports.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { byLane, LaneQueue } from "./lane_queue.ts";
+import type { Overlap } from "./stage_service.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { Turns } from "./turns.ts";
 
@@ -18,7 +22,19 @@ export interface DealtLane {
   readonly queue: LaneQueue;
   /** The instance at which it has records that are not flushed yet. */
   readonly holder: string | undefined;
+  readonly isFree: boolean;
   pump(): void;
+}
+
+export interface LanesService {
+  readonly replicas: Replicas | undefined;
+  readonly overlap: Overlap | undefined;
+}
+
+/** The lanes that take from the queue of the first one. The others take only batches ahead. */
+interface Team<Lane> {
+  readonly lanes: Lane[];
+  readonly turns: Turns;
 }
 
 /** Where a lane takes its next batch. */
@@ -28,6 +44,8 @@ export interface Supply {
   readonly count: number;
   /** Defined for a queue that the lanes share. */
   readonly turns?: Turns;
+  /** True if the batch must wait for its turn before anything is decided. */
+  readonly isAhead?: boolean;
 }
 
 /** The bucket of the records without a key, and the lane number of the shared queue. */
@@ -39,8 +57,12 @@ export class Lanes<Lane extends DealtLane> {
   /** The queues of all lanes, and the shared one if it is in use. */
   readonly queues: LaneQueue[] = [];
   readonly #stage: StageScope;
-  readonly #makeLane: () => Lane;
-  readonly #replicas: () => Replicas | undefined;
+  readonly #makeLane: (queue?: LaneQueue) => Lane;
+  readonly #service: LanesService | undefined;
+  /** The lanes with a queue of their own, by their number. */
+  readonly #numbered: Lane[] = [];
+  /** Empty unless order allows batches ahead. */
+  readonly #teams: Map<LaneQueue, Team<Lane>> = new Map();
   #shared: Omit<Supply, "count"> | undefined;
   /** The lane of each bucket. Undefined until an automatic stage has needed a second lane. */
   #owners: Uint16Array | undefined;
@@ -50,12 +72,12 @@ export class Lanes<Lane extends DealtLane> {
 
   constructor(
     stage: StageScope,
-    makeLane: () => Lane,
-    replicas: () => Replicas | undefined,
+    makeLane: (queue?: LaneQueue) => Lane,
+    service: LanesService | undefined,
   ) {
     this.#stage = stage;
     this.#makeLane = makeLane;
-    this.#replicas = replicas;
+    this.#service = service;
   }
 
   /** Queues records, and lets their lanes call. */
@@ -63,7 +85,7 @@ export class Lanes<Lane extends DealtLane> {
     const { hold } = this.#stage.run.context;
     this.#deal(buffer, records, (queue, part, lane) => {
       queue.add(buffer, part, sinceMs);
-      for (const each of lane ? [lane] : this.all) hold.pump(each);
+      for (const each of lane ? [lane] : this.#numbered) hold.pump(each);
     });
   }
 
@@ -76,28 +98,59 @@ export class Lanes<Lane extends DealtLane> {
 
   /** A lane calls this between its batches. Undefined if it has nothing to take. */
   supplyOf(lane: Lane): Supply | undefined {
-    const { queue } = lane;
+    const { queue } = lane, team = this.#teams.get(queue);
+    const first = team?.lanes[0] ?? lane;
+    const isAhead = team !== undefined && team.turns.count > 0;
+    if (isAhead ? !this.#hasBatchAhead(team) : lane !== first) return undefined;
     if (isAutomatic(this.#stage.settings)) {
-      const { healthy } = this.#replicas() ?? { healthy: 1 };
+      const { healthy } = this.#service?.replicas ?? { healthy: 1 };
       // The first batch would go to one replica alone.
       if (healthy === undefined) return undefined;
-      if (this.#mustDeal(lane, healthy)) {
-        // The next lane of a key would overtake its pending records.
-        if (lane.holder) return undefined;
+      if (this.#mustDeal(first, healthy)) {
+        // The next lane of a key would overtake its pending records, or its open batches.
+        if (lane.holder || isAhead) return undefined;
         this.#handOver(lane);
       }
     }
-    const other = this.all.indexOf(lane) < this.#wanted
+    const other = this.#numbered.indexOf(first) < this.#wanted
       ? this.#shared
       : undefined;
     if (other && other.queue.sinceMs < queue.sinceMs) {
+      if (isAhead) return undefined;
       const sharers = this.#stage.settings.batch.lingerMs > 0
         ? 1
         : this.#wanted;
       const count = other.turns!.shareOf(other.queue.count, sharers);
       return { ...other, count };
     }
-    return queue.count > 0 ? { queue, count: queue.count } : undefined;
+    if (queue.count === 0) return undefined;
+    if (!team) return { queue, count: queue.count };
+    const { records = Infinity } = this.#service!.overlap ?? {};
+    const count = Math.min(queue.count, records);
+    return { queue, count, turns: team.turns, isAhead };
+  }
+
+  /** A lane calls this when it has done all it can. Returns a lane of its queue that may take a batch. */
+  nextBeside(lane: Lane): Lane | undefined {
+    const team = this.#teams.get(lane.queue);
+    if (!team) return undefined;
+    const { lanes, turns } = team;
+    if (turns.count === 0) return lane === lanes[0] ? undefined : lanes[0];
+    if (lane.isFree || !this.#hasBatchAhead(team)) return undefined;
+    const free = lanes.find(({ isFree }) => isFree);
+    if (free || lanes.length >= this.#service!.overlap!.batches) return free;
+    const added = this.#makeLane(lane.queue);
+    lanes.push(added);
+    this.all.push(added);
+    return added;
+  }
+
+  /** Only a full batch goes ahead, as smaller ones cost more for each record. */
+  #hasBatchAhead({ lanes, turns }: Team<Lane>): boolean {
+    const { overlap } = this.#service!, { queue } = lanes[0]!;
+    return overlap !== undefined && turns.count < overlap.batches &&
+      (queue.count >= overlap.records ||
+        queue.bytes >= this.#stage.settings.batch.bytesMax);
   }
 
   #mustDeal(lane: Lane, healthy: number): boolean {
@@ -112,7 +165,7 @@ export class Lanes<Lane extends DealtLane> {
     this.#dealt.add(lane);
     this.#open(wanted);
     const owners = this.#owners ??= new Uint16Array(laneBuckets + 1);
-    const own = this.all.indexOf(lane);
+    const own = this.#numbered.indexOf(lane);
     for (let bucket = 0; bucket < laneBuckets; bucket++) {
       if (owners[bucket] === own) owners[bucket] = bucket % wanted;
     }
@@ -144,7 +197,7 @@ export class Lanes<Lane extends DealtLane> {
     records: Records,
     each: (queue: LaneQueue, records: Records, lane: Lane | undefined) => void,
   ): void {
-    const { all } = this, owners = this.#owners;
+    const all = this.#numbered, owners = this.#owners;
     this.#open(this.#stage.settings.parallelism);
     if (all.length === 1) return each(all[0]!.queue, records, all[0]);
     const sharing = this.#shared;
@@ -169,8 +222,12 @@ export class Lanes<Lane extends DealtLane> {
   }
 
   #open(count: number): void {
-    while (this.all.length < count) {
+    while (this.#numbered.length < count) {
       const lane = this.#makeLane();
+      if (allowsOverlap(this.#stage.settings)) {
+        this.#teams.set(lane.queue, { lanes: [lane], turns: new Turns() });
+      }
+      this.#numbered.push(lane);
       this.all.push(lane);
       this.queues.push(lane.queue);
     }
@@ -182,6 +239,14 @@ export function isAutomatic(
   { followsReplicas, stopsAtFailure }: CompiledStage,
 ): boolean {
   return followsReplicas === true && !stopsAtFailure;
+}
+
+/** A stage that writes must see a key in order. A number in `parallelism` is the number of calls that its user wants. */
+function allowsOverlap(stage: CompiledStage): boolean {
+  const { kind, selector, targetKey, stopsAtFailure, hasFixedLanes } = stage;
+  return (kind === "lookup" || kind === "transform" && !selector.hosted) &&
+    !targetKey && !stopsAtFailure && !hasFixedLanes &&
+    selector.loadBalance !== "consistent_hash";
 }
 
 /** A target must get the records of a partition in order, and so must the replica that a hash chooses. */

@@ -1,7 +1,7 @@
 /**
  * Runs one stage of a pipeline, with its lanes, its service and its dead letters. A stage takes records from its
  * queue only if the stages behind it have room. So queues stay within their limits, except for the outputs of split
- * records and the bytes of one answer.
+ * records and the bytes of one answer, and for batches that lanes give back.
  */
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
@@ -17,6 +17,7 @@ import { noteMissed } from "./batch_outcomes.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { DedupeRun } from "./dedupe_run.ts";
 import { idleAdvice } from "./idle_replicas.ts";
+import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { Lanes, type Supply } from "./lanes.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
@@ -68,12 +69,12 @@ export class StageRun implements LaneStage, FlushedStage {
     this.#dedupe = dedupe;
     this.#service = service;
     this.flusher = flusher;
-    const openLane = (): AnyLane => {
-      const lane = makeLane!();
+    const openLane = (queue?: LaneQueue): AnyLane => {
+      const lane = makeLane!(queue);
       if (this.#closed) lane.close();
       return lane;
     };
-    this.#lanes = new Lanes(this, openLane, () => service?.replicas);
+    this.#lanes = new Lanes(this, openLane, service);
   }
 
   /** Finds the next stages with a queue. A dedupe stage has none, so the stages behind it count. */
@@ -147,6 +148,10 @@ export class StageRun implements LaneStage, FlushedStage {
 
   supplyOf(lane: AnyLane): Supply | undefined {
     return this.#lanes.supplyOf(lane);
+  }
+
+  nextBeside(lane: AnyLane): AnyLane | undefined {
+    return this.#lanes.nextBeside(lane);
   }
 
   takeable(count: number): number {

@@ -24,6 +24,8 @@ import {
 import {
   breakersKeptMax,
   busyPauseMs,
+  overlapBatchesMax,
+  overlapPauseMs,
   unavailableAfterFailures,
 } from "../../limits.ts";
 import type { StageScope } from "./stage_scope.ts";
@@ -44,6 +46,14 @@ export interface EndedCall<Kind extends ServedKind> {
   readonly lastPass: Pass | undefined;
   /** True if the target can have records of the call without having said so. */
   isUnanswered?: boolean;
+  /** When its answer came. A lane can read it later. */
+  endMs?: number;
+}
+
+/** How many batches of one queue the service takes at once, and how many records in each. */
+export interface Overlap {
+  readonly batches: number;
+  readonly records: number;
 }
 
 export class StageService<Kind extends ServedKind> {
@@ -66,6 +76,9 @@ export class StageService<Kind extends ServedKind> {
   #bytesMax = Infinity;
   /** The limit before calls failed. It is restored if a record was the cause and not the size. */
   #recordsMaxBefore: number | undefined;
+  /** As the latest answer has shown it, and the time before which no batch is taken ahead. */
+  #overlap: Overlap | undefined;
+  #overlapFromMs = -Infinity;
   /** Dead letters without proof since the last success. */
   unproven = 0;
 
@@ -103,6 +116,27 @@ export class StageService<Kind extends ServedKind> {
   /** Bytes of records in one call that a proxy before the service lets pass. */
   get bytesMax(): number {
     return this.#bytesMax;
+  }
+
+  /** Undefined if each batch must wait for the one before it. */
+  get overlap(): Overlap | undefined {
+    const { clock } = this.#stage.run.context.ports;
+    const isWell = this.#overlap && !this.#trouble &&
+      clock.monotonicMs() >= this.#overlapFromMs;
+    return isWell ? this.#overlap : undefined;
+  }
+
+  /** After a failure, calls ahead would often be in vain. They can even be its cause. */
+  pauseOverlap(): void {
+    const { clock } = this.#stage.run.context.ports;
+    this.#overlapFromMs = clock.monotonicMs() + overlapPauseMs;
+  }
+
+  /** True if a batch need not wait for its turn. A call that tests an instance must, as its result counts at once. */
+  allowsAhead(choice: Choice<Kind> | { readonly kind: "gone" }): boolean {
+    if (choice.kind !== "call") return choice.kind === "busy";
+    const { id, batchesMax = 1 } = choice.instance;
+    return batchesMax > 1 && !this.#breakers.has(id) && !this.#failing.has(id);
   }
 
   /** Chooses an instance. `only` names the one instance that is allowed. */
@@ -210,12 +244,14 @@ export class StageService<Kind extends ServedKind> {
       progressed: () => this.#noteProgress(call),
     }, sent).then((answer) => {
       calls.end(id);
+      call.endMs = clock.monotonicMs();
       answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
       const mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       calls.end(id);
+      this.pauseOverlap();
       if (records > 1 && isTooLargeForProxy(error.cause)) this.#shrink(bytes);
       failed(error, call, mayBeOthers);
     });
@@ -232,14 +268,13 @@ export class StageService<Kind extends ServedKind> {
 
   /** Notes an answered call with this number of records. */
   succeeded(
-    { instance: { id }, startMs }: EndedCall<Kind>,
+    { instance, startMs, endMs = startMs }: EndedCall<Kind>,
     records: number,
   ): void {
-    const { counters, run } = this.#stage;
+    const { counters } = this.#stage, { id } = instance;
     const isBack = this.#outages > 0;
     this.#outages = this.#failures = this.unproven = 0;
     this.#trouble = undefined;
-    const endMs = run.context.ports.clock.monotonicMs();
     const ms = endMs - startMs;
     counters.calls++;
     counters.callMs += ms;
@@ -249,6 +284,7 @@ export class StageService<Kind extends ServedKind> {
       remember(this.#passes, id, { startMs, endMs });
     }
     if (this.#recordsMax < Infinity) this.#growAfter(records, ms);
+    this.#overlap = this.#overlapAfter(instance, ms);
     this.#failing.delete(id);
     if (this.#breakers.delete(id) || isBack) this.#stage.wake(isBack);
   }
@@ -330,6 +366,18 @@ export class StageService<Kind extends ServedKind> {
   #shrink(refused: number): void {
     const least = this.#stage.settings.batch.bytesMax / 64;
     this.#bytesMax = Math.max(least, Math.min(this.#bytesMax, refused * 2 / 3));
+  }
+
+  /** A service may work on one call at a time. Even then, all of them should end in half of the timeout. */
+  #overlapAfter(
+    { batchesMax = 1, recordsMax = Infinity }: ServiceInstance<Kind>,
+    ms: number,
+  ): Overlap | undefined {
+    const { retry, batch } = this.#stage.settings;
+    const inTime = Math.floor(retry.attemptTimeoutMs / 2 / ms);
+    const batches = Math.min(batchesMax, overlapBatchesMax, inTime);
+    const records = Math.min(recordsMax, batch.recordsMax);
+    return batches > 1 ? { batches, records } : undefined;
   }
 
   /** Allows larger calls if twice as many records would take at most half of the timeout. */

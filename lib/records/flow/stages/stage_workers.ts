@@ -9,6 +9,7 @@ import { hashOfNames } from "../lineage.ts";
 import type { ServedKind } from "../ports.ts";
 import { DedupeRun } from "./dedupe_run.ts";
 import { Lane } from "./lane.ts";
+import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { type FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import { StageService } from "./stage_service.ts";
@@ -24,11 +25,11 @@ export type AnyLane =
 export interface Workers {
   readonly service?: Pick<
     StageService<ServedKind>,
-    "trouble" | "replicas" | "lookAgain" | "forgetFailures"
+    "trouble" | "replicas" | "overlap" | "lookAgain" | "forgetFailures"
   >;
   readonly flusher?: SinkFlusher;
   readonly dedupe?: DedupeRun;
-  readonly makeLane?: () => AnyLane;
+  readonly makeLane?: (queue?: LaneQueue) => AnyLane;
 }
 
 type Stage = LaneStage & FlushedStage;
@@ -93,5 +94,6 @@ function serve<Kind extends ServedKind>(
 ) {
   const service = new StageService(stage, kind);
   const plan = withSpans(stage, planCall);
-  return { service, makeLane: () => new Lane(stage, service, plan) };
+  const makeLane = (queue?: LaneQueue) => new Lane(stage, service, plan, queue);
+  return { service, makeLane };
 }

@@ -4,6 +4,8 @@
 export interface TakingLane {
   /** Forwards the finished records before this position of its batch. Returns true if all of them are finished. */
   forwardBefore(end: number): boolean;
+  /** If its batch was taken ahead, puts it back into the queue and returns true. */
+  giveBack(): boolean;
   pump(): void;
 }
 
@@ -13,6 +15,11 @@ export class Turns {
   /** The size of the batches in this round, and how many are left. */
   #share = 0;
   #left = 0;
+
+  /** The number of parts that were taken and are not forwarded. */
+  get count(): number {
+    return this.#open.length;
+  }
 
   /** How many of the queued records the next lane takes. A lane waits for the earlier ones, so a round has equal batches. */
   shareOf(queued: number, lanes: number): number {
@@ -28,6 +35,11 @@ export class Turns {
   add(lane: TakingLane, end: number): void {
     this.#open.push({ lane, end });
     this.#left--;
+  }
+
+  /** Returns the batches that were taken ahead to their queue, in their order. */
+  recall(): void {
+    while (this.#open.at(-1)?.lane.giveBack()) this.#open.pop();
   }
 
   /** Forwards all that no earlier record holds back. */
