@@ -126,6 +126,24 @@ Deno.test("a transform gets no more records and calls than it states, from all i
   assertEquals((await shop.stage()).errors, 0n);
 });
 
+Deno.test("one lane overlaps its calls only at a transform that states a number of batches", async () => {
+  for (const maxConcurrentBatches of [0, 3]) {
+    await using setup = await RouterSetup.start();
+    const shop = new Shop(setup), store = await shop.store();
+    const model = new PlainServer().shouts({
+      getCapabilities: () => ({ maxBatchSize: 7, maxConcurrentBatches }),
+    });
+    model.before = nextTurn;
+    await shop.serve(model, "model", ServiceType.Transform);
+    await shop.apply({ transform: "model" });
+    // The first batch goes alone.
+    await shop.push(texts(1));
+    await shop.push(texts(300).slice(1));
+    assertEquals(model.most > 1, maxConcurrentBatches > 1);
+    assertEquals(store.texts, loud(texts(300)));
+  }
+});
+
 Deno.test("a stage with a backlog does not starve another stage at a service with one call at a time", async () => {
   await using setup = await RouterSetup.start();
   const shop = new Shop(setup), store = await shop.store();

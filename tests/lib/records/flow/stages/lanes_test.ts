@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../../lib/base/errors.ts";
+import type { Stage } from "../../../../../proto/messages/router.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import {
   batches,
@@ -162,4 +163,106 @@ Deno.test("replicas of a sink that answer pending store each key in order, also 
     const used = new Set(world.callsOf("archive").map((each) => each.instance));
     if (settings === auto) assertEquals(used.size, 3);
   }
+});
+
+Deno.test("a lane has several batches in flight only if its service and its stage allow it", () => {
+  const callsAtOnce = (
+    batchesMax: number,
+    stage: Partial<Stage>,
+    more = {},
+  ) => {
+    const world = new FlowWorld();
+    world.serve("enrich", (all) => ({ ...passesOn(all), afterMs: 100 }), {
+      batchesMax,
+    });
+    world.serve("archive", writesAll);
+    const pipeline = through("transform", { ...batches(10, 0), ...stage });
+    const stages = pipeline.stages.map((each) => ({
+      ...each,
+      ...each.id === "enrich" && more,
+    }));
+    world.flow.setPipeline({ ...pipeline, stages });
+    world.source().push(orders(1, 300));
+    world.time.pass(150);
+    // The first call goes alone.
+    return world.callsOf("enrich").length - 1;
+  };
+  assertEquals([1, 2, 99].map((stated) => callsAtOnce(stated, {})), [1, 2, 4]);
+  assertEquals(callsAtOnce(99, auto), 4);
+  assertEquals(callsAtOnce(99, { parallelism: 1 }), 1);
+  assertEquals(callsAtOnce(99, {}, { stopsAtFailure: true }), 1);
+  assertEquals(
+    callsAtOnce(99, {}, { targetKey: { parts: ["key"], from: "stage" } }),
+    1,
+  );
+});
+
+Deno.test("batches in flight give the order and the dead letters of single batches, through faults and updates", () => {
+  let overlaps = 0;
+  for (let seed = testSeed, last = seed + 40; seed < last; seed++) {
+    const world = new FlowWorld({}, seed),
+      count = 300,
+      below = (n: number) => Math.floor(world.random() * n);
+    // Only the records behind a row of bad ones can prove that the service works.
+    const firstBad = 20 + below(200), lastBad = firstBad + below(15);
+    const isBad = (n: number) => n >= firstBad && n <= lastBad;
+    const hasOutages = seed % 3 === 0, replicas = 1 + seed % 2;
+    let busyUntil = 0;
+    const enrich = (records: readonly SeenRecord[]) => {
+      const afterMs = 1 + below(40), nowMs = world.time.monotonicMs();
+      if (nowMs < busyUntil) overlaps++;
+      busyUntil = nowMs + afterMs;
+      if (hasOutages && below(12) === 0) {
+        return {
+          afterMs,
+          error: Code.Unavailable,
+          noAnswer: "unsent" as const,
+        };
+      }
+      return records.some((each) => isBad(numberOf(each)))
+        ? { afterMs, error: Code.Internal }
+        : { afterMs, ...passesOn(records) };
+    };
+    for (let n = 0; n < replicas; n++) {
+      world.serve("enrich", enrich, { batchesMax: 4 });
+    }
+    world.serve("archive", writesAll);
+    const update = () =>
+      world.flow.setPipeline(
+        through("transform", {
+          ...batches(5 + below(30), below(2)),
+          ...retries(3, 10),
+        }),
+      );
+    update();
+    const source = world.source();
+    for (let from = 0; from < count; from += 50) {
+      source.push(
+        Array.from(
+          { length: 50 },
+          (_, at) => order(from + at + 1, { key: Uint8Array.of(at) }),
+        ),
+      );
+    }
+    world.time.pass(below(300));
+    const isUpdated = seed % 5 === 0;
+    if (isUpdated) update();
+    assert(
+      world.time.runUntil(() => source.acks.length === count),
+      `SEED=${seed}: standstill`,
+    );
+    const all = Array.from({ length: count }, (_, at) => at + 1);
+    assertEquals(
+      world.deadSequences.toSorted((a, b) => a - b),
+      all.filter(isBad),
+      `SEED=${seed}`,
+    );
+    assertEquals(
+      world.sequencesOf("archive").flat(),
+      all.filter((n) => !isBad(n)),
+      `SEED=${seed}`,
+    );
+    assertEquals(world.flow.inFlight.bytes, 0, `SEED=${seed}`);
+  }
+  assert(overlaps > 100);
 });

@@ -9,6 +9,7 @@ Deno.test("Turns lets a lane forward only when all earlier records are finished"
       if (this.finished >= end) forwarded.add(`${name}${end}`);
       return this.finished >= end;
     },
+    giveBack: () => false,
     pump: () => turns.pass(),
   });
   const [a, b] = [lane("a"), lane("b")];
@@ -27,7 +28,11 @@ Deno.test("Turns divides the end of a backlog equally between all lanes", () => 
   const turns = new Turns(), taken = [];
   for (let queued = 8_000; queued > 0; queued -= taken.at(-1)!) {
     taken.push(Math.min(2_000, turns.shareOf(queued, 3)));
-    turns.add({ forwardBefore: () => false, pump: () => {} }, 0);
+    turns.add({
+      forwardBefore: () => false,
+      giveBack: () => false,
+      pump: () => {},
+    }, 0);
   }
   assertEquals(taken, [2_000, 2_000, 2_000, 667, 667, 666]);
 });
