@@ -32,7 +32,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   edits: [{
     file: `${lanes}.ts`,
-    from: "if (lane.holder) return undefined;",
+    from: "lane.holder || ",
     to: "",
   }],
 }, {
