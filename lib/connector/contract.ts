@@ -274,6 +274,8 @@ export interface WriteCall extends Pick<StageContext, "pulse"> {
   readonly checkLease?: (() => Promise<void>) | undefined;
   /** A driver calls it if it gives up a request that the server may still apply, as after a cut connection. */
   readonly lostAnswer?: (() => void) | undefined;
+  /** Gets the error that ends a write after some records. The write reports the others as not tried. */
+  readonly cutShort?: (error: unknown) => void;
   readonly hasReplacesBy?: boolean;
 }
 

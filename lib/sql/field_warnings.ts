@@ -57,9 +57,13 @@ export class FieldWarnings {
       );
     }
     for (const column of columns) {
-      if (!column.field && !column.isAlwaysIdentity) continue;
-      if (!this.#filled.has(column.name)) this.#watch(column, rows);
+      if (this.watches(column)) this.#watch(column, rows);
     }
+  }
+
+  /** True if the next values of a column can decide about a warning. */
+  watches({ name, field, isAlwaysIdentity }: Column): boolean {
+    return (!!field || isAlwaysIdentity) && !this.#filled.has(name);
   }
 
   #watch(column: Column, { accepted, cells, table }: Rows): void {

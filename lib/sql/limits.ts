@@ -8,3 +8,9 @@ export const columnStemBytesMax = 54;
 export const tableChangesMax = 20;
 /** Length of the name of a copied index or foreign key. A longer name is cut. */
 export const ruleNameBytesMax = 63;
+/** Bytes of the lines of blocks that a sink writes at a time. More go into its next transactions. */
+export const blockStepBytesMax = 8 * 1024 * 1024;
+/** Bytes of lines from which a sink begins to write blocks as they are. Fewer go as records, which need fewer round trips. */
+export const blockStepBytesMin = 256 * 1024;
+/** Rows that go as records after a database has refused lines. The number doubles with each refusal, up to this. */
+export const blockPauseRowsMax = 1_000_000;

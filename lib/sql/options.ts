@@ -38,8 +38,9 @@ export interface TableOptions extends RowOptions {
   readonly table: string;
   /** Only PostgreSQL has this option. */
   readonly remove_zero_bytes?: boolean | undefined;
-  /** Set for a draft. */
+  /** These two are set for a draft. */
   readonly formerTypes?: FormerTypes;
+  readonly showsOrder?: boolean | undefined;
   /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
   readonly sourceKey?: readonly string[] | undefined;
   /** No option: set if the source has sent the definition of the table. */

@@ -17,6 +17,7 @@ import {
 import { type Targets, withTargets } from "../connector/names/target_writer.ts";
 import { hasPlaceholder } from "../connector/names/template.ts";
 import { type OpenBuilder, withCompletion } from "./definitions/completion.ts";
+import { OutOfTime } from "./halves.ts";
 import { optionsForTable } from "./options.ts";
 import {
   checkDrafts,
@@ -83,11 +84,13 @@ function withoutRepeats(
     );
   return async (batch, call) => {
     if (stop) throw stop;
-    const failures = await write(batch, call).catch((error) => {
-      throw hasCode(error, Code.FailedPrecondition)
+    const failed = (error: unknown) =>
+      hasCode(error, Code.FailedPrecondition) || error instanceof OutOfTime
         ? error
         : stopBy(messageOf(error));
-    });
+    const failures = await write(batch, { ...call, cutShort: failed })
+      .catch((error) => Promise.reject(failed(error)));
+    if (stop) throw stop;
     if (call.signal.aborted) throw stopBy("it took too long");
     return failures;
   };

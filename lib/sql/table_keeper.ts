@@ -115,10 +115,14 @@ export class TableKeeper<C extends StoredColumn> {
     return tableOf(catalog, { ...options, columns, ...keyless });
   }
 
-  /** The rows for the table as it was last seen. Undefined if there is none, or if it must change. */
+  /** The table as it was last seen. Undefined if the next batch must go through `write`. */
+  get table(): Table<C> | undefined {
+    return this.#options.formerTypes?.fixed.size ? undefined : this.#table;
+  }
+
+  /** The rows for that table. Undefined if there is none, or if it must change. */
   async rowsAsBefore(batch: BatchView): Promise<Rows<C> | undefined> {
-    if (this.#options.formerTypes?.fixed.size) return undefined;
-    const rows = this.#table && new Rows(batch, this.#table);
+    const { table } = this, rows = table && new Rows(batch, table);
     if (!rows || this.#newNames(rows, batch).size > 0 || this.#widening(rows)) {
       return undefined;
     }

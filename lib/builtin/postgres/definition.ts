@@ -51,6 +51,7 @@ import {
 import {
   postgresBatchBytes,
   postgresBatchRecords,
+  postgresBlockBatchBytes,
   postgresConnections,
 } from "./limits.ts";
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
@@ -261,6 +262,12 @@ export const postgresSink: Spec<SinkOptions> = {
       hasTransactions: true,
       ...fittingFacts(options),
       ...!mirror && { batch: { maxRecords: postgresBatchRecords, maxBytes } },
+      ...!mirror && !options.columns && {
+        takesBlocks: {
+          maxRecords: postgresBatchRecords,
+          maxBytes: postgresBlockBatchBytes,
+        },
+      },
       // A mirror asks the servers whether it is in a loop.
       writes: mirror ? undefined : { servers: databasesOf(url), name: table },
     };

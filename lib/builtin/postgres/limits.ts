@@ -33,6 +33,13 @@ export const postgresKeptBytesMax = 2 * 1024 * 1024;
 /** Records and bytes of a batch for the sink. Each batch waits for the server's disk. More go into the next batch. */
 export const postgresBatchRecords = 50_000;
 export const postgresBatchBytes = 8 * 1024 * 1024;
+/** The same if blocks come. Their lines are about half as large, and several connections share them. */
+export const postgresBlockBatchBytes = 16 * 1024 * 1024;
+/** Bytes of lines for each connection of a sink. Fewer lines use fewer connections. */
+export const postgresPartBytesMin = 512 * 1024;
+/** Time for which one of several connections waits for a lock, which another of them may have. Then one connection writes the next steps. */
+export const postgresPartLockTimeoutMs = 250;
+export const postgresAloneSteps = 4;
 /** Rows, or bytes, of a batch from which a sink uses COPY. For less, the further round trips cost too much. */
 export const postgresSinkCopyRowsMin = 2_500;
 export const postgresSinkCopyBytesMin = 1280 * 1024;

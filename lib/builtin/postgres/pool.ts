@@ -22,12 +22,14 @@ import { loginPlanOf } from "./login/login_plan.ts";
 
 const pools = new Shared<Pool<PooledClient>>();
 
+/** A pool whose size is not set has at least `sizeMin` connections. */
 export function joinDatabase(
   options: ServerOptions,
   settings: Settings = {},
+  sizeMin = 0,
 ): Connections<PooledClient> {
   const { url, tls } = options, { idleMs } = loginPlanOf(url, tls);
-  const max = poolSizeOf(options);
+  const max = poolSizeOf(options, Math.max(sizeMin, poolConnectionsMax));
   const connections = joinPool(pools, [url, tls, settings, max], {
     server: serverOf(options),
     open: () => new PooledClient(options, settings),
@@ -42,9 +44,12 @@ export function joinDatabase(
   };
 }
 
-export function poolSizeOf({ url, max_connections }: ServerOptions): number {
+export function poolSizeOf(
+  { url, max_connections }: ServerOptions,
+  unset = poolConnectionsMax,
+): number {
   return max_connections ??
-    Number(loginPlanOf(url).known.connection_limit ?? poolConnectionsMax);
+    Number(loginPlanOf(url).known.connection_limit ?? unset);
 }
 
 /** The most connections that a stage uses for a large table. The default size of a pool does not bound the option. */

@@ -89,6 +89,7 @@ export const sqliteSink: Spec<SinkOptions> = {
     hasTransactions: true,
     ...fileFacts(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
+    takesBlocks: !options.mirror && !options.columns,
   }),
 };
 

@@ -46,9 +46,7 @@ export class Inserts {
     for (const run of this.#cells.runs(indexes, false)) {
       const given = this.#cells.given(table.columns, run);
       const isDelete = this.#cells.deletes?.has(run[0]!);
-      const many = isDelete || keptColumns(given, table).length > 0
-        ? 1
-        : Math.ceil(sqliteStatementValues / given.length);
+      const many = isDelete ? 1 : statementRows(given, table);
       const rest = this.#insert(given, run, 0, many);
       this.#insert(given, run, rest, 1);
     }
@@ -151,12 +149,12 @@ export class Inserts {
 }
 
 /** SQLite's own reading of a text knows no booleans, and can miss the nearest double. */
-function isConverted({ kind }: DataType): boolean {
+export function isConverted({ kind }: DataType): boolean {
   return kind === "double" || kind === "boolean";
 }
 
 /** Undefined if the text is no value of the type. SQLite would store NaN as NULL, so it is a text. */
-function cellValue(
+export function cellValue(
   { kind }: DataType,
   bytes: Uint8Array,
   start: number,
@@ -166,6 +164,12 @@ function cellValue(
   if (numberIn(bytes, start, end)) return Number(textIn(bytes, start, end));
   const special = nonFiniteIn(bytes, start, end);
   return Number.isNaN(special) ? "NaN" : special;
+}
+
+export function statementRows(given: readonly Column[], table: Table): number {
+  return keptColumns(given, table).length > 0
+    ? 1
+    : Math.ceil(sqliteStatementValues / given.length);
 }
 
 function deleteOf(key: readonly Column[], { name }: Table): string {

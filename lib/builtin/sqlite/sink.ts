@@ -12,14 +12,21 @@ import {
 } from "../../connector/connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../connector/contract.ts";
 import { unknownFault } from "../../connector/sink/unknown_fault.ts";
+import {
+  BlockWrites,
+  type Lines,
+  type LinesCall,
+  rowsIn,
+} from "../../sql/block_writes.ts";
 import { FieldWarnings } from "../../sql/field_warnings.ts";
 import type { Rows } from "../../sql/rows.ts";
-import { keyWarnings } from "../../sql/table.ts";
+import { keyWarnings, type Table } from "../../sql/table.ts";
 import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
 import { tableStore } from "./created_table.ts";
 import { Database, isFailedExpression, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Inserts } from "./inserts.ts";
+import { insertLines, storedType } from "./inserted_lines.ts";
 import type { SqliteColumn } from "./table.ts";
 import { tryInsert, tryWrite } from "./write_trial.ts";
 
@@ -78,6 +85,7 @@ export class TableSession implements Session {
   readonly #database: Database;
   readonly keeper: TableKeeper<SqliteColumn>;
   readonly #warnings: FieldWarnings;
+  readonly #blocks: BlockWrites<SqliteColumn>;
 
   constructor(
     database: Database,
@@ -88,27 +96,60 @@ export class TableSession implements Session {
     this.#database = database;
     this.keeper = keeperOf(this.#database, options, stage);
     this.#warnings = warnings;
+    this.#blocks = new BlockWrites(
+      this.keeper,
+      warnings,
+      {
+        typeOf: storedType,
+        write: (lines, call) => this.#writeLines(lines, call),
+      },
+      (batch, call) => this.#writeRecords(batch, call),
+    );
   }
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
-    const database = this.#database;
     try {
-      let rows = await this.keeper.rowsAsBefore(batch);
-      if (!rows || !await this.#writeAsBefore(rows, call)) {
-        rows = await this.keeper.write(
-          batch,
-          call,
-          (rows, indexes) => this.#writeAll(rows, indexes, call),
-        );
-      }
-      if (rows) this.#warnings.add(rows);
+      await this.#blocks.write(batch, call);
     } catch (error) {
-      throw database.fault(error);
+      throw this.#database.fault(error);
     }
   }
 
   close(): void {
     this.#database.close();
+  }
+
+  async #writeLines(
+    lines: Lines<SqliteColumn>,
+    call: LinesCall,
+  ): Promise<number> {
+    const database = this.#database, count = rowsIn(lines.blocks);
+    if (!database.exists) return count;
+    try {
+      await this.#inTransaction(
+        lines.table,
+        0,
+        call,
+        () => insertLines(database, lines),
+      );
+    } catch (error) {
+      if (error instanceof TableChanged || refusalOf(error)) return count;
+      throw this.#writeFault(error);
+    }
+    call.committed(count);
+    return 0;
+  }
+
+  async #writeRecords(batch: BatchView, call: SessionCall): Promise<void> {
+    let rows = await this.keeper.rowsAsBefore(batch);
+    if (!rows || !await this.#writeAsBefore(rows, call)) {
+      rows = await this.keeper.write(
+        batch,
+        call,
+        (rows, indexes) => this.#writeAll(rows, indexes, call),
+      );
+    }
+    if (rows) this.#warnings.add(rows);
   }
 
   /** Guesses that the table is unchanged and takes all rows. Returns false if nothing was written. */
@@ -151,21 +192,33 @@ export class TableSession implements Session {
     }
   }
 
-  /** Throws `TableChanged` if the rows were made for another version of the table. */
   #commit<T>(
     rows: Rows<SqliteColumn>,
     indexes: readonly number[],
-    { checkLease }: SessionCall,
+    call: SessionCall,
     work: (inserts: Inserts) => T,
+  ): Promise<T> {
+    return this.#inTransaction(
+      rows.table,
+      indexes[0],
+      call,
+      () => work(new Inserts(this.#database, rows)),
+    );
+  }
+
+  /** Throws `TableChanged` if the rows, which begin at `from`, were made for another version of the table. */
+  #inTransaction<T>(
+    { version }: Table,
+    from: number | undefined,
+    { checkLease }: Pick<SessionCall, "checkLease">,
+    work: () => T,
   ): Promise<T> {
     const database = this.#database;
     return database.write(async () => {
       // The file is locked by now. If the lease ends before the commit, the next owner waits for it.
       if (checkLease) await checkLease();
-      if (database.version() !== rows.table.version) {
-        throw new TableChanged(indexes[0]);
-      }
-      return work(new Inserts(database, rows));
+      if (database.version() !== version) throw new TableChanged(from);
+      return work();
     });
   }
 

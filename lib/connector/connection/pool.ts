@@ -1,6 +1,6 @@
 /**
  * A bounded number of connections that stages with the same server and login share. A call has its
- * connection alone, and must not ask for a second one. The pool dials one connection at a time, and a
+ * connection alone, and must not wait for a second one. The pool dials one connection at a time, and a
  * waiting call takes whichever is free first. So it also works with a server that allows only a few.
  * A connection whose call fails is closed, so a call that timed out cannot disturb the next one.
  */
@@ -62,6 +62,8 @@ export interface Connections<Connection> {
     work: (connection: Connection, loan: Loan) => Promise<T>,
     call: PoolCall,
   ): Promise<T>;
+  /** Closes the idle connections of this stage but one, so a server that allows only a few has room for others. */
+  shrink(): Promise<void>;
   /** Ends the calls of this stage. */
   close(): Promise<void>;
 }
@@ -78,6 +80,7 @@ export function joinPool<Connection extends Pooled>(
   return {
     use: (work, call) =>
       isClosed ? Promise.reject(closed()) : pool.use(usage, work, call),
+    shrink: () => pool.shrink(usage),
     async close() {
       isClosed = true;
       await Promise.all([pool.dismiss(usage), release()]);
@@ -186,6 +189,11 @@ export class Pool<Connection extends Pooled> {
     const own = [...this.#busy, ...this.#idle]
       .filter((entry) => entry.usage === usage);
     await Promise.all(own.map((entry) => this.#remove(entry)));
+  }
+
+  async shrink(usage: Usage): Promise<void> {
+    const own = this.#idle.filter((entry) => (entry.usage ?? usage) === usage);
+    await Promise.all(own.slice(0, -1).map((entry) => this.#remove(entry)));
   }
 
   /** All stages must have been dismissed. */

@@ -21,6 +21,8 @@ export interface SessionCall
   extends Pick<WriteCall, "checkLease" | "lostAnswer"> {
   /** The session is closed if the write takes longer. */
   readonly timeoutMs: number;
+  /** Aborts when the write has failed, for work that it has on further connections. */
+  readonly signal: AbortSignal;
   /** Reports that these records are durable already. The list must not change afterwards. */
   written(indexes: Iterable<number>): void;
   /** Reports that record `i` can never be written. */
@@ -49,7 +51,9 @@ export function sessionWrite<Connection>(
     const { timeoutMs, signal, checkLease, lostAnswer, pulse } = call;
     const settled: Iterable<number>[] = [];
     const refusals: Failure[] = [];
+    const failing = new AbortController();
     const reports: Omit<SessionCall, "timeoutMs"> = {
+      signal: failing.signal,
       checkLease,
       lostAnswer,
       written: (indexes) => void settled.push(indexes),
@@ -66,8 +70,10 @@ export function sessionWrite<Connection>(
       );
       return refusals;
     } catch (error) {
+      failing.abort(error);
       const done = new Set(settled.flatMap((indexes) => [...indexes]));
       if (done.size === 0) throw error;
+      call.cutShort?.(error);
       const rest = [...Array(batch.count).keys()].filter((i) => !done.has(i));
       return refusals.concat(rest.map((i) => failureAt(i)));
     }

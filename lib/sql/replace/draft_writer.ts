@@ -57,6 +57,8 @@ export interface OpenDraft {
   /** True if the draft stores each row that it does not refuse, unless `on_conflict` is set. */
   readonly keepsEachRow: boolean;
   readonly formerTypes: FormerTypes;
+  /** True if the table's triggers or counters show the order of the draft's rows. */
+  readonly showsOrder?: boolean;
   readonly madeFrom?: Draft["madeFrom"];
 }
 
@@ -157,9 +159,9 @@ export async function openDrafts<Options extends ReplaceOptions>(
     new TableWords(name, tables[n]!.table)
   );
   const set = await openSet(setups.map(({ options, stage }, n) => {
-    const { name: table, formerTypes } = open.drafts[n]!;
+    const { name: table, formerTypes, showsOrder } = open.drafts[n]!;
     return {
-      options: { ...options, table, formerTypes },
+      options: { ...options, table, formerTypes, showsOrder },
       stage: { ...stage, log: words[n]!.log(stage.log) },
     };
   })).catch((error) => {
@@ -178,6 +180,7 @@ export async function openDrafts<Options extends ReplaceOptions>(
       );
     }),
     async draft(written) {
+      await set.finish?.(0);
       const draft = await finished(open, tables, written);
       open.drafts.forEach(({ formerTypes }, n) =>
         formerTypes.report(tables[n]!.table, stage.log)

@@ -1,11 +1,22 @@
 /** Large batches of the sink, which it writes with COPY if that stores the same as INSERT. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
-import { postgresSinkCopyRowsMin } from "../../../lib/builtin/postgres/limits.ts";
+import {
+  postgresPartBytesMin,
+  postgresSinkCopyRowsMin,
+} from "../../../lib/builtin/postgres/limits.ts";
 import { oddRows, rowsTo } from "../../contract/acceptance/rows.ts";
+import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import {
+  assertBothWaysAlike,
+  blockOf,
+  columnOf,
+  WatchedBatch,
+} from "../sql/block_rows.ts";
 import { trialOf } from "../sql/created_tables.ts";
 
 shortenPolls();
@@ -108,5 +119,212 @@ testOrSkip(postgresMissing, "large batches for postgres", async (t) => {
     await sql`create policy most on secure with check (n > 1)`;
     assertMatch((await sink.write(many))[0]!, /row-level security/);
     assertEquals(await commands("secure"), [`inse|${many.length - 1}`]);
+  });
+});
+
+const columns = [
+  columnOf("id", "number", "bigint"),
+  columnOf("price", "number", "numeric(9,2)"),
+  columnOf("note", "text", "text"),
+];
+const note = "x".repeat(postgresPartBytesMin / 100);
+
+/** Rows for four connections, of which each gets 100. `ids` has the id of a row, if that is not its number. */
+function fourParts(from = 0, ids: Record<number, number> = {}): WatchedBatch {
+  const lines = Array.from(
+    { length: 400 },
+    (_, n) => `${1_000 + (ids[n] ?? from + n)}\t${100 + n}.25\t${note}`,
+  );
+  return new WatchedBatch(
+    [lines.slice(0, 150), lines.slice(150)].map((it) => blockOf(columns, it)),
+  );
+}
+
+function failuresIn(outcomes: readonly string[]): number[] {
+  return outcomes.flatMap((it, n) => it === "ok" ? [] : n);
+}
+
+testOrSkip(postgresMissing, "blocks for postgres", async (t) => {
+  await using server = await PostgresServer.start();
+  const { sql, url } = server;
+  const trial = await trialOf(
+    postgresSink,
+    { url },
+    (text) => sql.unsafe(text).values(),
+  );
+  const { open, rows } = trial;
+  /** The default of `pid` shows the connection, and is not volatile. The row 1001 is slow. */
+  const prepare = async (
+    table: string,
+    rest = ", primary key (id)",
+    options = {},
+    stage = stageOf(),
+  ) => {
+    await sql.unsafe(
+      `create table ${table} (id bigint check (id > 0 and (id <> 1001 or pg_sleep(0.05)::text = '')),
+      price numeric(9,2), note text, pid int default pg_backend_pid() ${rest})`,
+    );
+    return await open(table, { create: false, ...options }, stage);
+  };
+  /** The rows of a table, and its connections or its transactions. */
+  const spread = async (table: string, by = "xmin::text") =>
+    (await rows(`select count(*), count(distinct ${by}) from ${table}`))[0]!;
+  /** A check of the lease, which holds the first commit back until so many parts are copied. */
+  const afterParts = (count: number, first = async () => {}) => {
+    let waiting: Promise<void> | undefined;
+    const copied = () =>
+      sql`select from pg_stat_activity where state = 'idle in transaction' and query ~ 'as version'`;
+    return () =>
+      waiting ??= until(async () => (await copied()).length === count).then(
+        first,
+      );
+  };
+
+  await t.step("does with blocks what it does with their records", async () => {
+    await sql`create domain document as jsonb`;
+    await assertBothWaysAlike(
+      trial,
+      (text) => sql.unsafe(text),
+      (column) => `${column}::text, pg_typeof(${column})::text`,
+      ["bytea", "varchar(3)", "int[]", "document", "interval"],
+    );
+  });
+
+  await t.step("commits the parts of four connections in order", async () => {
+    await using sink = await prepare("spread");
+    const batch = fourParts(), seen: string[] = [], wait = afterParts(4);
+    await sink.write(batch, undefined, undefined, async () => {
+      await wait();
+      seen.push(...await rows("select count(*), max(id) from spread"));
+    });
+    assertEquals(seen, ["0|null", "100|1099", "200|1199", "300|1299"]);
+    assertEquals([await spread("spread", "pid"), batch.asRecords], [
+      "400|4",
+      0,
+    ]);
+  });
+
+  await t.step("commits no part after the lease has ended", async () => {
+    await using sink = await prepare("leased");
+    let checks = 0;
+    const outcomes = await sink.write(
+      fourParts(),
+      undefined,
+      undefined,
+      () =>
+        ++checks > 1 ? Promise.reject(new Error("late")) : Promise.resolve(),
+    );
+    assertEquals(outcomes.indexOf("not tried"), 100);
+    assertEquals(await spread("leased"), "100|1");
+  });
+
+  await t.step("uses one connection if the order can show", async () => {
+    await sql.unsafe(
+      "create function pass() returns trigger language plpgsql as 'begin return new; end'",
+    );
+    const tables = {
+      keyless: "",
+      counted: ", n serial, primary key (id)",
+      tree: ", parent bigint references tree, primary key (id)",
+      deferred: ", primary key (id), unique (price) deferrable",
+      watched:
+        ", primary key (id)); create trigger pass after insert on watched execute function pass(",
+    };
+    for (const [table, rest] of Object.entries(tables)) {
+      await using sink = await prepare(table, rest);
+      const batch = fourParts();
+      await sink.write(batch);
+      assertEquals([await spread(table), batch.asRecords], ["400|1", 0], table);
+    }
+  });
+
+  await t.step("numbers the rows of a draft in their order", async () => {
+    const rest = ", n serial, primary key (id)";
+    await using sink = await prepare("drafted", rest, { replace: true });
+    await sink.write(fourParts());
+    const [draft] = await rows(
+      "select relname from pg_class where relname ~ '^_conv' and relkind = 'r'",
+    );
+    assertEquals(await spread(draft!), "400|1");
+  });
+
+  await t.step("writes only a refused part as records", async () => {
+    await using sink = await prepare("refused");
+    const batch = fourParts(0, { 150: -1_001 });
+    assertEquals(failuresIn(await sink.write(batch)), [150]);
+    assertMatch(await spread("refused"), /^399/);
+    assert(batch.asRecords <= 101, `${batch.asRecords}`);
+  });
+
+  await t.step("lets the same row win among parts with one key", async () => {
+    const winners = { error: 195, nothing: 195, update: 301 };
+    for (const [mode, price] of Object.entries(winners)) {
+      const stage = stageOf(), table = `on_${mode}`;
+      const options = { on_conflict: mode };
+      await using sink = await prepare(table, undefined, options, stage);
+      await sink.write(fourParts(1_000));
+      // The third part comes to the key long before the first one.
+      const outcomes = await sink.write(fourParts(0, { 201: 95 }));
+      assertEquals(failuresIn(outcomes), mode === "error" ? [201] : []);
+      assertEquals(
+        await rows(`select price from ${table} where id = 1095`),
+        [`${price}.25`],
+      );
+      assertMatch(await spread(table), /^799/);
+      assertEquals(stage.logged, []);
+    }
+  });
+
+  await t.step("follows a migration that a part has waited for", async () => {
+    const stage = stageOf();
+    await using sink = await prepare("moved", undefined, {}, stage);
+    let writing!: Promise<string[]>;
+    await sql.begin(async (migration) => {
+      await migration`alter table moved alter price type numeric(9,1)`;
+      writing = sink.write(fourParts());
+      await until(async () =>
+        (await migration`select from pg_locks where not granted`).length > 0
+      );
+    });
+    assertEquals(failuresIn(await writing), []);
+    assertMatch(stage.logged[0]!, /less precision.*price/s);
+    assertMatch(await spread("moved"), /^400/);
+  });
+
+  await t.step(
+    "reports the committed part if connections are cut",
+    async () => {
+      await using sink = await prepare("cut");
+      const cut = afterParts(4, async () => {
+        await server.superuser`select pg_terminate_backend(pid, 1000) from (
+        select pid from pg_stat_activity where state = 'idle in transaction'
+        order by backend_start offset 1) as further`;
+      });
+      // The sink cannot know whether the server has got the second COMMIT, so it must not write that part again.
+      const outcomes = await sink.write(fourParts(), undefined, undefined, cut);
+      assertEquals(outcomes.indexOf("not tried"), 100);
+      assertEquals(
+        failuresIn(await sink.write(fourParts().slice(100, 400))),
+        [],
+      );
+      assertMatch(await spread("cut"), /^400/);
+    },
+  );
+
+  await t.step("uses the connections that the server allows", async () => {
+    await sql`create user few password 'elephant' connection limit 2`;
+    await sql`alter default privileges grant all on tables to few`;
+    const few = { url: url.replace("//postgres", "//few") }, stage = stageOf();
+    await using sink = await prepare("few", undefined, few, stage);
+    await sink.write(fourParts(), undefined, undefined, afterParts(2));
+    assertEquals([await spread("few", "pid"), stage.logged], ["400|2", []]);
+    // The steps after the rows need a connection of their own.
+    await sink.finish();
+    await until(
+      async () =>
+        (await sql`select from pg_stat_activity where usename = 'few'`)
+          .length === 1,
+      { stallMs: 5_000 },
+    );
   });
 });

@@ -12,6 +12,8 @@ import {
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";
+import { assertBothWaysAlike } from "../sql/block_rows.ts";
+import { trialOf } from "../sql/created_tables.ts";
 import { assertTombstonesDelete } from "../sql/table_tombstones.ts";
 import { SqliteFile } from "./file.ts";
 
@@ -190,4 +192,14 @@ Deno.test("sqlite sink deletes the row of a tombstone, if it is asked to", async
     execute: (sql) => file.exec(sql),
     texts: (sql) => file.values(sql).map(String),
   });
+});
+
+Deno.test("sqlite sink does with blocks what it does with their records", async () => {
+  using file = new SqliteFile();
+  await assertBothWaysAlike(
+    await trialOf(sqliteSink, { path: file.path }, (sql) => file.values(sql)),
+    (sql) => file.exec(sql),
+    (column) => `quote(${column})`,
+    ["", "blob"],
+  );
 });

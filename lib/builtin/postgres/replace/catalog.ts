@@ -13,6 +13,7 @@ export interface Relation {
   readonly hasRowSecurity: boolean;
   /** True if a BEFORE INSERT trigger can change a row. */
   readonly hasTrigger: boolean;
+  readonly hasAnyTrigger: boolean;
   /** True if rows can conflict in a way that the unique indexes of the table do not show. */
   readonly hidesConflicts: boolean;
   readonly columns: readonly RelationColumn[];
@@ -58,6 +59,7 @@ const relationSql = `
     has_table_privilege(c.oid, 'delete') as "mayDelete",
     row_security_active(c.oid) as "hasRowSecurity",
     exists(table before_insert) as "hasTrigger",
+    exists(select from pg_trigger where tgrelid in (table tree) and not tgisinternal) as "hasAnyTrigger",
     exists(table before_insert) or relkind = 'p' or exists(
       select from pg_index where indrelid = c.oid and indisexclusion) as "hidesConflicts",
     to_json(array(

@@ -37,6 +37,7 @@ export interface PlannedDraft extends OpenDraft {
   readonly schema: string;
   readonly prefix: string;
   readonly bareName: string;
+  showsOrder?: boolean;
 }
 
 const placesOf = (sql: Queries, tables: readonly { table: string }[]) =>
@@ -110,7 +111,7 @@ export async function firstTaken(
   return drafts.find((_, n) => !locks[n]!.held);
 }
 
-/** Also drops the drafts of killed runs. It fills `formerTypes`. */
+/** Also drops the drafts of killed runs. It fills `formerTypes` and `showsOrder`. */
 export async function makeDrafts(
   sql: Sql,
   drafts: readonly PlannedDraft[],
@@ -120,6 +121,9 @@ export async function makeDrafts(
   const places = await placesOf(sql, drafts.map(({ options }) => options));
   for (const [n, table] of (await relationsAt(sql, places)).entries()) {
     const draft = drafts[n]!, { options, schema, prefix, bareName } = draft;
+    const given = options.copied?.definition.columns.map(({ name }) => name);
+    draft.showsOrder = !!table && (table.hasAnyTrigger ||
+      table.columns.some((it) => it.isAutomatic && !given?.includes(it.name)));
     const untyped: string[] = [];
     const own = table && options.infer_types ? ownColumns(table) : [];
     draft.formerTypes.add(

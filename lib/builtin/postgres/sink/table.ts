@@ -69,6 +69,8 @@ interface CatalogColumn {
   readonly comment: string | null;
   /** True if COPY does the same as INSERT: for a table without rules and row security. */
   readonly takesCopy: boolean;
+  /** True if the table has a trigger, a deferrable key, a foreign key to itself, or a counter that the user cannot set. */
+  readonly showsOrder: boolean;
 }
 
 const clock = '"13:45:00"', moment = '"2026-01-31 13:45:00"';
@@ -93,7 +95,8 @@ export const versionSql = `
   )::text || array(
     select (indexrelid, indisvalid, indisprimary)
     from pg_index where indrelid = to_regclass($1) and indisunique order by indexrelid
-  )::text || array(select relhasrules from pg_class where oid = to_regclass($1))::text`;
+  )::text || array(select relhasrules from pg_class where oid = to_regclass($1))::text
+  || array(select oid from pg_trigger where tgrelid = to_regclass($1) order by oid)::text`;
 
 interface CatalogEntry extends Omit<Catalog, "columns" | "isTyped"> {
   readonly mayInsert: boolean;
@@ -213,6 +216,13 @@ async function catalogEntry(
           'isIdentity', attidentity <> '',
           'isAlwaysIdentity', attidentity = 'a',
           'takesCopy', relkind in ('r', 'p') and not relhasrules and not relrowsecurity,
+          'showsOrder', exists(
+              select from pg_trigger
+              where tgrelid in (select c.oid union select relid from pg_partition_tree(c.oid))
+                and (not tgisinternal or tgconstrrelid in (0, c.oid, pg_partition_root(c.oid))))
+            or exists(
+              select from pg_attribute a
+              where attrelid = c.oid and attidentity <> '' and not has_column_privilege(c.oid, a.attnum, 'insert')),
           'comment', col_description(c.oid, attnum))
         from pg_attribute join pg_type t on t.oid = atttypid
           left join pg_type base on base.oid = t.typbasetype

@@ -2,7 +2,7 @@
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { CommitCall, TablePart } from "../../../sql/shared_connections.ts";
 import { TableChanged } from "../../../sql/table_keeper.ts";
-import { type Sql, textParameter } from "../database.ts";
+import { type Queries, type Sql, textParameter } from "../database.ts";
 import {
   postgresKeptBytesMax,
   postgresLockTimeoutMs,
@@ -22,7 +22,7 @@ interface Part extends TablePart<PostgresColumn> {
 
 /** The timeouts make the server release the locks of a sink that waits for a row, or has lost its connection. */
 const openingSql = `
-  select set_config('statement_timeout', $1, true), set_config('lock_timeout', '${postgresLockTimeoutMs}', true),
+  select set_config('statement_timeout', $1, true), set_config('lock_timeout', $3, true),
     set_config('idle_in_transaction_session_timeout', $2, true),
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
@@ -38,24 +38,16 @@ const parameterBytes = new WeakMap<Sql, ByteWriter>();
 export async function commit(
   client: Sql,
   parts: readonly Part[],
-  { timeoutMs, checkLease }: CommitCall,
+  call: CommitCall,
   copy?: BatchCopy,
 ): Promise<number> {
   // A client that is not reserved could reconnect, and then commit nothing without an error.
   using sql = await client.reserve();
-  const idleMs = Math.min(
-    timeoutMs,
-    checkLease ? postgresSharedIdleMs : Infinity,
-  );
   let added: number;
   try {
     // After an INSERT the transaction has the table's lock, so no change can follow the version.
     const opening = sql.batch([
-      sql`begin`,
-      sql.unsafe(
-        openingSql,
-        [timeoutMs, idleMs].map((ms) => textParameter(sql, `${ms}`)),
-      ),
+      ...openingOf(sql, call),
       ...queriesOf(
         client,
         parts,
@@ -77,7 +69,7 @@ export async function commit(
     added = await opening;
     await copying;
     // The rows are locked by now. If the lease ends before the commit, the next owner waits for it.
-    if (checkLease) await checkLease();
+    if (call.checkLease) await call.checkLease();
   } catch (error) {
     // If the connection is closed, the first error has the reason.
     await sql`rollback`.catch(() => {});
@@ -85,6 +77,25 @@ export async function commit(
   }
   await sql`commit`;
   return added;
+}
+
+/** The two queries that begin a transaction. */
+export function openingOf(
+  sql: Queries,
+  { timeoutMs, checkLease }: CommitCall,
+  lockMs = postgresLockTimeoutMs,
+): Query[] {
+  const idleMs = Math.min(
+    timeoutMs,
+    checkLease ? postgresSharedIdleMs : Infinity,
+  );
+  return [
+    sql`begin`,
+    sql.unsafe(
+      openingSql,
+      [timeoutMs, idleMs, lockMs].map((ms) => textParameter(sql, `${ms}`)),
+    ),
+  ];
 }
 
 export function versionOf(

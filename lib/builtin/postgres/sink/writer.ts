@@ -1,13 +1,16 @@
 /**
- * Writes each batch to a table in one transaction, with INSERT or with COPY.
+ * Writes each batch of records to a table in one transaction, with INSERT or with COPY.
  * If the server refuses a row, the sink inserts the batch in halves until that row fails alone.
  */
 import postgres from "postgres";
 import { systemClock } from "../../../base/clock.ts";
 import { Code } from "../../../base/errors.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
+import { poolSpareShare } from "../../../connector/connection/limits.ts";
+import type { Connections } from "../../../connector/connection/pool.ts";
 import type { SessionCall } from "../../../connector/connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../../connector/contract.ts";
+import { BlockWrites } from "../../../sql/block_writes.ts";
 import type { FieldWarnings } from "../../../sql/field_warnings.ts";
 import { inHalves } from "../../../sql/halves.ts";
 import {
@@ -16,6 +19,7 @@ import {
   type SharedDriver,
 } from "../../../sql/shared_connections.ts";
 import { TableChanged, type TableKeeper } from "../../../sql/table_keeper.ts";
+import { LineCopy } from "./copied_lines.ts";
 import { BatchCopy, isLarge } from "./copied_rows.ts";
 import {
   isRepeatedKey,
@@ -33,7 +37,7 @@ import {
   postgresPlainInsertRowsMin,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
-import { joinDatabase, type PooledClient } from "../pool.ts";
+import { connectionsOf, joinDatabase, type PooledClient } from "../pool.ts";
 import { checkSink, checkTable, keeperOf } from "./check.ts";
 import type { PostgresColumn, Rows } from "./table.ts";
 import { commit, queriesOf, versionOf } from "./transaction.ts";
@@ -45,13 +49,16 @@ export const driver: SinkDriver<SinkOptions> = {
 };
 
 export function share(options: SinkOptions): SharedDriver<SinkOptions> {
+  // A share of each pool is spare, and no stage gets it for further connections.
+  const size = Math.ceil(connectionsOf(options) / (1 - poolSpareShare));
+  const connections = joinDatabase(options, {}, size);
   return sharedConnections<SinkOptions, PooledClient, PostgresColumn>({
-    connections: joinDatabase(options),
+    connections,
     lateCode: Code.DeadlineExceeded,
     checkMs: postgresSetupTimeoutMs,
     check: ({ sql }, own, { keeper }) => checkTable(sql, own, keeper),
     session: ({ sql }, own, warnings, stage) =>
-      new TableSession(sql, own, stage, warnings),
+      new TableSession(sql, connections, own, stage, warnings),
     transaction: {
       commit: ({ sql }, parts, call) => commit(sql, parts, call),
       isRefusal: (error) =>
@@ -65,6 +72,7 @@ class TableSession {
   readonly #options: SinkOptions;
   readonly #warnings: FieldWarnings;
   readonly #sql: Sql;
+  readonly #blocks: BlockWrites<PostgresColumn>;
   /** The rows since the last conflict, and the number from which no conflict is expected. */
   #newRows = 0;
   #newRowsMin = postgresNewRowsMin;
@@ -77,6 +85,7 @@ class TableSession {
 
   constructor(
     sql: Sql,
+    pool: Connections<PooledClient>,
     options: SinkOptions,
     stage: StageContext,
     warnings: FieldWarnings,
@@ -85,25 +94,35 @@ class TableSession {
     this.#options = options;
     this.#sql = sql;
     this.keeper = keeperOf(this.#sql, options, stage);
+    this.#blocks = new BlockWrites(
+      this.keeper,
+      warnings,
+      new LineCopy(sql, pool, options),
+      (batch, call) => this.#writeRecords(batch, call),
+    );
   }
 
   async write(batch: BatchView, call: SessionCall): Promise<void> {
-    this.#oneRowEach = false;
     this.#searchEndMs = systemClock.monotonicMs() + call.timeoutMs / 2;
     try {
-      if (await this.#copy(batch, call)) return;
-      let rows = await this.keeper.rowsAsBefore(batch);
-      if (!rows || !await this.#writeAsBefore(rows, call)) {
-        rows = await this.keeper.write(
-          batch,
-          call,
-          (rows, indexes) => this.#writeInHalves(rows, indexes, call),
-        );
-      }
-      if (rows) this.#warnings.add(rows);
+      await this.#blocks.write(batch, call, this.#searchEndMs);
     } catch (error) {
       throw serverFault(this.#options, error);
     }
+  }
+
+  async #writeRecords(batch: BatchView, call: SessionCall): Promise<void> {
+    this.#oneRowEach = false;
+    if (await this.#copy(batch, call)) return;
+    let rows = await this.keeper.rowsAsBefore(batch);
+    if (!rows || !await this.#writeAsBefore(rows, call)) {
+      rows = await this.keeper.write(
+        batch,
+        call,
+        (rows, indexes) => this.#writeInHalves(rows, indexes, call),
+      );
+    }
+    if (rows) this.#warnings.add(rows);
   }
 
   /** ON CONFLICT DO NOTHING is a third of the server's work, so the clause is omitted while no row needs it. */

@@ -1,0 +1,191 @@
+/**
+ * Sends the lines of blocks to COPY unread. If no one can see the order of the rows, several connections share them.
+ *
+ *   connection A   BEGIN  COPY part 1 ...........  COMMIT
+ *   connection B   BEGIN  COPY part 2 ......  waits       COMMIT
+ *   connection C     BEGIN  COPY part 3 ... refused  ROLLBACK          part 3 goes as records
+ *   connection D       BEGIN  COPY part 4 ........  waits        ROLLBACK
+ *
+ * A connection takes a part only after its BEGIN. So no part waits for a connection that the pool, a pooler or the
+ * server holds back. If parts 1 and 2 have the same key, they can wait for each other, which a short timeout ends.
+ */
+import { nextTurn } from "../../../base/pause.ts";
+import type { Block } from "../../../data/block.ts";
+import type { CellForm } from "../../../data/cell_json.ts";
+import type { DataType } from "../../../table/data_type.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
+import type { Connections } from "../../../connector/connection/pool.ts";
+import {
+  bytesIn,
+  cut,
+  type Lines,
+  type LinesCall,
+  type LineWriter,
+  rowsIn,
+} from "../../../sql/block_writes.ts";
+import { namesOf } from "../../../sql/clauses.ts";
+import type { TableOptions } from "../../../sql/options.ts";
+import { TableChanged } from "../../../sql/table_keeper.ts";
+import { isRefusal, type Queries, type Sql } from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import {
+  postgresAloneSteps,
+  postgresPartBytesMin,
+  postgresPartLockTimeoutMs,
+} from "../limits.ts";
+import { connectionsOf, type PooledClient } from "../pool.ts";
+import { copyIn } from "../wire/copy_in.ts";
+import type { Column, PostgresColumn } from "./table.ts";
+import { openingOf, versionOf } from "./transaction.ts";
+
+type Part = readonly Block[];
+
+/** The first part that was not committed. */
+interface Failed {
+  readonly part: Part;
+  readonly error: unknown;
+  readonly isAtCommit: boolean;
+}
+
+export class LineCopy implements LineWriter<PostgresColumn> {
+  #aloneSteps = 0;
+
+  constructor(
+    private readonly own: Sql,
+    private readonly pool: Connections<PooledClient>,
+    private readonly options: SinkOptions & TableOptions,
+  ) {}
+
+  readonly typeOf = ({ baseType }: PostgresColumn): DataType =>
+    typeNamed(baseType);
+
+  /** With `on_conflict`, a COPY is a guess. If it fails, it has used up numbers of sequences. */
+  reads(lines: Lines<PostgresColumn>): boolean {
+    const fields = lines.blocks[0]!.shape.columns;
+    return (lines.table.onConflict === "error" || !showsOrder(lines)) &&
+      lines.columns.every((it, n) =>
+        it.takesCopy && reads(it, fields[n]!.form)
+      );
+  }
+
+  async write(lines: Lines<PostgresColumn>, call: LinesCall): Promise<number> {
+    const parts = partsOf(lines.blocks, this.#connectionsFor(lines));
+    const failed = await this.#copy(lines, parts, call);
+    if (!failed) return 0;
+    const { part, error, isAtCommit } = failed;
+    if (error instanceof TableChanged || isRefusal(error)) return rowsIn(part);
+    if (isAtCommit || parts.length === 1) throw error;
+    call.signal.throwIfAborted();
+    this.#aloneSteps = postgresAloneSteps;
+    return 0;
+  }
+
+  /** The rows of a file have an order, which only a key replaces. */
+  #connectionsFor(lines: Lines<PostgresColumn>): number {
+    const { options } = this;
+    const isAlone = this.#aloneSteps-- > 0 || options.showsOrder ||
+      showsOrder(lines) ||
+      !options.copied && !lines.columns.some(({ isKey }) => isKey);
+    return isAlone ? 1 : connectionsOf(options);
+  }
+
+  async #copy(
+    lines: Lines<PostgresColumn>,
+    parts: readonly Part[],
+    call: LinesCall,
+  ): Promise<Failed | undefined> {
+    const lockMs = parts.length > 1 ? postgresPartLockTimeoutMs : undefined;
+    const { timeoutMs } = call, left = [...parts];
+    const ending = new AbortController();
+    let last: Promise<Failed | undefined> = Promise.resolve(undefined);
+    const work = async (client: Sql): Promise<void> => {
+      while (left.length > 0) {
+        using sql = await client.reserve();
+        await sql.batch(openingOf(sql, call, lockMs));
+        const part = left.shift();
+        if (!part) return void await sql`rollback`;
+        if (await (last = commit(sql, lines, part, last, call))) {
+          left.length = 0;
+        }
+      }
+    };
+    const signal = AbortSignal.any([call.signal, ending.signal]);
+    const further = parts.slice(1).map(() =>
+      this.pool.use(({ sql }) => work(sql), { timeoutMs, signal })
+        .catch(() => {})
+    );
+    await work(this.own);
+    const failed = await last;
+    // The connections that had a part are back in the pool within this turn. The others still wait, and are cut.
+    await Promise.race([Promise.all(further), nextTurn()]);
+    ending.abort();
+    return failed;
+  }
+}
+
+/** Copies a part in the open transaction, and ends that after the part `before` it. */
+async function commit(
+  sql: Queries,
+  { table, columns }: Lines<PostgresColumn>,
+  part: Part,
+  before: Promise<Failed | undefined>,
+  call: LinesCall,
+): Promise<Failed | undefined> {
+  let isAtCommit = false;
+  try {
+    await copyIn(
+      sql,
+      `copy ${table.name} (${namesOf(columns)}) from stdin`,
+      part.map(({ lines }) => lines),
+      // The transaction has the table's lock by now, so no change can follow the version.
+      async () => {
+        const [found] = await versionOf(sql, table);
+        if (found!.version !== table.version) throw new TableChanged();
+      },
+    );
+    if (await before) throw new Error("An earlier part has failed");
+    await call.checkLease?.();
+    call.signal.throwIfAborted();
+    isAtCommit = true;
+    await sql`commit`;
+    call.committed(rowsIn(part));
+  } catch (error) {
+    if (!isAtCommit) await sql`rollback`.catch(() => {});
+    return await before ?? { part, error, isAtCommit };
+  }
+}
+
+function partsOf(blocks: Part, max: number): readonly Part[] {
+  const bytes = bytesIn(blocks), parts: Part[] = [];
+  const count = Math.min(max, Math.floor(bytes / postgresPartBytesMin)) || 1;
+  for (let part; blocks.length > 0; parts.push(part)) {
+    [part, blocks] = cut(blocks, Math.ceil(bytes / count));
+  }
+  return parts;
+}
+
+/** True if a trigger, a rule of the table or a default can give another result for another order of the rows. */
+function showsOrder({ table, columns }: Lines<PostgresColumn>): boolean {
+  return table.columns.some((it) =>
+    it.showsOrder ||
+    it.hasDefault && (it.defaultSql === null || it.hasVolatileDefault) &&
+      !columns.includes(it)
+  );
+}
+
+/** True if the column stores the same for the text of a cell as for its JSON. */
+function reads(column: Column, form: CellForm): boolean {
+  const { output, isText, keepsSpelling, input } = column;
+  switch (form) {
+    case "text":
+      return !/^jsonb?_out$/.test(output);
+    case "number":
+      return isText || keepsSpelling || /^int\dout$/.test(output);
+    case "boolean":
+      return output === "boolout";
+    case "timestamp":
+      return /^timestamp(tz)?_out$/.test(output);
+    case "json":
+      return input === "json";
+  }
+}
