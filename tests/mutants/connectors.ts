@@ -299,8 +299,7 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "lib/sql/halves",
   edits: [{
     file: "lib/sql/halves.ts",
-    from:
-      'throw new ConveyorError(Code.Unavailable, "The batch needs more time");',
+    from: "throw new OutOfTime();",
     to: "return [first];",
   }],
 }, {
