@@ -2,7 +2,7 @@
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldJson } from "../../data/field.ts";
 import type { JsonSource } from "../../data/json_scan.ts";
-import { type DataType, type TimeType } from "../../table/data_type.ts";
+import type { DataType, TimeType } from "../../table/data_type.ts";
 import { fits, timeFits } from "../../table/fitting.ts";
 import { digitsEnd, exactDouble, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";

@@ -1,7 +1,10 @@
 /** Drawn tables go to a Parquet sink as blocks and as records. The files, warnings and dead letters must be the same. */
 import { assert, assertEquals } from "@std/assert";
+import { systemClock } from "../../../../lib/base/clock.ts";
 import { fileSink } from "../../../../lib/builtin/file/definition.ts";
 import { driver } from "../../../../lib/builtin/file/sink.ts";
+import { s3Sink } from "../../../../lib/builtin/s3/definition.ts";
+import { driver as s3Driver } from "../../../../lib/builtin/s3/sink.ts";
 import type { StageContext } from "../../../../lib/connector/contract.ts";
 import { BatchView } from "../../../../lib/data/batch_view.ts";
 import { BlockBuilder, writeCellText } from "../../../../lib/data/block.ts";
@@ -15,6 +18,7 @@ import {
   unknownType,
 } from "../../../../lib/table/data_type.ts";
 import { optionsOf, stageOf } from "../../../fixtures/drivers/direct_stage.ts";
+import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { Chance } from "../../../simulation/chance.ts";
 
@@ -73,6 +77,10 @@ const kinds: readonly Kind[] = [
   ["json", unknownType, '{"a":1}|{"b":["\\u00e9"]}|{}', '{"a":1,"a":2}'],
 ];
 
+const { signal } = new AbortController();
+const timeoutMs = 3_600_000, deadlineMs = systemClock.monotonicMs() + timeoutMs;
+const call = { timeoutMs, deadlineMs, signal };
+
 /** Counts the batches whose records were made. */
 class WatchedBatch extends BlockBatch {
   static made = new Set<BatchView>();
@@ -122,9 +130,8 @@ async function outcomeOf(
     ...stage,
     types: types!,
   });
-  const { signal } = new AbortController(), refused: string[] = [];
+  const refused: string[] = [];
   for (const batch of batches) {
-    const call = { timeoutMs: 60_000, deadlineMs: Infinity, signal };
     for (const { from, error } of await sink.write(batch, call)) {
       refused.push(`${from} ${error}`);
     }
@@ -164,3 +171,45 @@ Deno.test("blocks give the same Parquet files, warnings and dead letters as thei
       assertEquals(found, await outcome("records", records), `SEED ${seed}`);
     }
   }));
+
+Deno.test("s3 skips the rows of a block that an object of records has", async () => {
+  const objects = new Map<string, { headers: Headers; bytes: Uint8Array }>();
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      const { method, url } = request, found = objects.get(url);
+      if (method !== "PUT") {
+        return found
+          ? new Response(null, { headers: found.headers })
+          : new Response("<Code>AccessDenied</Code>", { status: 403 });
+      }
+      const headers = new Headers(request.headers);
+      objects.set(url, { headers, bytes: await request.bytes() });
+      return new Response();
+    },
+  );
+  const options = optionsOf(s3Sink, {
+    endpoint: `http://127.0.0.1:${server.addr.port}`,
+    bucket: "lake",
+    access_key_id: "a",
+    secret_access_key: "b",
+    format: "parquet",
+  });
+  const rows = new BlockBuilder();
+  for (const id of [1, 2, 3]) rows.lines.text(`${id}\n`), rows.end(id);
+  const columns = [{ name: "id", form: "number" }] as const;
+  const block = rows.take({ columns, keyStart: "" });
+  const first = new BatchView(BlockBatch.of(block.slice(0, 1)).bytes);
+  const sink = await s3Driver.open(options, stageOf());
+  for (const batch of [first, BlockBatch.of(block), BlockBatch.of(block)]) {
+    assertEquals(await sink.write(batch, call), []);
+  }
+  await sink.close?.();
+  const found = await Promise.all(
+    objects.values().map(({ bytes }) => binaryRowsOf("parquet", bytes)),
+  );
+  assertEquals(found.map((it) => it.flat()), [
+    ['{"id":1}'],
+    ['{"id":2}', '{"id":3}'],
+  ]);
+});
