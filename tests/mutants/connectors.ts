@@ -386,6 +386,14 @@ export const connectorMutants: readonly Mutant[] = [{
       "format(case relkind when 'r' then 'only ' else '' end || '%I.%I', nspname, relname)",
   }],
 }, {
+  name: "a snapshot repeats the rows of a range that it reads again",
+  job: "connectors/query/snapshot",
+  edits: [{
+    file: "lib/builtin/postgres/query/part_reader.ts",
+    from: "rows > 0 ?",
+    to: "rows < 0 ?",
+  }],
+}, {
   name: "a replace rounds the values of a column that has grown at the source",
   job: "connectors/query/snapshot",
   edits: [{

@@ -121,7 +121,7 @@ export const mysqlSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
     "query" in options
-      ? { ...serverFacts(options), ...queryFacts(options) }
+      ? { ...serverFacts(options), ...queryFacts(options, true) }
       : changeSource.facts!(options, stage),
   words: (cursor) => queryWords(cursor) ?? changeSource.words!(cursor),
 };

@@ -84,3 +84,5 @@ export const mysqlCutoverIdleSeconds = 7 * 24 * 3600;
 export const mysqlBrokenRowsMax = 10;
 /** `cutover` indexes a text of this length whole, in place of its prefix. An entry of PostgreSQL holds 2,700 bytes. */
 export const mysqlWholeIndexCharsMax = 512;
+/** Rows of a table that a snapshot sends as records. The rest goes as blocks, if the sink takes them. */
+export const mysqlBlockRowsMin = 500;

@@ -279,24 +279,26 @@ export const postgresSource: Spec<SourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
-    selects(options) ? { ...serverFacts(options), ...queryFacts(options) } : ({
-      ...serverFacts(options),
-      creates: `replication slot "${slotOf(options, stage)}"`,
-      ifUnused: unusedSlotAdvice(slotOf(options, stage)),
-      holdsLog: true,
-      forgetsSettled: true,
-      reads: {
-        servers: databasesOf(options.url),
-        loopWith: ({ name }) =>
-          readsTable(options, name) && loopBy("table", name, false),
-      },
-      gives: "data",
-      readsPart: 'reads changes, and not all rows. Give it a "query"',
-      feedsMirror: options.existing_rows,
-      cannotGoBack: options.existing_rows
-        ? undefined
-        : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
-    }),
+    selects(options)
+      ? { ...serverFacts(options), ...queryFacts(options, true) }
+      : ({
+        ...serverFacts(options),
+        creates: `replication slot "${slotOf(options, stage)}"`,
+        ifUnused: unusedSlotAdvice(slotOf(options, stage)),
+        holdsLog: true,
+        forgetsSettled: true,
+        reads: {
+          servers: databasesOf(options.url),
+          loopWith: ({ name }) =>
+            readsTable(options, name) && loopBy("table", name, false),
+        },
+        gives: "data",
+        readsPart: 'reads changes, and not all rows. Give it a "query"',
+        feedsMirror: options.existing_rows,
+        cannotGoBack: options.existing_rows
+          ? undefined
+          : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",
+      }),
   words: (cursor) => queryWords(cursor) ?? slotWords(cursor),
 };
 

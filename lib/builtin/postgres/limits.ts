@@ -116,3 +116,16 @@ export const draftLockIdleMs = 60_000;
 export const draftLockBeatMs = 2_000;
 /** In a cluster, the server ends a sink's transaction after this idle time. The next owner of a paused router's records waits no longer. */
 export const postgresSharedIdleMs = 5_000;
+/** Size of a table from which a snapshot sends it as blocks. Smaller tables share events of records. */
+export const postgresBlockTableBytes = 128 * 1024;
+/** Size of the large tables of a snapshot from which it uses further connections. For less, a login costs too much. */
+export const postgresSharedSnapshotBytes = 8 * 1024 * 1024;
+/** Stored bytes of a range of a table, and the ranges that are requested ahead for each connection. */
+export const postgresRangeBytes = 1024 * 1024;
+export const postgresRangesAhead = 6;
+/** Bytes of ranges that a connection has received before their turn. With more, it stops reading its socket. */
+export const postgresRangeAheadBytes = 2 * 1024 * 1024;
+/** Connections that a snapshot leaves free below each limit of the server. It opens fewer of its own. */
+export const postgresSpareConnections = 3;
+/** Time for which the sink of a snapshot may take nothing. Then the further connections close for a while. */
+export const postgresSinkStallMs = 3_000;

@@ -4,6 +4,7 @@
  */
 import type { BatchBuilder } from "../../data/batch_builder.ts";
 import type { ByteWriter } from "../../data/byte_writer.ts";
+import type { TypedColumn } from "../../table/block_types.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { TableName } from "../../connector/contract.ts";
 import type { LetterCase } from "../../connector/names/table_patterns.ts";
@@ -40,8 +41,12 @@ export interface QuerySession {
   beginSnapshot(tables: readonly ChosenTable[]): Promise<readonly DataType[]>;
   /** The rows of all of them, for a server that lists no estimates. */
   snapshotRows?(): Promise<number>;
+  /** Comes before the first table, for a server that reads ahead. It says for which tables `lines` will be asked. */
+  startTables?(mayBeLines: readonly boolean[]): Promise<void>;
   /** Starts the rows of the next of them, which has the index `n`. */
   selectTable(n: number): Promise<unknown>;
+  /** Is asked before each `fetch` of a table. With a result, the rest of the table comes from that. */
+  lines?(): TableLines | undefined;
   /** The first call of any other session. It reads no row. */
   describe(): Promise<Described>;
   /** Quotes the name of a column of `q`. */
@@ -122,5 +127,20 @@ export interface RowWriter {
   readonly batch: Pick<BatchBuilder, "payload" | "key">;
   /** Gets the value of the cursor column, if there is one. */
   readonly cursors: ByteWriter;
+  end(): void;
+}
+
+/** The rows of a table as the lines of blocks. */
+export interface TableLines {
+  readonly columns: readonly TypedColumn[];
+  /** Writes some more rows. Returns false after the last row. */
+  fetch(out: LineWriter): Promise<boolean>;
+}
+
+/** A session appends a line with its line feed, and then calls `end`. */
+export interface LineWriter {
+  readonly lines: ByteWriter;
+  /** A session sets this for a line that makes the right record, but that a sink must not take as it is. */
+  isDoubtful: boolean;
   end(): void;
 }

@@ -8,6 +8,8 @@ export const queryOverlapRows = 1_000;
 /** Rows and payload bytes that a source yields at a time. More go into its next event. */
 export const queryEventRows = 2_500;
 export const queryEventBytes = 1024 * 1024;
+/** Bytes of lines from which a snapshot yields a block. */
+export const queryBlockBytes = 512 * 1024;
 /** Spans in which a cursor describes a run of rows. With more rows, each span has several. */
 export const querySpansMax = 4_096;
 /** The same without a cursor column. Only an interrupted pass needs them, and a long load stores many cursors. */

@@ -184,10 +184,18 @@ export function selects(options: object): boolean {
   return (query ?? snapshot) !== undefined;
 }
 
+/** `sendsBlocks` is true if the sessions of the database have `lines`. */
 export function queryFacts(
   { cursor, every, snapshot, key }: GivenOptions,
+  sendsBlocks?: true,
 ): Facts {
-  if (snapshot) return { gives: "data", describes: "tables" };
+  if (snapshot) {
+    return {
+      gives: "data",
+      describes: "tables",
+      ...sendsBlocks && { sendsBlocks },
+    };
+  }
   const sendsRowsAgain = (cursor ?? every) !== undefined;
   const describes = cursor ? undefined : "result";
   return {

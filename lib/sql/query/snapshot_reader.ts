@@ -1,12 +1,15 @@
 /** Reads whole tables from one snapshot of any SQL database. A snapshot ends with its session, so a read never resumes. */
+import { isUtf8 } from "node:buffer";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { leftOut } from "../../base/problem.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
+import { type Block, BlockBuilder } from "../../data/block.ts";
+import { recordsOf } from "../../data/block_records.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type {
   Reader,
-  ReadEvent,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
 import {
@@ -14,15 +17,18 @@ import {
   snapshotName,
   type SnapshotTable,
 } from "../../connector/snapshot.ts";
+import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
+import type { TypedShape } from "../../table/block_types.ts";
 import { underTypes } from "../definitions/copied_table.ts";
 import type {
   ChosenTable,
   Dialect,
   ListedTable,
   QuerySession,
+  TableLines,
 } from "./dialect.ts";
-import { queryEventBytes, queryEventRows } from "./limits.ts";
+import { queryBlockBytes, queryEventBytes, queryEventRows } from "./limits.ts";
 import type { SnapshotOptions } from "./options.ts";
 import { chosenTables, missedTables } from "./table_choice.ts";
 import { checkNamedColumns, TypedResult } from "./typed_result.ts";
@@ -34,6 +40,7 @@ export class SnapshotReader implements Reader {
   /** Set if a read has ended after the sinks got its tables. */
   #broken: Error | undefined;
   #results: readonly TypedResult[] = [];
+  #mayBeLines: readonly boolean[] = [];
 
   constructor(dialect: Dialect, options: SnapshotOptions, stage: StageContext) {
     this.#dialect = dialect;
@@ -41,7 +48,7 @@ export class SnapshotReader implements Reader {
     this.#stage = stage;
   }
 
-  async *read({ signal }: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read({ signal }: ReadStart): AsyncGenerator<SourceEvent> {
     if (this.#broken) throw this.#broken;
     const session = this.#dialect.open(), close = () => session.close();
     signal.addEventListener("abort", close);
@@ -66,6 +73,7 @@ export class SnapshotReader implements Reader {
 
   async #begin(session: QuerySession): Promise<readonly SnapshotTable[]> {
     const { log, memory, types } = this.#stage, { letters } = this.#dialect;
+    const wanted = wantsBlocks(this.#stage);
     const listed = await session.tables();
     const chosen = chosenTables(listed, this.#options, letters);
     const defined = this.#options.definitions
@@ -78,6 +86,9 @@ export class SnapshotReader implements Reader {
     checkNamedColumns(results, this.#options, this.#stage);
     this.#results = results
       .map((each) => new TypedResult(each, this.#options, this.#stage));
+    const isWanted = await wanted;
+    this.#mayBeLines = this.#results.map((it) => isWanted && !it.readsRows);
+    await session.startTables?.(this.#mayBeLines);
     const tables = chosen.map(({ schema, name, key }, n) => (
       {
         schema,
@@ -143,7 +154,7 @@ export class SnapshotReader implements Reader {
   async *#rows(
     session: QuerySession,
     tables: readonly SnapshotTable[],
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const run = crypto.randomUUID().slice(-12);
     const head = sourceKey(this.#stage, `0/snapshot:${run}:`);
     let fields: Uint8Array, sent = 0;
@@ -157,28 +168,62 @@ export class SnapshotReader implements Reader {
         batch.end();
       },
     };
-    const take = (result?: TypedResult): ReadEvent => {
-      const batch = result?.typed(out.batch) ?? out.batch, first = sent + 1;
-      out.batch = new BatchBuilder();
+    const eventOf = (batch: BatchBuilder | Block): SourceEvent => {
+      const first = sent + 1;
       sent += batch.count;
       this.#stage.run?.input.add(batch.count);
       const cursorAfter = (i: number) => `snapshot:${run}:${first + i}`;
       return { kind: "records", batch, cursorAfter };
     };
+    const take = (result?: TypedResult): SourceEvent => {
+      const batch = result?.typed(out.batch) ?? out.batch;
+      out.batch = new BatchBuilder();
+      return eventOf(batch);
+    };
+    const builder = new BlockBuilder(), keyStart = decoder.decode(head);
     for (const [n, { schema, name: table }] of tables.entries()) {
-      fields = sharedFields({ metadata: { schema, table } });
+      const metadata = { schema, table };
+      fields = sharedFields({ metadata });
       const result = this.#results[n]!, { readsRows } = result;
       if (readsRows && out.batch.count > 0) yield take();
       await session.selectTable(n);
-      while (await session.fetch(out)) {
+      const offer = () => this.#mayBeLines[n] ? session.lines?.() : undefined;
+      let lines: TableLines | undefined;
+      while (!(lines = offer()) && await session.fetch(out)) {
         const { count, payload: { length } } = out.batch;
         if (count >= queryEventRows || length >= queryEventBytes) {
           yield take(result);
         }
       }
-      if (readsRows && out.batch.count > 0) yield take(result);
+      if ((readsRows || lines) && out.batch.count > 0) yield take(result);
+      if (!lines) continue;
+      const shape = { columns: lines.columns, keyStart, metadata };
+      for await (const block of blocksOf(lines, shape, builder, sent)) {
+        yield eventOf(block);
+      }
     }
     if (out.batch.count > 0) yield take();
+  }
+}
+
+const decoder = new TextDecoder();
+
+/** `first` is the number of the first row. A database in SQL_ASCII can have text that is not UTF-8. */
+async function* blocksOf(
+  lines: TableLines,
+  shape: TypedShape,
+  builder: BlockBuilder,
+  first: number,
+): AsyncGenerator<Block | BatchBuilder> {
+  let number = first;
+  const end = () => builder.end(number++);
+  const out = { lines: builder.lines, isDoubtful: false, end };
+  for (let hasMore = true; hasMore;) {
+    hasMore = await lines.fetch(out);
+    if (out.lines.length < (hasMore ? queryBlockBytes : 1)) continue;
+    const block = builder.take(shape);
+    yield out.isDoubtful || !isUtf8(block.lines) ? recordsOf(block) : block;
+    out.isDoubtful = false;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Copies many tables from one snapshot of MySQL and MariaDB, and into them. */
 import { DatabaseSync } from "node:sqlite";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
@@ -10,7 +10,7 @@ import {
   numbersBelow,
 } from "../servers/mysql.ts";
 import { Runs } from "./runs.ts";
-import { copy, eachTable } from "./snapshots.ts";
+import { assertSameBothWays, copy, eachTable } from "./snapshots.ts";
 
 const tables = [
   "create table staff (id int primary key, boss int, secret int invisible, foreign key (boss) references staff (id))",
@@ -184,6 +184,52 @@ for (const flavor of flavors) {
       assertMatch(report, /0000-00-00.*odd.a.day.*0000-00-00.*odd.b.day/);
       // MariaDB's JSON is a text, which stays as it is.
       assertEquals(/null of JSON.*odd.b.doc/.test(report), flavor === "mysql");
+    });
+
+    await t.step("blocks stand for the same records", async () => {
+      const values = {
+        "tinyint": "-128, 0",
+        "int(6) zerofill": "42, 0",
+        "bigint unsigned": "18446744073709551615, 1",
+        "decimal(30, 10)": "-0.5, 0.25",
+        "float": "0.1, 1e30",
+        "double": "1e-300, 0",
+        "bit(9)": "257, 0",
+        "year": "0, 2026",
+        "date": "'2026-01-31', '2026-02-00'",
+        "datetime(6)": "'2026-01-31 10:00:00.120', 0",
+        "timestamp(3) null": "'2026-01-31 10:00:00', 0",
+        "time(1)": "'-100:00:01.5', 0",
+        "json": `'{"a": "b\\\\n\\\\\\\\"}', 'null'`,
+        "text": "concat(char(8, 9, 10, 13, 92, 78 using utf8mb4), 'ë😀'), ''",
+        "char(4)": "'null', _utf8mb4 0xefbbbf41",
+        "varchar(4) character set latin1": "'é', 'NULL'",
+        "enum('a', 'b')": "'a', 'b'",
+        "blob": "0x005c0aff, ''",
+      };
+      await server.query(
+        "create database kinds",
+        "set sql_mode = ''",
+        `create table kinds.a (${
+          Object.keys(values).map((type, n) => `c${n} ${type}`)
+        }, note longtext)`,
+        `insert into kinds.a select ${
+          Object.values(values).map((both) =>
+            `case n % 3 when 0 then ${
+              both.replace(/, (?=[^,]*$)/, " when 1 then ")
+            } end`
+          )
+        }, repeat('x', if(n = 2500, 1000000, 100)) from ${numbersBelow(3_000)}`,
+        "create table kinds.b as select 1 as n",
+        `create table kinds.zeros as select concat(repeat('x', 500), char(0 using utf8mb4)) as text from ${
+          numbersBelow(2_000)
+        }`,
+      );
+      const { lines } = await assertSameBothWays(
+        { connector: "mysql", options: { url } },
+        { snapshot: ["kinds.*"] },
+      );
+      assert(lines.length > 1_000_000 && !lines.includes("\0"));
     });
 
     await t.step("a text with JSON becomes a document", async () => {

@@ -2,6 +2,8 @@
 import { connectorNamed } from "../../../lib/builtin/connectors.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
+import { Block } from "../../../lib/data/block.ts";
+import { recordsOf as blockRecords } from "../../../lib/data/block_records.ts";
 import { recordsOf } from "../../fixtures/drivers/batches.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { optionsOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
@@ -20,6 +22,8 @@ export class Runs implements AsyncDisposable {
   );
   cursor: string | undefined;
   isReread = false;
+  /** The lines that came in blocks. */
+  lines = "";
   /** The records of the latest run. */
   records: Omit<CursorRecord, "cursor">[] = [];
   readonly #place: Pick<Place, "connector" | "options">;
@@ -29,6 +33,13 @@ export class Runs implements AsyncDisposable {
   constructor(place: Pick<Place, "connector" | "options">, options: object) {
     this.#place = place;
     this.#options = { ...place.options, ...options };
+  }
+
+  /** The source then has a sink that takes blocks. */
+  withBlocks(): this {
+    const sinksBehind = () => Promise.resolve({ takeBlocks: true });
+    Object.assign(this.stage, { sinksBehind });
+    return this;
   }
 
   async check(): Promise<readonly string[]> {
@@ -47,7 +58,10 @@ export class Runs implements AsyncDisposable {
     for await (const event of this.#reader.read({ ...start, until: "now" })) {
       if (event.kind === "progress") this.cursor = event.cursor;
       if (event.kind !== "records") continue;
-      const records = recordsOf({ ...event, cursorAfter: () => "" })
+      const { batch: rows } = event;
+      if (rows instanceof Block) this.lines += textOf(rows.lines);
+      const batch = rows instanceof Block ? blockRecords(rows) : rows;
+      const records = recordsOf({ ...event, batch, cursorAfter: () => "" })
         .slice(0, limit - this.records.length);
       this.records.push(...records);
       this.cursor = event.cursorAfter(records.length - 1);

@@ -10,6 +10,7 @@ import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { pgbouncerMissing } from "../servers/pgbouncer.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { readLargeTables } from "./large_tables.ts";
 import { range, Runs } from "./runs.ts";
 import { copy, eachTable } from "./snapshots.ts";
 
@@ -531,5 +532,6 @@ testOrSkip(
     for (const [name, situation] of Object.entries(situations)) {
       await t.step(name, () => situation(server, folder, from));
     }
+    await readLargeTables(t, server);
   },
 );

@@ -1,4 +1,5 @@
 /** Reads the result of a query. The socket is read only while the rows are taken, so a result needs little memory. */
+import type { Buffer } from "node:buffer";
 import { quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import type { DataType } from "../../../table/data_type.ts";
@@ -10,16 +11,18 @@ import type {
   Described,
   Dialect,
   Holdings,
+  LineWriter,
   ListedTable,
   QuerySession,
   RowWriter,
+  TableLines,
 } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
 import { zeroDateWarning } from "../changed_values.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { QuerySourceOptions } from "../definition.ts";
 import { misfit, serverFault, serverOf } from "../faults.ts";
-import { mysqlQueryHeldMs } from "../limits.ts";
+import { mysqlBlockRowsMin, mysqlQueryHeldMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
 import { placeOf } from "../server_options.ts";
 import { readDefinitions } from "./definitions.ts";
@@ -32,6 +35,7 @@ import {
   type ResultColumn,
   textLiteral,
 } from "./result_columns.ts";
+import { lineColumnOf, writeLine } from "./result_lines.ts";
 import { listTables, type OpenTable, openTables } from "./tables.ts";
 
 type Options = QuerySourceOptions & QueryOptions;
@@ -69,6 +73,8 @@ class Session implements QuerySession {
   /** The rows that have arrived, and the end of their result. */
   #rows: RawRow[] = [];
   #end: Promise<unknown> | undefined;
+  /** The rows of the result so far. */
+  #taken = 0;
   #wakeReader = (): void => {};
   #wakeSocket = (): void => {};
 
@@ -184,6 +190,7 @@ class Session implements QuerySession {
         columns.map(({ sql }) => sql)
       } from ${this.#query} as q ${clauses}`;
     this.#end = undefined;
+    this.#taken = 0;
     const end = connection.call((done) => {
       connection.client.once("error", done);
       connection.client.query({ sql, ...raw }).on("error", done).on(
@@ -204,16 +211,45 @@ class Session implements QuerySession {
     return Promise.resolve(rowType(columns));
   }
 
-  async fetch(out: RowWriter): Promise<boolean> {
+  /** The rows that have arrived. It is empty after the last row. */
+  async #take(): Promise<readonly RawRow[]> {
     while (this.#rows.length === 0 && !this.#end) {
       await new Promise<void>((wake) => this.#wakeReader = wake);
     }
-    const rows = this.#rows, columns = this.#columns;
-    if (rows.length === 0) {
-      return await this.#orFault(this.#end!).then(() => false);
-    }
+    const rows = this.#rows;
+    if (rows.length === 0) await this.#orFault(this.#end!);
     this.#rows = [];
+    this.#taken += rows.length;
     this.#wakeSocket();
+    return rows;
+  }
+
+  /** A value that a record cannot have becomes null. */
+  #json(column: ResultColumn, value: Buffer): string {
+    const json = column.json(value);
+    const warning = isZeroDate(column, json)
+      ? zeroDateWarning
+      : json === "null" && jsonNullWarning;
+    if (warning) this.warnOnce(warning, this.#prefix + column.name);
+    return warning ? "null" : json;
+  }
+
+  /** Only its rows show that a table is large. */
+  lines(): TableLines | undefined {
+    if (this.#taken < mysqlBlockRowsMin) return undefined;
+    const columns = this.#columns.map(lineColumnOf);
+    const jsonOf = (n: number, value: Buffer) =>
+      this.#json(this.#columns[n]!, value);
+    const fetch = async (out: LineWriter) => {
+      const rows = await this.#take();
+      for (const row of rows) writeLine(out, columns, row, jsonOf);
+      return rows.length > 0;
+    };
+    return { columns, fetch };
+  }
+
+  async fetch(out: RowWriter): Promise<boolean> {
+    const rows = await this.#take(), columns = this.#columns;
     const labels = columns.map(({ name }) => `${JSON.stringify(name)}:`);
     const key = this.options.key?.map((key) =>
       columns.findIndex(({ name }) => name === key)
@@ -221,20 +257,15 @@ class Session implements QuerySession {
     const cursor = columns.indexOf(this.#cursor!);
     for (const row of rows) {
       const members = columns.map((column, n) => {
-        const json = row[n] ? column.json(row[n]) : "null";
-        if (n === cursor) out.cursors.text(json);
-        const warning = isZeroDate(column, json)
-          ? zeroDateWarning
-          : row[n] && json === "null" && jsonNullWarning;
-        if (!warning) return labels[n] + json;
-        this.warnOnce(warning, this.#prefix + column.name);
-        return `${labels[n]}null`;
+        const value = row[n];
+        if (n === cursor) out.cursors.text(value ? column.json(value) : "null");
+        return labels[n] + (value ? this.#json(column, value) : "null");
       });
       out.batch.payload.text(`{${members}}`);
       if (key) out.batch.key.text(`{${key.map((n) => members[n])}}`);
       out.end();
     }
-    return true;
+    return rows.length > 0;
   }
 
   async value(expression: string, clauses = ""): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 /** Turns the rows of a result into records, and says in which form the server must send their values. */
+import type { TypedColumn } from "../../../table/block_types.ts";
 import type { DataType } from "../../../table/data_type.ts";
-import type { RowWriter } from "../../../sql/query/dialect.ts";
+import type { LineWriter, RowWriter } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
 import {
   type Column,
@@ -8,13 +9,20 @@ import {
   sqlNull,
   type Tuple,
 } from "../wire/pgoutput.ts";
-import { utcTimestamp, writeCell, writeRow } from "../changes/row_json.ts";
+import {
+  cellFormOf,
+  utcTimestamp,
+  writeCell,
+  writeRow,
+} from "../changes/row_json.ts";
 import type { ResultColumn } from "./result_stream.ts";
 
 /** A record cannot tell a null of JSON from NULL, nor the padding of `character` from spaces. */
 export type Change = "null" | "padding";
 
 const typeId = { json: 114, character: 1042, timestamptz: 1184, numeric: 1700 };
+
+const char = { tab: 9, space: 32, backslash: 92, n: 110 };
 
 /** The statement for the names of the columns' types, as a JSON array. Only a decimal keeps its size. */
 export function typeNamesOf(columns: readonly ResultColumn[]): string {
@@ -37,8 +45,8 @@ export class ResultRows {
   readonly #cursor: Column | undefined;
   readonly #tuple: Tuple;
   readonly #onChange: (column: string, change: Change) => void;
-  readonly #jsonColumns: readonly Column[];
-  readonly #paddedColumns: readonly Column[];
+  /** For each cell of a row, the change that it may have. It ends with the last such cell. */
+  readonly #watched: (Change | undefined)[] = [];
 
   /** `onChange` gets a column whose value a sink would store in another way. */
   constructor(
@@ -69,18 +77,42 @@ export class ResultRows {
     this.#cursor = named(cursor);
     this.#tuple = new Int32Array(all.length);
     this.#onChange = onChange;
-    this.#jsonColumns = all.filter((_, n) => types[n]!.kind === "json");
-    // A definition gives the target a column that ignores the padding.
-    this.#paddedColumns = all.filter(({ type }) =>
-      type === typeId.character && !definitions
-    );
+    for (const { index, type } of all) {
+      if (types[index]!.kind === "json") this.#watched[index] = "null";
+      // A definition gives the target a column that ignores the padding.
+      if (type === typeId.character && !definitions) {
+        this.#watched[index] = "padding";
+      }
+    }
   }
 
-  /** The select list. An array that does not begin at 1 stays text, because JSON would lose its bounds. */
-  selected(sqlOf: (name: string) => string): readonly string[] {
+  /** An array is JSON in a line too. */
+  get lineColumns(): readonly TypedColumn[] {
+    return this.#all.map(({ name, type: id }, n) => {
+      const type = this.#types[n]!;
+      const form = id === utcTimestamp ? "timestamp" : cellFormOf(id);
+      return { name, form, type: form === "json" ? { kind: "json" } : type };
+    });
+  }
+
+  /**
+   * The select list. An array that does not begin at 1 stays text, because JSON would lose its bounds. In a line, a
+   * time must end with the zone +00. The session keeps its zone, because a view or an array can depend on it.
+   */
+  selected(
+    sqlOf: (name: string) => string,
+    lines?: { readonly isUtc: boolean },
+  ): readonly string[] {
     return this.#all.map(({ name, type }, n) => {
       const value = sqlOf(name);
-      if (type === utcTimestamp) return `${value} at time zone 'UTC'`;
+      if (type === utcTimestamp) {
+        const utc = `${value} at time zone 'UTC'`;
+        if (!lines) return utc;
+        return lines.isUtc
+          ? value
+          : `case when ${value} >= '0001-01-01 00:00+00' and isfinite(${value})
+          then (${utc})::text || '+00' else replace((${utc})::text, ' BC', '+00 BC') end`;
+      }
       return this.#types[n]!.kind !== "list"
         ? value
         : `case when array_dims(${value}) ~ '[[](?!1:)' then to_json(${value}::text) else to_json(${value}) end`;
@@ -93,23 +125,52 @@ export class ResultRows {
     if (this.#key) writeRow(out.batch.key, view, this.#key, tuple);
     if (cursor) writeCell(out.cursors, cursor.type, view, tuple[cursor.index]!);
     out.end();
-    for (const { index, name } of this.#jsonColumns) {
-      const cell = tuple[index]!;
-      // Of all JSON values, only null begins with "n".
-      if (cell !== sqlNull && view.getUint8(cell + 4) === 0x6e) {
-        this.#onChange(name, "null");
-      }
-    }
-    for (const { index, name } of this.#paddedColumns) {
-      const cell = tuple[index]!;
-      if (
-        cell !== sqlNull &&
-        view.getUint8(cell + 3 + view.getInt32(cell)) === 0x20
-      ) {
-        this.#onChange(name, "padding");
-      }
+    for (let n = 0; n < this.#watched.length; n++) {
+      const cell = tuple[n]!;
+      if (cell === sqlNull || !this.#watched[n]) continue;
+      this.#hasChange(n, view, cell + 4, cell + 4 + view.getInt32(cell));
     }
   }
+
+  /** A null of JSON becomes NULL, which gives the same record. With white space around it, it cannot. */
+  writeLine(out: LineWriter, view: DataView, start: number, end: number): void {
+    const watched = this.#watched, { lines } = out;
+    let copied = start;
+    for (let n = 0, at = start; n < watched.length; n++, at++) {
+      const cell = at;
+      while (at < end - 1 && view.getUint8(at) !== char.tab) at++;
+      if (!watched[n]) continue;
+      const hasChange = this.#hasChange(n, view, cell, at);
+      if (watched[n] !== "null") continue;
+      if (hasChange && at - cell === 4) {
+        lines.range(view, copied, cell).text("\\N");
+        copied = at;
+      } else out.isDoubtful ||= isSpacedNull(view, cell, at);
+    }
+    lines.range(view, copied, end);
+    out.end();
+  }
+
+  /** Reports the change of a watched cell. Of all JSON values, only null begins with "n". */
+  #hasChange(n: number, view: DataView, start: number, end: number): boolean {
+    const change = this.#watched[n]!;
+    const hasChange = end > start &&
+      (change === "null"
+        ? view.getUint8(start) === char.n
+        : view.getUint8(end - 1) === char.space);
+    if (hasChange) this.#onChange(this.#all[n]!.name, change);
+    return hasChange;
+  }
+}
+
+/** Skips spaces, and the escapes of other white space. */
+function isSpacedNull(view: DataView, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) {
+    const byte = view.getUint8(at);
+    if (byte === char.backslash) at++;
+    else if (byte !== char.space) return byte === char.n;
+  }
+  return false;
 }
 
 export function readRow(view: DataView, start: number, tuple: Tuple): Tuple {

@@ -7,6 +7,7 @@ import { abortable } from "../../../base/abortable.ts";
 import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import { postgresReadAheadBytes } from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
 
@@ -16,8 +17,8 @@ export interface ResultColumn {
   readonly modifier: number;
 }
 
-/** Gets a row that starts at `at` with the number of its values. The bytes are valid only during the call. */
-export type RowTaker = (view: DataView, at: number) => void;
+/** Gets a row that starts with the number of its values, or a line of COPY. The bytes are valid only during the call. */
+export type RowTaker = (view: DataView, start: number, end: number) => void;
 
 export class ResultStream {
   /** The columns of the latest result. They are known before its first row. */
@@ -26,6 +27,8 @@ export class ResultStream {
   steps = 0;
   /** True while a call waits for the server. */
   isWaiting = false;
+  /** The rows that were passed on. */
+  rows = 0;
   readonly #socket = new PacedSocket();
   readonly #sql: Sql;
   readonly #ending = new AbortController();
@@ -65,15 +68,19 @@ export class ResultStream {
       this.isWaiting = false;
     }
     let hasMore = true;
-    for (const { view } = frames; hasMore && frames.hasFrame;) {
+    const { view } = frames, last = frames.end + postgresReadAheadBytes;
+    while (hasMore && frames.end < last && frames.hasFrame) {
       const type = frames.next();
-      if (type === frame.row) take(view, frames.start);
-      else if (type === frame.error) throw this.#error = errorOf(frames.body);
+      if (type === frame.row || type === frame.copyData) {
+        take(view, frames.start, frames.end);
+        this.rows++;
+      } else if (type === frame.error) throw this.#error = errorOf(frames.body);
       else if (type === frame.columns) this.columns = columnsIn(frames.body);
       else hasMore = type !== frame.ready;
     }
-    frames.drop();
-    this.#wakeSocket();
+    // A drop moves the bytes that wait.
+    if (frames.end >= frames.waitingBytes) frames.drop();
+    if (!frames.isFull) this.#wakeSocket();
     return hasMore;
   }
 
@@ -86,6 +93,11 @@ export class ResultStream {
   close(): Promise<void> {
     this.end();
     return disconnect(this.#sql);
+  }
+
+  /** Lets more bytes wait for the reader. */
+  readAhead(bytes: number): void {
+    this.#frames.aheadBytes = bytes;
   }
 
   async #open(): Promise<void> {

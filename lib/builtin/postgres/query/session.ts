@@ -6,7 +6,6 @@ import postgres from "postgres";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import { changed } from "../../../base/problem.ts";
-import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { takeTurn } from "../../../connector/connection/dial_turns.ts";
@@ -22,30 +21,24 @@ import type {
   ListedTable,
   QuerySession,
   RowWriter,
+  TableLines,
   Writers,
 } from "../../../sql/query/dialect.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
 import { serverFault, serverOf, withDatabase } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { sqlNull } from "../wire/pgoutput.ts";
 import { poolSizeOf } from "../pool.ts";
-import { writeCell } from "../changes/row_json.ts";
 import { readDefinitions } from "./definitions.ts";
+import { type Change, ResultRows, typeNamesOf } from "./result_rows.ts";
 import {
-  type Change,
-  readRow,
-  ResultRows,
-  typeNamesOf,
-} from "./result_rows.ts";
-import { type ResultColumn, ResultStream } from "./result_stream.ts";
-import { tablesSql } from "./tables.ts";
+  type ResultColumn,
+  ResultStream,
+  type RowTaker,
+} from "./result_stream.ts";
+import { Snapshot } from "./snapshot.ts";
+import { type PostgresTable, tablesSql } from "./tables.ts";
+import { nextRow, setUp } from "./transaction.ts";
 import { isAwaited, watchSilence } from "./watch.ts";
-
-interface PostgresTable extends ListedTable {
-  readonly id: number;
-  readonly from: string;
-  readonly canLock: boolean;
-}
 
 type Options = ServerOptions & QueryOptions;
 type OnChange = (column: string, change: Change, table?: ListedTable) => void;
@@ -86,36 +79,6 @@ const timeTypes = new Map([
   [1184, "timestamptz"],
 ]);
 
-/** TimeZone and the order of DateStyle stay, because they decide what the user's query means. */
-const settings = {
-  DateStyle: "'ISO'",
-  IntervalStyle: "'iso_8601'",
-  bytea_output: "'hex'",
-  extra_float_digits: "'3'",
-  // The server would end each pass at the same text that is not UTF-8.
-  client_encoding:
-    "case getdatabaseencoding() when 'SQL_ASCII' then 'SQL_ASCII' else 'UTF8' end",
-  // A slow sink can hold a statement for any time.
-  statement_timeout: "'0'",
-  idle_in_transaction_session_timeout: "'0'",
-  transaction_timeout: "'0'",
-  // An interrupted pass recognises the rows that it has sent only if they come in the same order.
-  synchronize_seqscans: "'off'",
-  max_parallel_workers_per_gather: "'0'",
-  // The server ends a long statement whose client is gone. Other systems refuse the setting.
-  client_connection_check_interval:
-    "case when version() ~ 'linux' then '2s' else '0' end",
-};
-
-const setUp = `select pg_backend_pid(), current_database(),
-    has_function_privilege('pg_control_system()', 'execute'), count(set_config(name, value, true))
-  from (values ${
-  Object.entries(settings).map(([name, value]) => `('${name}', ${value})`)
-}) as s (name, value)
-  where current_setting(name, true) is not null`;
-
-const decoder = new TextDecoder();
-
 class Session implements QuerySession {
   readonly #options: Options;
   readonly #onChange: OnChange;
@@ -126,7 +89,9 @@ class Session implements QuerySession {
   #pid = "0";
   #types: readonly DataType[] = [];
   #rows: ResultRows | undefined;
-  #tables: readonly ResultRows[] = [];
+  #snapshot: Snapshot | undefined;
+  /** True if the server sends the current table as lines. */
+  #isCopy = false;
 
   constructor(options: Options, onChange: OnChange) {
     this.#options = options;
@@ -175,53 +140,32 @@ class Session implements QuerySession {
     return withDatabase(this.#options, (sql) => readDefinitions(sql, tables));
   }
 
-  /**
-   * A table that is truncated or rewritten after a snapshot looks empty in it. So the locks that each SELECT
-   * takes come first. The number of round trips does not depend on the number of tables.
-   */
-  async beginSnapshot(
+  beginSnapshot(
     tables: readonly (PostgresTable & ChosenTable)[],
   ): Promise<readonly DataType[]> {
-    const locked = tables.filter((it) => it.canLock).map((it) => it.from);
-    const opening = [
-      "begin isolation level repeatable read, read only",
-      "set local row_security = off",
-      ...locked.length > 0 ? [`lock ${locked} in access share mode`] : [],
-    ];
-    await this.#send(
-      ...opening,
-      setUp,
-      ...tables.map(({ from }) => `select * from ${from} limit 0`),
-    );
-    for (const _ of opening) await this.#next();
-    this.#pid = (await this.#next())[0]!;
-    const columns: (readonly ResultColumn[])[] = [];
-    for (const _ of tables) {
-      await this.#next();
-      columns.push(this.#stream.columns);
-    }
-    const [names] = await this.#row(typeNamesOf(columns.flat()));
-    const types = JSON.parse(names!).map(typeNamed);
-    const all = this.#tables = columns.map((own, n) =>
-      new ResultRows(
-        own,
-        types.splice(0, own.length),
-        this.#options,
-        (column, change) => this.#onChange(column, change, tables[n]),
-      )
-    );
-    await this.#send(
-      ...tables.map(({ from, without }, n) =>
-        `select ${all[n]!.selected(this.column)} from ${from} as q ${
-          withoutRowsOf(without as readonly PostgresTable[])
-        }`
-      ),
-    );
-    return all.map(({ type }) => type);
+    const snapshot = this.#snapshot = new Snapshot(this.#options, this.#stream);
+    const onPid = (pid: string) => this.#pid = pid;
+    return this.#orFault(snapshot.begin(tables, onPid, this.#onChange));
+  }
+
+  startTables(mayBeLines: readonly boolean[]): Promise<void> {
+    return this.#orFault(this.#snapshot!.start(mayBeLines));
   }
 
   selectTable(n: number): Promise<unknown> {
-    return Promise.resolve(this.#rows = this.#tables[n]);
+    const { rows, isCopy } = this.#snapshot!.tables[n]!;
+    this.#isCopy = isCopy;
+    return Promise.resolve(this.#rows = rows);
+  }
+
+  lines(): TableLines | undefined {
+    if (!this.#isCopy) return undefined;
+    const rows = this.#rows!;
+    return {
+      columns: rows.lineColumns,
+      fetch: (out) =>
+        this.#read((view, start, end) => rows.writeLine(out, view, start, end)),
+    };
   }
 
   async describe(): Promise<Described> {
@@ -271,9 +215,7 @@ class Session implements QuerySession {
 
   fetch(out: RowWriter): Promise<boolean> {
     const rows = this.#rows!;
-    return this.#orFault(
-      this.#stream.read((view, at) => rows.write(out, view, at)),
-    );
+    return this.#read((view, at) => rows.write(out, view, at));
   }
 
   async value(expression: string, clauses = ""): Promise<string | undefined> {
@@ -316,8 +258,12 @@ class Session implements QuerySession {
     return value;
   }
 
-  close(): Promise<void> {
-    return this.#stream.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#stream.close(), this.#snapshot?.parts?.close()]);
+  }
+
+  #read(take: RowTaker): Promise<boolean> {
+    return this.#orFault((this.#snapshot?.parts ?? this.#stream).read(take));
   }
 
   #timeType(): string | undefined {
@@ -335,37 +281,13 @@ class Session implements QuerySession {
     return this.#send(statement).then(() => this.#next());
   }
 
-  /** The values of the only row of the next result, if it has one. */
   #next(): Promise<(string | undefined)[]> {
-    const stream = this.#stream;
-    let values: (string | undefined)[] = [];
-    const take = (view: DataView, at: number): void => {
-      const tuple = readRow(view, at, new Int32Array(stream.columns.length));
-      values = stream.columns.map(({ type }, n) => {
-        if (tuple[n] === sqlNull) return undefined;
-        const out = new ByteWriter();
-        writeCell(out, type, view, tuple[n]!);
-        return decoder.decode(out.written);
-      });
-    };
-    return this.#orFault((async () => {
-      while (await stream.read(take));
-      return values;
-    })());
+    return this.#orFault(nextRow(this.#stream));
   }
 
   #orFault<T>(work: Promise<T>): Promise<T> {
     return work.catch((error) => Promise.reject(faultOf(this.#options, error)));
   }
-}
-
-/** The clause that leaves out the rows of these tables, and of all that inherit from them. */
-function withoutRowsOf(tables: readonly PostgresTable[]): string {
-  return tables.length === 0 ? "" : `where q.tableoid not in (
-    with recursive heirs (id) as (
-      select unnest('{${tables.map(({ id }) => id)}}'::oid[])
-      union select inhrelid from pg_inherits join heirs on inhparent = id)
-    table heirs)`;
 }
 
 function quoted(text: string): string {

@@ -1,4 +1,11 @@
 /** The statement that lists the tables of a database. It needs no right. */
+import type { ListedTable } from "../../../sql/query/dialect.ts";
+
+export interface PostgresTable extends ListedTable {
+  readonly id: number;
+  readonly from: string;
+  readonly canLock: boolean;
+}
 
 const namesOf = (ids: string): string =>
   `array(select json_build_object('schema', nspname, 'name', relname)

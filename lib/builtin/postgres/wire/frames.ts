@@ -26,6 +26,8 @@ export class FrameReader {
   /** The body of the frame that was passed last, as positions in `view`. */
   start = 0;
   end = 0;
+  /** The bytes that may wait before `isFull`. */
+  aheadBytes = postgresReadAheadBytes;
   #received = new ByteWriter();
 
   /** Valid until bytes are added or dropped. */
@@ -54,9 +56,14 @@ export class FrameReader {
     return this.nextEnd <= this.#received.length;
   }
 
+  /** The bytes after the frame that was passed last. */
+  get waitingBytes(): number {
+    return this.#received.length - this.end;
+  }
+
   /** True if the socket should rest until frames are passed and dropped. */
   get isFull(): boolean {
-    return this.#received.length >= postgresReadAheadBytes && this.hasFrame;
+    return this.waitingBytes >= this.aheadBytes && this.hasFrame;
   }
 
   add(bytes: Uint8Array): void {
@@ -79,7 +86,7 @@ export class FrameReader {
   /** Forgets the frames that were passed. The memory of a very large one is not kept. */
   drop(): void {
     const received = this.#received;
-    if (this.end > 4 * postgresReadAheadBytes) return this.take().free();
+    if (this.end > 4 * this.aheadBytes) return this.take().free();
     received.bytes.copyWithin(0, this.end, received.length);
     received.length -= this.end;
     this.start = this.end = 0;
