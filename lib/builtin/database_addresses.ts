@@ -8,6 +8,7 @@ import { withVariables } from "./postgres/login/variables.ts";
 
 const postgres: Database = {
   schemas: "kept",
+  hasConnections: true,
   quoted: identifier,
   tablesQuery: `select nspname || '.' || relname as table,
       (select count(*) from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped) as columns

@@ -32,6 +32,8 @@ export interface Address {
 export interface Database {
   /** With `kept`, the schemas of a source become schemas here. With `none`, a dot is a part of a table's name. */
   readonly schemas: "kept" | "named" | "none";
+  /** True if its source and its sink have the option `connections`. */
+  readonly hasConnections?: boolean;
   /** Quotes a name in a statement. */
   readonly quoted: (name: string) => string;
   /** A query for the `table` and the number of `columns` of each table and view. */

@@ -43,7 +43,7 @@ export const recordCommands: readonly Command[] = [
       {
         name: "connections",
         value: "N",
-        help: "the connections to each PostgreSQL for a large table; default 4",
+        help: "connections for a large table, at each end; default 4",
       },
       {
         name: "write",

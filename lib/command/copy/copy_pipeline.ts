@@ -100,9 +100,9 @@ export function pipelineOf({ source, sink, flattens }: Copy): object {
   return { id: "copy", stages, edges };
 }
 
-function connectionsAt({ connector }: Address, flags: Flags): Options {
+function connectionsAt({ database }: Address, flags: Flags): Options {
   const connections = integerFlag(flags, "connections", 1, 16);
-  return connections && connector === "postgres" ? { connections } : {};
+  return connections && database?.hasConnections ? { connections } : {};
 }
 
 /** What happens to the data that the target has. */
@@ -165,8 +165,8 @@ function checkFlags(from: Address, to: Address, flags: Flags): void {
     ["into", !to.database, "TO is no database"],
     [
       "connections",
-      from.connector !== "postgres" && to.connector !== "postgres",
-      "neither FROM nor TO is PostgreSQL",
+      !from.database?.hasConnections && !to.database?.hasConnections,
+      "neither FROM nor TO can use several connections",
     ],
   ];
   for (const [flag, isBroken, reason] of rules) {
