@@ -125,6 +125,8 @@ export const postgresRangeBytes = 1024 * 1024;
 export const postgresRangesAhead = 6;
 /** Bytes of ranges that a connection has received before their turn. With more, it stops reading its socket. */
 export const postgresRangeAheadBytes = 2 * 1024 * 1024;
+/** Pause of such a connection after a small read of its socket. */
+export const postgresRangePauseMs = 2;
 /** Connections that a snapshot leaves free below each limit of the server. It opens fewer of its own. */
 export const postgresSpareConnections = 3;
 /** Time for which the sink of a snapshot may take nothing. Then the further connections close for a while. */

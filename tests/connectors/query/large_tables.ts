@@ -189,11 +189,13 @@ export async function readLargeTables(
     "behind a stalled sink, the connections of a pooler are given back",
     async () => {
       await using runs = runsOf(server.url);
-      let events = 0;
+      const joined = once(() => untilSessions(4, "postgres"));
+      const stalled = once(() => untilSessions(1, "postgres"));
       const ids = await runs.ids(Infinity, async () => {
-        if (++events === 1) await untilSessions(4, "postgres");
-        // The read is in the middle of a range of a further connection.
-        if (events === 15) await untilSessions(1, "postgres");
+        await joined();
+        // A range has 128 pages of 7 rows. Further connections read those with odd numbers.
+        const place = runs.records.length / (128 * 7);
+        if (place > 11 && place % 2 > 1) await stalled();
       });
       assertEquals(ids, all);
     },

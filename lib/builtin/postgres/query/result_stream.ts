@@ -4,10 +4,15 @@
  */
 import { Buffer } from "node:buffer";
 import { abortable } from "../../../base/abortable.ts";
+import { pause } from "../../../base/pause.ts";
 import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
 import { connect, disconnect, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
-import { postgresReadAheadBytes } from "../limits.ts";
+import {
+  postgresRangePauseMs,
+  postgresReadAheadBytes,
+  postgresSmallReadBytes,
+} from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
 
@@ -110,14 +115,20 @@ export class ResultStream {
         this.#frames.add(bytes);
         this.#wakeReader();
       },
-      pace: () =>
-        this.ended.aborted ||
-          !this.#frames.isFull
-          ? undefined
-          : new Promise((wake) => this.#wakeSocket = wake),
+      pace: (size) => this.#pace(size),
       end: (error) =>
         this.#fail(error ?? new Error("the server closed the connection")),
     });
+  }
+
+  /** The server sends 8 KiB at a time. If other connections work meanwhile, its packets may collect in the kernel. */
+  #pace(size: number): Promise<void> | undefined {
+    const { isFull, aheadBytes } = this.#frames;
+    if (this.ended.aborted) return undefined;
+    if (isFull) return new Promise((wake) => this.#wakeSocket = wake);
+    return aheadBytes > postgresReadAheadBytes && size < postgresSmallReadBytes
+      ? pause(postgresRangePauseMs, this.ended)
+      : undefined;
   }
 
   #fail(error: Error): void {
