@@ -193,9 +193,10 @@ export async function readLargeTables(
       const stalled = once(() => untilSessions(1, "postgres"));
       const ids = await runs.ids(Infinity, async () => {
         await joined();
-        // A range has 128 pages of 7 rows. Further connections read those with odd numbers.
-        const place = runs.records.length / (128 * 7);
-        if (place > 11 && place % 2 > 1) await stalled();
+        // A range has 128 pages of 7 rows, and the empty partition has range 0.
+        const number = 1 + Math.floor(runs.records.length / (128 * 7));
+        // With 2, 3 or 4 connections in turn, these are not for the first.
+        if ([11, 13, 17, 19].includes(number)) await stalled();
       });
       assertEquals(ids, all);
     },
