@@ -316,6 +316,8 @@ export interface Reader {
 /** A source that `wantsBlocks` may send a block. The host has copied it when it asks for the next event. */
 export type SourceEvent = ReadEvent<BatchBuilder | Block>;
 
+export type ReadRows = ReadRecords<BatchBuilder | Block>;
+
 /** The first event of a read clears the previous error from the status. */
 export type ReadEvent<Rows = BatchBuilder> =
   | ReadRecords<Rows>

@@ -8,8 +8,12 @@ const nullValue = constant("null");
 /** The tags and lengths of a record, its id and its numbers take about this many bytes. */
 const framingBytes = 64;
 
-/** `tail` has further serialized fields for each record. */
-export function recordsOf(block: Block, tail?: Uint8Array): BatchBuilder {
+/** `tail` has further serialized fields for each record. The records are added to `batch`. */
+export function recordsOf(
+  block: Block,
+  tail?: Uint8Array,
+  batch: BatchBuilder = new BatchBuilder(),
+): BatchBuilder {
   const { shape, numbers, count } = block;
   const { columns, key, keyNumbers = 1, numbered } = shape;
   const { recordType = "", metadata = {} } = shape;
@@ -17,7 +21,7 @@ export function recordsOf(block: Block, tail?: Uint8Array): BatchBuilder {
   const numberedFields = numbered === undefined
     ? undefined
     : new NumberedFields({ recordType, metadata }, numbered);
-  const batch = new BatchBuilder(), { payload, idempotencyKey } = batch;
+  const { payload, idempotencyKey } = batch;
   const cells = new BlockCells(block), width = widthOf(shape);
   /** The start and the end of each value of the row in `payload`. */
   const places = new Int32Array(2 * columns.length);

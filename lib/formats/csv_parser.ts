@@ -25,7 +25,7 @@ import {
   lineBytesMax,
 } from "./limits.ts";
 import { bytesIn, type Line, type LineParser, type Refuse } from "./line.ts";
-import type { CellTyper, OpenQuote, Position, RowOutput } from "./row.ts";
+import type { OpenQuote, Position, RowOutput } from "./row.ts";
 import { trimmedStart } from "./white_space.ts";
 
 type Fields = Pick<CsvFields, "values" | "emptyTexts">;
@@ -49,7 +49,6 @@ export class CsvParser implements LineParser {
   #names: readonly string[] | undefined;
   /** Each name as the start of a JSON member. */
   #members: readonly string[] = [];
-  #typers: readonly CellTyper[] | undefined;
   #form: RowForm | undefined;
   /** If the header is unreadable, so are all rows. No row may take its place. */
   #headerFault: string | undefined;
@@ -108,9 +107,7 @@ export class CsvParser implements LineParser {
 
   add(line: Line): Position | void {
     if (this.#doubtsBackslashes) this.#checkBackslashes(line);
-    if (
-      !this.#row && (this.#skips(line) || this.#addUsual(line, this.#typers))
-    ) return;
+    if (!this.#row && (this.#skips(line) || this.#addUsual(line))) return;
     if (this.#headerFault !== undefined) {
       return this.#refuseLine(line, this.#headerFault);
     }
@@ -200,20 +197,25 @@ export class CsvParser implements LineParser {
   }
 
   /** Returns false if the line must be read as a text. */
-  #addUsual(line: Line, typers: readonly CellTyper[] | undefined): boolean {
+  #addUsual(line: Line): boolean {
     if (this.#form === undefined || line.fault !== undefined) return false;
     const hasEscapes = this.#tries > 0 ||
       this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
     if (hasEscapes) return false;
+    if (this.#out.lines?.addLine(line.text, this.#form)) {
+      this.#doubts!.addUsual(line, this.#dialect, this.#form);
+      this.#out.endLine!(line);
+      return true;
+    }
     const { payload } = this.#out;
     const before = payload.length;
-    const cells = writeUsualRow(line.text, this.#form, payload, typers);
+    const cells = writeUsualRow(line.text, this.#form, payload);
     if (!cells) {
       payload.length = before;
-      return !!typers && this.#addUsual(line, undefined);
+      return false;
     }
     this.#doubts!.addUsual(line, this.#dialect, this.#form);
-    this.#out.endRow(line, undefined, typers ? undefined : cells);
+    this.#out.endRow(line, undefined, cells);
     return true;
   }
 
@@ -324,6 +326,10 @@ export class CsvParser implements LineParser {
       }
       fields = [...fields, ...Array(lacking).fill("")];
     }
+    if (this.#out.lines?.addFields(fields, emptyTexts)) {
+      this.#doubts!.add(fields.map((field) => field.trim()), end.line);
+      return void this.#out.endLine!(end);
+    }
     // A single name is rather a title, and a row with surplus fields may be shifted.
     const mayHaveUnnamed = fields.length <= names.length &&
       names.findIndex(Boolean) < this.#required - 1;
@@ -357,7 +363,6 @@ export class CsvParser implements LineParser {
     this.#doubts = new CsvDoubts(this.#out, names, header, this.#fromByte);
     this.#doubts.titleLines = this.#options.titleLines;
     this.#out.columns?.(names);
-    this.#typers = this.#out.typersFor?.(uniqueNames(names));
     const delimiter = this.#dialect.delimiter!.charCodeAt(0);
     if (delimiter > 127 || delimiter === 0x22) return;
     const json = new ByteWriter();

@@ -4,7 +4,8 @@
  */
 import type { ByteWriter } from "../data/byte_writer.ts";
 import { noNulls, onlyNulls } from "../data/cell_marks.ts";
-import type { ByteRange, CellTyper } from "./row.ts";
+import { escapes } from "../data/json_string.ts";
+import type { ByteRange } from "./row.ts";
 
 export interface RowForm {
   /** An ASCII character other than a quote. */
@@ -29,10 +30,10 @@ const backslash = 0x5c;
 /** Returns the mark of the cells, or false for any other row. The caller must then take back what was written. */
 export function writeUsualRow(
   { view, start, end }: ByteRange,
-  { delimiter, isSpaced, required, members, columns }: RowForm,
+  form: RowForm,
   out: ByteWriter,
-  typers?: readonly CellTyper[],
 ): string | false {
+  const { delimiter, required, members, columns } = form;
   let at = start;
   let hasValue = false, hasNull = false, hasEmptyText = false;
   out.byte(0x7b);
@@ -44,63 +45,73 @@ export function writeUsualRow(
     if (column > 0) at++;
     const { from, to, isNamed } = columns[column]!;
     const valueStart = out.range(members, from, to).length;
-    let first = at;
-    if (delimiter !== space) {
-      while (first < end && view.getUint8(first) === space) first++;
-    }
-    const isQuoted = first < end && view.getUint8(first) === quote;
-    at = isQuoted
-      ? writeQuoted(view, first + 1, end, out)
-      : writeUntil(delimiter, view, isSpaced ? first : at, end, out);
+    const first = at;
+    at = writeField(view, at, end, form, out, escapes);
     const isEmpty = out.length === valueStart;
     // A value to the right of the last name needs a closer look.
     if (at > end || !isEmpty && column >= required) return false;
     if (isEmpty && !isNamed) out.length -= to - from;
-    else {
-      out.byte(quote);
-      const typer = typers?.[column];
-      if (typer && !typer.typeLast(out, valueStart - 1, isQuoted)) return false;
-      out.byte(0x2c);
-    }
+    else out.byte(quote).byte(0x2c);
     if (!isEmpty) hasValue = true;
-    else if (isQuoted) hasEmptyText ||= isNamed;
-    else hasNull ||= isNamed;
+    else if (at > first && view.getUint8(at - 1) === quote) {
+      hasEmptyText ||= isNamed;
+    } else hasNull ||= isNamed;
   }
   out.bytes[out.length - 1] = 0x7d;
   return hasValue && at === end && !(hasNull && hasEmptyText) &&
     (hasNull ? onlyNulls : noNulls);
 }
 
-/** Returns the position after the closing quote. If there is none, the position is beyond `end`. */
-function writeQuoted(
+/**
+ * Writes the value of the field at `start`, and returns the position after the field. That position is beyond `end`
+ * if a quote stays open, or if `escapes` lacks a control character.
+ */
+export function writeField(
   view: DataView,
   start: number,
   end: number,
+  form: RowForm,
   out: ByteWriter,
+  escapes: readonly (string | undefined)[],
 ): number {
-  for (let at = start;; at++) {
-    at = writeUntil(quote, view, at, end, out) + 1;
-    if (at >= end || view.getUint8(at) !== quote) return at;
-    out.byte(backslash).byte(quote);
-  }
+  out.reserve(end - start);
+  const at = writePlain(form.delimiter, view, start, end, out);
+  const isPlain = !form.isSpaced &&
+    (at === end || view.getUint8(at) === form.delimiter);
+  if (isPlain) return at;
+  out.length -= at - start;
+  return writeOther(view, start, end, form, out, escapes);
 }
 
-/** Writes text as the content of a JSON string. Returns the position of `stop`, or `end`. */
-function writeUntil(
-  stop: number,
+function writeOther(
   view: DataView,
   start: number,
   end: number,
+  { delimiter, isSpaced }: RowForm,
   out: ByteWriter,
+  escapes: readonly (string | undefined)[],
 ): number {
-  for (let at = start;; at++) {
+  let first = start;
+  if (delimiter !== space) {
+    while (first < end && view.getUint8(first) === space) first++;
+  }
+  const isQuoted = first < end && view.getUint8(first) === quote;
+  const stop = isQuoted ? quote : delimiter;
+  for (let at = isQuoted ? first + 1 : isSpaced ? first : start;; at++) {
+    out.reserve(end - at);
     at = writePlain(stop, view, at, end, out);
-    if (at === end || view.getUint8(at) === stop) return at;
-    out.text(escapes[view.getUint8(at)]!);
+    if (at === end) return isQuoted ? end + 1 : end;
+    const byte = view.getUint8(at);
+    if (byte === stop) {
+      if (!isQuoted || ++at === end || view.getUint8(at) !== quote) return at;
+    }
+    const escape = escapes[byte];
+    if (escape === undefined) return end + 1;
+    out.text(escape);
   }
 }
 
-/** Copies bytes until a byte is `stop` or needs an escape. Returns the position of that byte, or `end`. */
+/** Copies bytes until a byte is `stop` or needs an escape. Returns the position of that byte, or `end`. `out` must have room. */
 function writePlain(
   stop: number,
   view: DataView,
@@ -108,7 +119,6 @@ function writePlain(
   end: number,
   out: ByteWriter,
 ): number {
-  out.reserve(end - start);
   const target = out.view, shift = out.length - start | 0;
   const stops = Math.imul(stop, 0x01010101);
   let at = start | 0;
@@ -134,8 +144,3 @@ function writePlain(
   out.length = at + shift;
   return at;
 }
-
-const escapes = Array.from(
-  { length: backslash + 1 },
-  (_, byte) => JSON.stringify(String.fromCharCode(byte)).slice(1, -1),
-);

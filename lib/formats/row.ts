@@ -5,6 +5,7 @@
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { Log } from "../base/log.ts";
+import type { CsvBlock } from "./csv_block.ts";
 import type { JsonOutline } from "./json_outline.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
@@ -35,12 +36,6 @@ export interface RowEnd extends Position {
   readonly raw: ByteRange;
 }
 
-/** Gives the usual cells of a column their values while their row is written, which saves a second pass. */
-export interface CellTyper {
-  /** Replaces the JSON string from `start` to the end of `out`. Returns false for an unusual cell. */
-  typeLast(out: ByteWriter, start: number, isQuoted: boolean): boolean;
-}
-
 export interface RowOutput {
   /** Gets the payload of each row: UTF-8, or the original bytes if the row has a fault. */
   readonly payload: ByteWriter;
@@ -52,8 +47,9 @@ export interface RowOutput {
   json?(): boolean;
   /** If set, it gets the payloads of the first rows of CSV, TSV or JSON before `endRow` does. */
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
-  /** A row that all of these have typed ends without `cells`. */
-  typersFor?(names: readonly string[]): readonly CellTyper[] | undefined;
+  /** If set, a plain row of CSV or TSV goes there, and ends with `endLine`. */
+  readonly lines?: CsvBlock | undefined;
+  endLine?(end: RowEnd): void;
   /** Gets the header of a table, so that an unreadable row can be read again after a correction. */
   header?(text: string): void;
   /** Gets the names of the columns of CSV or a sheet, before the first row. */

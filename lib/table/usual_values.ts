@@ -59,7 +59,7 @@ export class UsualValues {
   }
 }
 
-function certainDigits(type: DataType): [digits: number, scale: number] {
+export function certainDigits(type: DataType): [digits: number, scale: number] {
   switch (type.kind) {
     case "double":
     case "bigDecimal":

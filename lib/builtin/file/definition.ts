@@ -26,6 +26,7 @@ import type { Facts } from "../../connector/facts.ts";
 import { draftConflict, draftFacts, draftFields } from "./drafts/options.ts";
 import {
   binaryConflict,
+  blockFacts,
   columnFacts,
   columnsConflict,
   compressionFields,
@@ -214,6 +215,7 @@ export type FileSourceOptions = ValueOf<typeof sourceOptions>;
 /** The options, with the compiled pattern of `multiline`. */
 export interface FileSettings extends FileSourceOptions {
   readonly beginsEvent?: ((line: string) => boolean) | undefined;
+  readonly wantsBlocks?: boolean;
 }
 
 export const fileSource: Spec<FileSourceOptions> = {
@@ -323,6 +325,7 @@ function sourceFacts(options: FileSourceOptions): Facts {
   const { follow, format, when_done } = options;
   const ofRows: Facts = {
     ...setFacts(options),
+    ...blockFacts(options),
     gives: format === "text" ? "text" : "data",
     readsFiles: true,
     lacksKeys: true,

@@ -2,11 +2,9 @@
 import type { InputFormat } from "../../formats/format.ts";
 import type { Position, RowEnd } from "../../formats/row.ts";
 import { RowReader } from "../../formats/row_reader.ts";
-import type { ReadRecords, StageContext } from "../../connector/contract.ts";
-import {
-  FileRecords,
-  type RowMark,
-} from "../../connector/files/file_records.ts";
+import type { ReadRows, StageContext } from "../../connector/contract.ts";
+import { FileRecords } from "../../connector/files/file_records.ts";
+import type { RowMark } from "../../connector/files/pending_rows.ts";
 import type { FolderColumns } from "../../connector/files/folder_columns.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import {
@@ -108,7 +106,7 @@ export class FilePass {
   }
 
   /** Removes the records so far. `others` is the source's cursor without the bookmark of this file. */
-  take(others: string, notes: FileNotes): readonly ReadRecords[] {
+  take(others: string, notes: FileNotes): readonly ReadRows[] {
     const { from } = this, checkedMax = this.#checkedMax;
     const open = this.events?.takeOpen();
     return this.records.take((mark, i) =>

@@ -4,9 +4,9 @@
  */
 import { messageOf } from "../../base/errors.ts";
 import type {
-  ReadEvent,
-  ReadRecords,
+  ReadRows,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
 import {
@@ -109,7 +109,7 @@ export class FileSet implements Disposable {
   }
 
   /** The last event of a read with `until`. Throws if a file cannot be read. */
-  end(): ReadEvent {
+  end(): SourceEvent {
     if (this.skipped) throw new Error(this.skipped);
     for (const file of this.#files.open.values()) {
       if (!file.hasUnfinishedRow) continue;
@@ -142,7 +142,7 @@ export class FileSet implements Disposable {
   }
 
   /** Looks for new files, and yields the new records of all files. */
-  async *read(nowMs: number): AsyncGenerator<ReadEvent> {
+  async *read(nowMs: number): AsyncGenerator<SourceEvent> {
     const files = this.#files;
     if (this.#untried === undefined) await this.#done?.recover();
     this.#done?.writers.expire();
@@ -221,7 +221,7 @@ export class FileSet implements Disposable {
       (this.#options.follow || waiting.size + faults.size > 0);
   }
 
-  async *#readOpen(nowMs: number): AsyncGenerator<ReadRecords> {
+  async *#readOpen(nowMs: number): AsyncGenerator<ReadRows> {
     const { follow } = this.#options;
     const { open, matching } = this.#files;
     if (hasEvents(this.#options)) yield* this.#readRotated(nowMs);
@@ -265,7 +265,7 @@ export class FileSet implements Disposable {
   }
 
   /** Joins the events that a rotation has cut. It must come before the first read of the next file. */
-  async *#readRotated(nowMs: number): AsyncGenerator<ReadRecords> {
+  async *#readRotated(nowMs: number): AsyncGenerator<ReadRows> {
     const files = this.#files, all = [...files.open.values()];
     const pairs = new Map(rotatedPairs(
       all.filter((file) => file instanceof OpenFile),

@@ -1,22 +1,24 @@
 /** Joins the records of small files, because the router's work for a batch is more than that for a file. */
 import { joined as joinedType } from "../../table/widening.ts";
-import type { ReadRecords } from "../../connector/contract.ts";
+import { Block } from "../../data/block.ts";
+import type { ReadRecords, ReadRows } from "../../connector/contract.ts";
 import { joinedBytesMax, smallEventBytes } from "./limits.ts";
 
 export async function* joinSmall(
-  events: AsyncIterable<ReadRecords>,
-): AsyncGenerator<ReadRecords> {
+  events: AsyncIterable<ReadRows>,
+): AsyncGenerator<ReadRows> {
   let small: ReadRecords[] = [], bytes = 0;
   for await (const event of events) {
-    const size = event.batch.byteLength();
+    const { batch } = event;
+    const size = batch instanceof Block ? Infinity : batch.byteLength();
     if (size > smallEventBytes || bytes + size > joinedBytesMax) {
       if (small.length > 0) yield joined(small);
       small = [];
       bytes = 0;
     }
-    if (size > smallEventBytes) yield event;
+    if (batch instanceof Block || size > smallEventBytes) yield event;
     else {
-      small.push(event);
+      small.push({ ...event, batch });
       bytes += size;
     }
   }

@@ -14,7 +14,7 @@ import {
 } from "../../formats/binary_format.ts";
 import { DamagedFile } from "../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../formats/limits.ts";
-import type { ReadRecords } from "../../connector/contract.ts";
+import type { ReadRows } from "../../connector/contract.ts";
 import { FileRecords } from "../../connector/files/file_records.ts";
 import type { InputShare } from "../../connector/source/input_share.ts";
 import { ContentSum } from "./content_sum.ts";
@@ -142,7 +142,7 @@ class OpenBinaryFile implements SourceFile {
     );
   }
 
-  async *read(nowMs: number, others: string): AsyncGenerator<ReadRecords> {
+  async *read(nowMs: number, others: string): AsyncGenerator<ReadRows> {
     const info = this.handle.statSync(), { size } = info;
     if (versionOf(info) === this.#version) return;
     if (await this.checkOverwritten()) return;
@@ -192,7 +192,7 @@ class OpenBinaryFile implements SourceFile {
   }
 
   /** Yields one unreadable record that stands for the rest of the file. */
-  async *finish(others: string): AsyncGenerator<ReadRecords> {
+  async *finish(others: string): AsyncGenerator<ReadRows> {
     const fault = this.#cut!;
     this.#end();
     this.bookmark = { ...this.bookmark, checked: 1 };
@@ -206,11 +206,11 @@ class OpenBinaryFile implements SourceFile {
     this.handle.close();
   }
 
-  async *#rows(others: string): AsyncGenerator<ReadRecords> {
+  async *#rows(others: string): AsyncGenerator<ReadRows> {
     const format = await binaryReader(this.#settings.name);
     const from = this.bookmark, records = this.#records();
     const input = this.#input(this.size, this.#settings.stage.run?.input);
-    const take = (): readonly ReadRecords[] => {
+    const take = (): readonly ReadRows[] => {
       const { byte, line } = records.last ?? from;
       const checked = records.mustKeepFile ? 1 : from.checked;
       this.bookmark = { ...from, byte, line, checked };

@@ -7,7 +7,7 @@ import { systemClock } from "../../base/clock.ts";
 import { DamagedFile, type InputFormat } from "../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../formats/limits.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
-import type { ReadRecords } from "../../connector/contract.ts";
+import type { ReadRows } from "../../connector/contract.ts";
 import { fileQuietMs, fileReadBytes, lastRowQuietMs } from "./limits.ts";
 import { streams } from "./container_line.ts";
 import { ContentCheck } from "./content_check.ts";
@@ -157,7 +157,7 @@ export class OpenFile {
   async *read(
     nowMs: number,
     others: OtherBookmarks,
-  ): AsyncGenerator<ReadRecords> {
+  ): AsyncGenerator<ReadRows> {
     const info = this.handle.statSync();
     if (versionOf(info) === this.#version) this.#warnOfLastLine(nowMs);
     else yield* this.#readNew(info, nowMs, others);
@@ -177,7 +177,7 @@ export class OpenFile {
     next: OpenFile,
     nowMs: number,
     rest: OtherBookmarks,
-  ): AsyncGenerator<ReadRecords> {
+  ): AsyncGenerator<ReadRows> {
     const others = () => rest + bookmarkText(next.bookmark);
     // Bytes in the next file show that the writer has left this one, so that look comes first.
     const hasRest = next.isUnread && next.handle.statSync().size > 0 &&
@@ -205,7 +205,7 @@ export class OpenFile {
     info: Deno.FileInfo,
     nowMs: number,
     others: OtherBookmarks,
-  ): AsyncGenerator<ReadRecords> {
+  ): AsyncGenerator<ReadRows> {
     const { size } = info;
     if (await this.checkOverwritten()) return;
     await this.#pass.records.describeFolders(this.#format);
@@ -237,7 +237,7 @@ export class OpenFile {
   async *#readContent(
     size: number,
     others: OtherBookmarks,
-  ): AsyncGenerator<ReadRecords> {
+  ): AsyncGenerator<ReadRows> {
     if (isUnpacked(this.handle, this.bookmark)) {
       return yield* this.#readCompressed(others);
     }
@@ -277,7 +277,7 @@ export class OpenFile {
   }
 
   /** Yields one unreadable record for the whole file. A bookmark with a line and no byte says so. */
-  *#refuse(fault: string, others: OtherBookmarks): Generator<ReadRecords> {
+  *#refuse(fault: string, others: OtherBookmarks): Generator<ReadRows> {
     const { id, generation, byte, line } = this.bookmark;
     this.isDamaged = true;
     if (byte === 0 && line > 0) return;
@@ -290,7 +290,7 @@ export class OpenFile {
   }
 
   /** Yields the records that wait for a line end or a closing quote. */
-  async *finish(others: OtherBookmarks): AsyncGenerator<ReadRecords> {
+  async *finish(others: OtherBookmarks): AsyncGenerator<ReadRows> {
     const { reader } = this.#pass, end = reader.nextByte;
     for (reader.finish(); reader.nextByte < end; reader.finish()) {
       yield* this.#readPlain(end, others);
@@ -306,7 +306,7 @@ export class OpenFile {
   async *#readPlain(
     size: number,
     others: OtherBookmarks,
-  ): AsyncGenerator<ReadRecords> {
+  ): AsyncGenerator<ReadRows> {
     const buffer = takeBytes(fileReadBytes);
     do {
       const { reader, records } = this.#pass;
@@ -332,7 +332,7 @@ export class OpenFile {
 
   async *#readCompressed(
     others: OtherBookmarks,
-  ): AsyncGenerator<ReadRecords> {
+  ): AsyncGenerator<ReadRows> {
     this.isSkipped ||= skipsPacked(this.#pass.from, this.#options);
     if (this.isSkipped) {
       return this.#warn('Compressed file skipped: it needs "follow: false"');
@@ -382,7 +382,7 @@ export class OpenFile {
     };
   }
 
-  #take(others: OtherBookmarks): readonly ReadRecords[] {
+  #take(others: OtherBookmarks): readonly ReadRows[] {
     return this.#pass.take(others, { ...this.#notes(), isOwed: true });
   }
 

@@ -5,7 +5,7 @@
 import type { ReadOptions } from "../../formats/format.ts";
 import { readChunkBytes } from "../../formats/limits.ts";
 import { RowReader } from "../../formats/row_reader.ts";
-import type { ReadRecords } from "../../connector/contract.ts";
+import type { ReadRows } from "../../connector/contract.ts";
 import { streams } from "./container_line.ts";
 import type { ContentCheck } from "./content_check.ts";
 import { readAt } from "./disk.ts";
@@ -73,9 +73,9 @@ export function skipping(
 }
 
 export function withLastCursor(
-  { batch, cursorAfter }: ReadRecords,
+  { batch, cursorAfter }: ReadRows,
   cursor: string,
-): ReadRecords {
+): ReadRows {
   const last = batch.count - 1;
   return {
     kind: "records",

@@ -6,11 +6,12 @@ import type { Log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import type {
   Reader,
-  ReadEvent,
   ReadStart,
   SourceDriver,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
+import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { ended } from "../../connector/source/ended.ts";
 import {
   fileFaultsLoggedMax,
@@ -152,12 +153,15 @@ async function* read(
   start: ReadStart,
   stage: StageContext,
   running: Set<FileSet>,
-): AsyncGenerator<ReadEvent> {
+): AsyncGenerator<SourceEvent> {
   const { path, follow } = given, { signal, until } = start;
   let { cursor = "" } = start;
   try {
     const options = withFolderPath(given, stage, cursor);
-    const settings = await settingsOf(options);
+    const settings = {
+      ...await settingsOf(options),
+      wantsBlocks: await wantsBlocks(stage),
+    };
     if (options.start === "end" && spansOf(cursor) === "") {
       cursor = await endCursor(options, stage);
       yield { kind: "progress", cursor };

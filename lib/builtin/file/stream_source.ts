@@ -14,14 +14,15 @@ import { RowReader } from "../../formats/row_reader.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
 import type {
   Reader,
-  ReadEvent,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
 import {
   FileRecords,
   type RowKeys,
 } from "../../connector/files/file_records.ts";
+import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { Busy, download } from "./download.ts";
 import { choosesPage, nextMember, PageTrail } from "./download_pages.ts";
@@ -64,7 +65,7 @@ export class StreamReader implements Reader {
     }
   }
 
-  async *read({ signal }: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read({ signal }: ReadStart): AsyncGenerator<SourceEvent> {
     if (this.#failure) throw this.#failure;
     const { memory, run, log } = this.#stage;
     using stack = new DisposableStack();
@@ -99,7 +100,7 @@ export class StreamReader implements Reader {
   async *#pages(
     stream: Stream,
     signal: AbortSignal,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const { encoding, records_at } = this.#options, name = this.#name;
     const { id, input } = this.#stage.run!, trail = new PageTrail();
     for (let number = 1;; number++) {
@@ -187,11 +188,12 @@ export class StreamReader implements Reader {
     stream: Stream,
     bytes: StreamBytes,
     keys: RowKeys,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     using stack = new DisposableStack();
     const stage = this.#stage, name = this.#name;
     let options = this.#options;
-    const records = new FileRecords(name, options, keys, stage);
+    const given = { ...options, wantsBlocks: await wantsBlocks(stage) };
+    const records = new FileRecords(name, given, keys, stage);
     const events = hasEvents(options)
       ? new LogEvents(records, firstBookmark(""), name, options, stage.log)
       : undefined;

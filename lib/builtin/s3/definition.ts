@@ -18,6 +18,7 @@ import {
 } from "../file/drafts/options.ts";
 import {
   binaryConflict,
+  blockFacts,
   columnFacts,
   columnsConflict,
   compressionFields,
@@ -355,6 +356,7 @@ export const s3Source: Spec<S3SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
     ...setFacts(options),
+    ...blockFacts(options),
     uses: uses(options),
     reads: {
       servers: [serverOf(bucketUrl(options))],

@@ -12,12 +12,13 @@ import { RowReader } from "../../formats/row_reader.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
 import type {
   Reader,
-  ReadEvent,
   ReadStart,
   SourceDriver,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
 import { FileRecords } from "../../connector/files/file_records.ts";
+import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { Lake, Leftovers } from "../../connector/files/lake.ts";
 import { reportDoubts } from "../../connector/files/listing_doubts.ts";
 import { type FileStore, SetReader } from "../../connector/files/set_reader.ts";
@@ -50,7 +51,7 @@ import { foundInBucket } from "./table_store.ts";
 
 interface Reading {
   readonly bucket: Bucket;
-  readonly options: S3SourceOptions;
+  readonly options: S3SourceOptions & { readonly wantsBlocks: boolean };
   readonly cursor: ObjectCursor;
   readonly lake: Lake;
   readonly signal: AbortSignal;
@@ -133,7 +134,7 @@ class ObjectReader implements Reader {
     return `Objects skipped: ${this.#refusals.size}. Allow the source to read them, or remove them. ${first}`;
   }
 
-  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read(start: ReadStart): AsyncGenerator<SourceEvent> {
     try {
       yield* this.#read(start);
     } catch (error) {
@@ -147,8 +148,11 @@ class ObjectReader implements Reader {
 
   async *#read(
     { cursor: stored, signal, until }: ReadStart,
-  ): AsyncGenerator<ReadEvent> {
-    const options = this.#options;
+  ): AsyncGenerator<SourceEvent> {
+    const options = {
+      ...this.#options,
+      wantsBlocks: await wantsBlocks(this.#stage),
+    };
     using bucket = new Bucket(options, this.#credentials);
     const scope = scopeOf(options);
     const cursor = this.#cursor = new ObjectCursor(scope, stored, this.#cursor);
@@ -283,7 +287,7 @@ function lostGap(
   { bucket, prefix, path = prefix }: S3SourceOptions,
   version: string,
   key?: string,
-): ReadEvent {
+): SourceEvent {
   const object = key === undefined
     ? `An object of ${
       new Date(timeOf(version)).toJSON()
@@ -297,7 +301,7 @@ function lostGap(
 async function* recordsOf(
   reading: Reading,
   fetched: Fetched,
-): AsyncGenerator<ReadEvent> {
+): AsyncGenerator<SourceEvent> {
   const { options, cursor, stage } = reading, { object } = fetched;
   const version = versionOf(object);
   const name = `${options.bucket}:${version}`;

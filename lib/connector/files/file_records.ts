@@ -1,4 +1,5 @@
 /** Makes batches of the rows of one file or object, and logs the rows that are unreadable. */
+import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import type { Problem } from "../../base/problem.ts";
 import type { LogFields } from "../../base/log.ts";
@@ -7,27 +8,24 @@ import {
   NumberedFields,
   sharedFields,
 } from "../../data/batch_builder.ts";
+import type { BlockShape } from "../../data/block.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { flatRow } from "../../formats/cells/flat_row.ts";
 import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
+import { CsvBlock } from "../../formats/csv_block.ts";
 import type { InputFormat } from "../../formats/format.ts";
+import { uniqueNames } from "../../formats/header_names.ts";
+import { keptHeaderCharsMax } from "../../formats/limits.ts";
 import {
-  keptHeaderCharsMax,
-  outputBytes,
-  outputRows,
-} from "../../formats/limits.ts";
-import {
-  type CellTyper,
   type Part,
   type PartOutput,
   partWords,
-  type Position,
   type RowEnd,
 } from "../../formats/row.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
-import type { ReadRecords, StageContext } from "../contract.ts";
+import type { ReadRecords, ReadRows, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
 import { CellWatch } from "./cell_watch.ts";
 import { noteDocument } from "./document_note.ts";
@@ -38,6 +36,7 @@ import {
   type Pairs,
   pairsOf,
 } from "./folder_columns.ts";
+import { PendingRows, type RowMark, type Run } from "./pending_rows.ts";
 import { ReadingLog } from "./reading_log.ts";
 import { warnOfMissingColumns } from "./types_option.ts";
 import { compareTable, type InputTable } from "./unlike_tables.ts";
@@ -48,13 +47,6 @@ export interface RowKeys {
   readonly checksumOf?: (end: RowEnd) => number;
 }
 
-/** All that a cursor needs of a row. `start` and `length` describe its last line. */
-export interface RowMark extends Position {
-  readonly start: number;
-  readonly length: number;
-  readonly checksum: number;
-}
-
 interface RecordOptions {
   readonly record_type: string;
   readonly folder_columns?: boolean | undefined;
@@ -62,9 +54,9 @@ interface RecordOptions {
   readonly target_types?: ReadonlyMap<string, DataType> | undefined;
   readonly keep_values?: boolean | undefined;
   readonly flatten?: boolean | undefined;
+  /** The answer of `wantsBlocks`. */
+  readonly wantsBlocks?: boolean;
 }
-
-const markNumbers = 5;
 
 export class FileRecords implements PartOutput {
   /** True if data of the file is in no record. */
@@ -81,11 +73,9 @@ export class FileRecords implements PartOutput {
   #memberFolders: FolderColumns | undefined;
   #offset = 0;
   #part: Omit<Part, "offset"> = {};
-  /** An idle file has no batch. */
-  #batch: BatchBuilder | undefined;
-  /** The numbers of a RowMark for each record of the batch. Later batches reuse the array. */
-  #marks: number[] = [];
-  #lastTaken: RowMark | undefined;
+  readonly #rows: PendingRows;
+  /** The names of the header, if the file or its part has one. */
+  #names: readonly string[] = [];
   #faults = 0;
   #typing: RowTyping | undefined;
   readonly #readings: ReadingLog;
@@ -113,6 +103,7 @@ export class FileRecords implements PartOutput {
     const { record_type: recordType, types, folder_columns } = options;
     this.#folders = folders;
     this.#options = options;
+    this.#rows = new PendingRows(options.wantsBlocks ?? false);
     if (folder_columns !== false) this.#memberTypes = new FolderTypes();
     this.#file = file;
     this.#stage = stage;
@@ -130,11 +121,15 @@ export class FileRecords implements PartOutput {
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
     this.#checksumOf = checksumOf;
     this.#recordType = recordType;
-    this.#fields = this.#newFields();
+    this.#fields = new NumberedFields(this.#shared, "line");
   }
 
   get payload(): ByteWriter {
-    return (this.#batch ??= new BatchBuilder()).payload;
+    return this.#rows.batch.payload;
+  }
+
+  get lines(): CsvBlock | undefined {
+    return this.#rows.lines;
   }
 
   get sample(): PartOutput["sample"] {
@@ -143,19 +138,24 @@ export class FileRecords implements PartOutput {
   }
 
   get isFull(): boolean {
-    const batch = this.#batch;
-    return batch !== undefined &&
-      (batch.count >= outputRows || batch.payload.length >= outputBytes);
+    return this.#rows.isFull;
   }
 
   /** The last row so far. */
   get last(): RowMark | undefined {
-    const count = this.#batch?.count;
-    return count ? markAt(this.#marks, count - 1) : this.#lastTaken;
+    return this.#rows.last;
+  }
+
+  endLine(end: RowEnd): void {
+    const { builder } = this.lines!, start = end.start + this.#offset;
+    const checksum = this.#checksumOf?.(end);
+    if (checksum === undefined) builder.end(start, end.line);
+    else builder.end(start, checksum, end.line);
+    this.#rows.mark(end, this.#offset, checksum ?? 0);
   }
 
   endRow(end: RowEnd, fault?: string, cells?: string): void {
-    const batch = this.#batch ??= new BatchBuilder();
+    const batch = this.#rows.beginRecord();
     const { line } = end, start = end.start + this.#offset;
     const { idempotencyKey: key, fields } = batch;
     const rowStart = batch.borders[4 * batch.count + 2]!;
@@ -200,7 +200,7 @@ export class FileRecords implements PartOutput {
     line: number,
     time: { readonly seconds: number; readonly nanos: number } | undefined,
   ): void {
-    const batch = this.#batch ??= new BatchBuilder();
+    const { batch } = this.#rows;
     batch.idempotencyKey.raw(this.#keyStart.written).text(key);
     this.#fields.write(batch.fields, line);
     if (time) batch.eventTime(time.seconds, time.nanos);
@@ -208,13 +208,7 @@ export class FileRecords implements PartOutput {
   }
 
   #mark(batch: BatchBuilder, end: RowEnd, checksum: number): void {
-    const { byte, line, start, raw } = end;
-    const marks = this.#marks, at = batch.count * markNumbers;
-    marks[at] = byte + this.#offset;
-    marks[at + 1] = line;
-    marks[at + 2] = start;
-    marks[at + 3] = raw.end - raw.start;
-    marks[at + 4] = checksum | 0;
+    this.#rows.mark(end, this.#offset, checksum);
     batch.end();
   }
 
@@ -228,6 +222,8 @@ export class FileRecords implements PartOutput {
       ? this.#memberTypes?.columnsOf(pairs, false)
       : undefined;
     this.#offset = offset;
+    this.#rows.dropRun();
+    this.#names = [];
     this.#noteTypes();
     this.#part = part;
     this.#watch = undefined;
@@ -236,7 +232,7 @@ export class FileRecords implements PartOutput {
     this.#table = { names: [] };
     this.#typing = this.#typing?.forNextInput(part);
     this.#hasCheckedColumns = false;
-    this.#fields = this.#newFields();
+    this.#fields = new NumberedFields(this.#shared, "line");
   }
 
   get #place(): { readonly file: string } {
@@ -249,12 +245,31 @@ export class FileRecords implements PartOutput {
     return table && { schema: table.schema, table: table.name };
   }
 
-  #newFields(): NumberedFields {
+  get #shared(): Pick<BlockShape, "recordType" | "metadata"> {
     const metadata = { ...this.#place, ...this.#ofTable };
-    return new NumberedFields(
-      { recordType: this.#recordType, metadata },
-      "line",
-    );
+    return { recordType: this.#recordType, metadata };
+  }
+
+  /** Undefined unless the rows need nothing but the rules of their columns. */
+  #newRun(): Run | undefined {
+    const all = this.#names, count = all.findLastIndex(Boolean) + 1;
+    if (
+      count === 0 || this.#table || this.#folders || this.#memberFolders ||
+      this.#readings.unaskedBytes > 0
+    ) return undefined;
+    const columns = uniqueNames(all).slice(0, count).flatMap((name, k) => {
+      const column = this.#typing?.settled(name);
+      return column ? [{ name, isNamed: all[k] !== "", column }] : [];
+    });
+    if (columns.length < count) return undefined;
+    const shape = {
+      ...this.#shared,
+      columns: [],
+      keyStart: decodeUtf8(this.#keyStart.bytes, 0, this.#keyStart.length)!,
+      keyNumbers: this.#checksumOf ? 2 : 1,
+      numbered: "line",
+    };
+    return { rows: new CsvBlock(columns), shape };
   }
 
   keepFile(): void {
@@ -263,10 +278,6 @@ export class FileRecords implements PartOutput {
 
   warn(message: string, details?: LogFields, problem?: Problem): void {
     this.#stage.log.warn(message, { ...this.#place, ...details }, problem);
-  }
-
-  typersFor(names: readonly string[]): readonly CellTyper[] | undefined {
-    return this.#typing?.typersFor(names);
   }
 
   json(): boolean {
@@ -282,7 +293,7 @@ export class FileRecords implements PartOutput {
   }
 
   columns(names: readonly string[]): void {
-    this.#table = { names };
+    this.#table = { names: this.#names = names };
     for (const name of names) if (name) this.#stage.table?.columns.add(name);
   }
 
@@ -313,7 +324,7 @@ export class FileRecords implements PartOutput {
   }
 
   addMetadata(metadata: Record<string, string>): void {
-    (this.#batch ??= new BatchBuilder()).fields.raw(sharedFields({ metadata }));
+    this.#rows.batch.fields.raw(sharedFields({ metadata }));
   }
 
   /** Announces the columns of the folders, for a file without a schema. A line of text gets none. */
@@ -322,19 +333,12 @@ export class FileRecords implements PartOutput {
     return this.#folders && this.describe({ kind: "object", fields: [] });
   }
 
-  /** Removes the records so far, and returns them as one event or none. */
-  take(cursorAt: (mark: RowMark, i: number) => string): readonly ReadRecords[] {
-    const batch = this.#batch;
-    const marks = this.#marks.slice(0, (batch?.count ?? 0) * markNumbers);
-    this.#lastTaken = this.last;
-    // A file that is at its end must not keep memory.
-    if (!this.isFull) this.#marks = [];
-    this.#batch = undefined;
-    const cursorAfter = (i: number): string => cursorAt(markAt(marks, i), i);
-    if (!batch?.count) return [];
-    this.#noteTypes();
+  /** Removes the rows so far, and returns their events. A block is valid until the next row is read. */
+  take(cursorAt: (mark: RowMark, i: number) => string): readonly ReadRows[] {
+    const events = this.#rows.take(cursorAt, () => this.#newRun());
+    if (events.length > 0) this.#noteTypes();
     const type = this.#type;
-    return [{ kind: "records", batch, cursorAfter, ...type && { type } }];
+    return type ? events.map((event) => ({ ...event, type })) : events;
   }
 
   #noteTypes(): void {
@@ -386,15 +390,4 @@ export class FileRecords implements PartOutput {
 
 function pairsAbove(member: string): Pairs {
   return pairsOf(member.split("/").slice(0, -1));
-}
-
-function markAt(marks: readonly number[], i: number): RowMark {
-  const at = i * markNumbers;
-  return {
-    byte: marks[at]!,
-    line: marks[at + 1]!,
-    start: marks[at + 2]!,
-    length: marks[at + 3]!,
-    checksum: marks[at + 4]! >>> 0,
-  };
 }

@@ -1,4 +1,8 @@
 /** The options of connectors that read or write JSON, CSV, TSV and text. */
+import {
+  type GivenTypes,
+  otherColumns,
+} from "../../formats/cells/given_types.ts";
 import { binaryNames, isBinary } from "../../formats/binary_format.ts";
 import { quoteEscapes } from "../../formats/csv_fields.ts";
 import {
@@ -154,6 +158,20 @@ export const tablesField = optional(
 /** A set has an end, so its sinks can treat it as the snapshot of a database. */
 export function setFacts({ tables }: { readonly tables: unknown }): Facts {
   return tables ? { describes: "tables" } : {};
+}
+
+/** A row of CSV can be in a block if each of its columns has a rule in `types`. */
+export function blockFacts(
+  { format = "auto", path = "", types }: {
+    readonly format: string | undefined;
+    readonly path: string | undefined;
+    readonly types: GivenTypes | undefined;
+  },
+): Facts {
+  const mayBeCsv = format === "auto"
+    ? !/\.((nd)?jsonl?|xlsx|avro)(\.\w+)?$/i.test(path)
+    : /^[ct]sv$/.test(format);
+  return mayBeCsv && types?.has(otherColumns) ? { sendsBlocks: true } : {};
 }
 
 export type LakeOptions = Partial<ValuesOf<typeof lakeFields>>;

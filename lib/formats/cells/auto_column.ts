@@ -9,7 +9,7 @@ import { widened } from "../../table/inference.ts";
 import { textIn } from "../../table/number_text.ts";
 import { UsualValues } from "../../table/usual_values.ts";
 import { Misfit } from "../misfit.ts";
-import type { CellTyper } from "../row.ts";
+import type { PresentRule, SettledColumn } from "./block_typer.ts";
 import { CellReader, writeValue } from "./cell_reader.ts";
 import type { ColumnRule } from "./given_types.ts";
 import {
@@ -31,7 +31,7 @@ const quote = 0x22, zero = 0x30;
 const text: DataType = { kind: "string" };
 const anyNumber: DataType = { kind: "double" };
 
-export class AutoColumn implements ColumnSample, CellTyper {
+export class AutoColumn implements ColumnSample, SettledColumn {
   readonly keepsEmpty: boolean;
   readonly texts = new Set<string>();
   numbers = 0;
@@ -84,25 +84,11 @@ export class AutoColumn implements ColumnSample, CellTyper {
     this.#follow(reading);
   }
 
-  typeLast(out: ByteWriter, start: number, isQuoted: boolean): boolean {
-    const { bytes, length: end } = out, { type } = this.#reading;
-    if (end - start === 2 && !isQuoted && !this.keepsEmpty) {
-      out.length = start;
-      out.text("null");
-    } else if (type.kind === "string") return true;
-    else if (!this.#isUsual(bytes, start, end)) return false;
-    else if (type.kind === "time") {
-      // A timestamp with seconds and no other offset than Z needs only its T.
-      if (type.form === "date") return true;
-      const hasOffset = type.form !== "local" && bytes[end - 2] !== 0x5a;
-      if (hasOffset || bytes[start + 17] !== 0x3a) return false;
-      bytes[start + 11] = 0x54;
-    } else {
-      // The bit makes `TRUE` lower case, and a number has it already.
-      for (let at = start; at < end - 2; at++) bytes[at] = bytes[at + 1]! | 32;
-      out.length = end - 2;
-    }
-    return true;
+  get present(): PresentRule {
+    const { type, habit } = this.#reading;
+    const fractions = this.#isUnpadded ? "unpadded" : "all";
+    const plain = habit === "." ? fractions : "no fractions";
+    return { type, nulls: this.given.nulls, plain };
   }
 
   #isUsual(bytes: Uint8Array, start: number, end: number): boolean {
@@ -121,32 +107,59 @@ export class AutoColumn implements ColumnSample, CellTyper {
     end: number,
     isCell: boolean,
   ): void {
-    const { type } = this.#reading, { nulls } = this.given;
+    if (this.#writeKnown(out, bytes, start, end, isCell)) return;
+    if (!this.#writeNews(out, cellIn(bytes, start, end))) {
+      writeValue(out, text, bytes, start, end);
+    }
+  }
+
+  writeKnown(out: ByteWriter, cell: Uint8Array, end: number): boolean {
+    return this.#writeKnown(out, cell, 0, end, true);
+  }
+
+  /** Writes a cell that the reading covers already. */
+  #writeKnown(
+    out: ByteWriter,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    isCell: boolean,
+  ): boolean {
+    const { type, assumed, habit } = this.#reading, { nulls } = this.given;
     if (nulls?.includes(cellIn(bytes, start, end))) out.text("null");
     else if (!isCell || bytes[start] !== quote || type.kind === "string") {
       writeValue(out, text, bytes, start, end);
     } else if (this.#isUsual(bytes, start, end)) {
       writeValue(out, type, bytes, start, end);
-    } else if (!this.#writeOther(out, cellIn(bytes, start, end))) {
-      writeValue(out, text, bytes, start, end);
+    } else {
+      const value = cellIn(bytes, start, end).trim();
+      if (type.kind === "null") {
+        if (value || !this.#hasEmptyText) return false;
+        writeValue(out, text, bytes, start, end);
+      } else if (!value || nullWord.test(value)) {
+        if (value && !assumed?.nulls) return false;
+        out.text("null");
+      } else {
+        // After whole numbers, `1.200` has two readings.
+        const isNew = this.#isUnpadded && mergingZeros.test(value) ||
+          !habit && isNumeric(type) && /[.,e]/i.test(value);
+        return !isNew && this.#writeSpelled(out, value);
+      }
     }
+    return true;
   }
 
-  /** Returns false if the cell stays text. */
-  #writeOther(out: ByteWriter, cell: string): boolean {
-    const { type, assumed, habit } = this.#reading, value = cell.trim();
-    if (type.kind === "null") {
-      this.#hasEmptyText ||= !value;
-      if (!value) return false;
-    } else if (!value || nullWord.test(value)) {
-      if (value && !assumed?.nulls) this.#follow(this.#readingWith(cell));
+  /** Takes a cell that adds to the reading, or contradicts it. Returns false if the cell stays text. */
+  #writeNews(out: ByteWriter, cell: string): boolean {
+    const { type, assumed } = this.#reading, value = cell.trim();
+    if (!value) {
+      this.#hasEmptyText = true;
+      return false;
+    }
+    if (type.kind !== "null" && nullWord.test(value)) {
+      this.#follow(this.#readingWith(cell));
       out.text("null");
       return true;
-    } else {
-      // After whole numbers, `1.200` has two readings.
-      const isNew = this.#isUnpadded && mergingZeros.test(value) ||
-        !habit && isNumeric(type) && /[.,e]/i.test(value);
-      if (!isNew && this.#writeSpelled(out, value)) return true;
     }
     if (this.#hasStray && (!assumed?.format || this.#spell(value))) {
       return false;

@@ -15,6 +15,7 @@ import { stringIn } from "../../table/fitting.ts";
 import { typedColumnsMax } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { AutoColumn } from "./auto_column.ts";
+import type { SettledColumn } from "./block_typer.ts";
 import {
   type ColumnRule,
   type GivenTypes,
@@ -113,13 +114,11 @@ export class RowTyping {
     if (text.includes(";")) this.#habits.add(semicolons);
   }
 
-  /** Undefined unless `auto` is the only rule, and the sample has had each column. */
-  typersFor(names: readonly string[]): readonly AutoColumn[] | undefined {
-    const columns = names.map((name) => this.#members.get(name)?.column);
-    if (!this.#isAllAuto || this.leavesCells) return undefined;
-    if (!columns.every((each) => each instanceof AutoColumn)) return undefined;
-    this.settle();
-    return columns;
+  /** The rule of a column of CSV, if a row has had that column. */
+  settled(name: string): SettledColumn | undefined {
+    const { column, isDescribed } = this.#members.get(name) ?? {};
+    const isOfCells = !this.#isSheet && !this.leavesCells && !isDescribed;
+    return isOfCells && !(column instanceof ValueColumn) ? column : undefined;
   }
 
   /** Ends the sample of `auto`, and reports what is new. */

@@ -1,11 +1,12 @@
 /** Gives the values of one column their type by a rule of `types`. */
 import { ByteWriter } from "../../data/byte_writer.ts";
-import type { DataType } from "../../table/data_type.ts";
+import { type DataType, isNumeric } from "../../table/data_type.ts";
 import { fits, stringIn } from "../../table/fitting.ts";
 import { TypeSample, widened } from "../../table/inference.ts";
 import { numberIn, textIn } from "../../table/number_text.ts";
 import { writeTyped } from "../../table/typed_json.ts";
 import { Misfit } from "../misfit.ts";
+import type { PresentRule, SettledColumn } from "./block_typer.ts";
 import { CellReader, writeValue } from "./cell_reader.ts";
 import type { ColumnRule } from "./given_types.ts";
 import { numberSpelling } from "./number_spelling.ts";
@@ -14,9 +15,10 @@ import { cellOf } from "./readings.ts";
 const quote = 0x22;
 
 /** A value is a range of JSON, as in `lib/table/fitting.ts`. */
-export class TypedColumn {
+export class TypedColumn implements SettledColumn {
   /** True if an empty cell without quotes counts as one with quotes. */
   readonly keepsEmpty: boolean;
+  readonly #rule: ColumnRule;
   readonly #given: DataType | undefined;
   readonly #reader: CellReader | undefined;
   readonly #nulls: readonly Uint8Array[];
@@ -29,6 +31,7 @@ export class TypedColumn {
 
   constructor(rule: ColumnRule, readonly isSheet = false) {
     this.keepsEmpty = rule.keep_empty ?? false;
+    this.#rule = rule;
     this.#given = rule.type;
     this.#reader = rule.type && new CellReader(rule.type, rule);
     this.#plainNumber = numberSpelling(rule);
@@ -40,6 +43,12 @@ export class TypedColumn {
   /** It is "null" for an inferred column without a cell in the sample. */
   get type(): DataType {
     return this.#given ?? (this.#inferred ??= this.#sampledType());
+  }
+
+  get present(): PresentRule {
+    const { type } = this, { nulls, format } = this.#rule;
+    const isSpelled = format || this.#plainNumber && isNumeric(type);
+    return { type, nulls, plain: isSpelled ? "none" : "all" };
   }
 
   sample(bytes: Uint8Array, start: number, end: number): void {
@@ -75,6 +84,16 @@ export class TypedColumn {
       !isCell || this.isSheet || !this.#writeInferred(out, bytes, start, end)
     ) {
       writeTyped(out, text, bytes, start, end);
+    }
+  }
+
+  writeKnown(out: ByteWriter, cell: Uint8Array, end: number): boolean {
+    try {
+      this.write(out, cell, 0, end, true);
+      return true;
+    } catch (error) {
+      if (error instanceof Misfit) return false;
+      throw error;
     }
   }
 
