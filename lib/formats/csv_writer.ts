@@ -1,17 +1,22 @@
-/** Writes JSON objects as rows of CSV or TSV. A value that needs no change is copied as bytes, and numbers keep their digits. */
+/**
+ * Writes JSON objects, and the rows of blocks, as rows of CSV or TSV. A value that needs no change is copied as bytes,
+ * and numbers keep their digits.
+ */
 import { cachedText } from "../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { Log } from "../base/log.ts";
 import { changed, ofSink } from "../base/problem.ts";
 import { optionText } from "../base/option_words.ts";
 import type { BatchView } from "../data/batch_view.ts";
-import type { ByteWriter } from "../data/byte_writer.ts";
+import { type Block, BlockCells, type BlockColumn } from "../data/block.ts";
+import { ByteWriter } from "../data/byte_writer.ts";
+import { writeCellJson } from "../data/cell_json.ts";
 import { isNullCell } from "../data/cell_marks.ts";
 import { fieldText, memberAt, rawJSON } from "../data/field.ts";
 import { readJson } from "../data/json_reader.ts";
 import { JsonFlag, type JsonParts } from "../data/json_scan.ts";
 import type { WriteOptions } from "./format.ts";
-import { trimmedStart } from "./white_space.ts";
+import { trimmedEnd, trimmedStart } from "./white_space.ts";
 
 interface Column {
   readonly name: string;
@@ -61,6 +66,8 @@ export class CsvWriter {
   #reportedColumns = 0;
   /** The payload of the present record, once a path has needed it. */
   #payload: unknown;
+  /** The JSON of a cell of a block. */
+  readonly #json = new ByteWriter();
 
   constructor(
     format: "csv" | "tsv",
@@ -84,7 +91,9 @@ export class CsvWriter {
     const delimiter = new TextEncoder().encode(this.delimiter);
     needs[delimiter[0]!] = delimiter.length > 1 ? needsParsing : needsQuotes;
     if (format === "csv") needs[0x2c] = needs[0x3b] = needsQuotes;
-    needs[0x5c] = needsParsing;
+    // The cell of a block has these without an escape.
+    needs.fill(needsParsing, 0, 32);
+    needs[0x5c] = needs[0x22] = needsParsing;
   }
 
   get header(): string {
@@ -133,13 +142,62 @@ export class CsvWriter {
     // Readers skip an empty line.
     out.text(out.length === rowStart ? '""\n' : "\n");
     if (this.#unseen) this.#noteColumns(this.#unseen, batch, i);
-    if (
-      i === batch.count - 1 &&
-      (this.#guarded >= 10 * this.#reported ||
-        this.#guardedColumns.size > this.#reportedColumns)
-    ) {
-      this.reportGuarded();
+  }
+
+  /** Returns the function that writes a row of the block. Undefined unless the block has just the columns of the header. */
+  rowsOf(block: Block): ((row: number, out: ByteWriter) => void) | undefined {
+    const { columns, around } = block.shape, own = this.#columns;
+    const isAlike = !around && columns.length === this.#byName.size &&
+      columns.length === own.length &&
+      columns.every(({ name }, k) => name === own[k]!.name);
+    if (!isAlike) return undefined;
+    this.#unseen?.clear();
+    const cells = new BlockCells(block);
+    return (row, out) => {
+      const rowStart = out.length;
+      cells.moveTo(row);
+      for (let k = 0; k < columns.length; k++) {
+        if (k > 0) out.text(this.delimiter);
+        if (cells.next()) this.#writeCell(cells, columns[k]!, out);
+      }
+      out.text(out.length === rowStart ? '""\n' : "\n");
+    };
+  }
+
+  #writeCell(
+    { view, start, end }: BlockCells,
+    { name, form }: BlockColumn,
+    out: ByteWriter,
+  ): void {
+    if (start < end && (form === "text" || form === "number")) {
+      if (this.#copyText(view, start, end, form === "text", out)) return;
     }
+    const json = this.#json;
+    json.length = 0;
+    writeCellJson(json, form, view, start, end);
+    const from = trimmedStart(json.view, 0, json.length);
+    const to = trimmedEnd(json.view, from, json.length);
+    if (to - from === 2 && json.bytes[from] === 0x22 && this.#quotesEmpty) {
+      out.text('""');
+    }
+    if (this.#copy(json.view, from, to, out)) return;
+    out.text(this.#cell(readJson(json, from, to, rawJSON), name));
+  }
+
+  /** Follows the last row of a batch. Warns once of the columns that the whole first batch lacks, as they may be misspelt. */
+  endBatch(records: number): void {
+    for (const column of this.#unseen ?? []) {
+      this.#log?.warn(
+        "No record has this column, so its cells are empty",
+        { column, records },
+        changed(ofSink("Check", "columns")),
+      );
+    }
+    this.#unseen = undefined;
+    if (
+      this.#guarded >= 10 * this.#reported ||
+      this.#guardedColumns.size > this.#reportedColumns
+    ) this.reportGuarded();
   }
 
   reportGuarded(): void {
@@ -163,22 +221,12 @@ export class CsvWriter {
     return memberAt(this.#payload, path);
   }
 
-  /** Warns once of the columns that the whole first batch lacks, as they may be misspelt. */
   #noteColumns(unseen: Set<string>, batch: BatchView, i: number): void {
     for (const name of unseen) {
       const { member, path } = this.#byName.get(name)!;
       if (member >= 0 || path && this.#valueAt(path, batch, i) !== undefined) {
         unseen.delete(name);
       }
-    }
-    if (i < batch.count - 1) return;
-    this.#unseen = undefined;
-    for (const column of unseen) {
-      this.#log?.warn(
-        "No record has this column, so its cells are empty",
-        { column, records: batch.count },
-        changed(ofSink("Check", "columns")),
-      );
     }
   }
 
@@ -220,10 +268,22 @@ export class CsvWriter {
   #copy(view: DataView, start: number, end: number, out: ByteWriter): boolean {
     const first = view.getUint8(start);
     if (first === nullStart) return true;
-    if (first === 0x22) {
-      const sign = view.getUint8(trimmedStart(view, ++start, --end));
-      if (this.#options.escape_formulas && startsFormula(sign)) return false;
-    } else if (first === 0x5b || first === 0x7b) return false;
+    if (first === 0x5b || first === 0x7b) return false;
+    const quotes = first === 0x22 ? 1 : 0;
+    return this.#copyText(view, start + quotes, end - quotes, quotes > 0, out);
+  }
+
+  #copyText(
+    view: DataView,
+    start: number,
+    end: number,
+    isString: boolean,
+    out: ByteWriter,
+  ): boolean {
+    if (isString && this.#options.escape_formulas) {
+      const first = trimmedStart(view, start, end);
+      if (first < end && startsFormula(view.getUint8(first))) return false;
+    }
     const table = this.#needs;
     let needs = 0;
     for (let at = start; at < end; at++) needs |= table[view.getUint8(at)]!;

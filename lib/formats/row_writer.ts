@@ -49,17 +49,44 @@ export function rowWriter(
     case "csv":
     case "tsv": {
       const csv = new CsvWriter(format, options, log);
-      const members = new JsonParts();
       const { written } = head.text(csv.header), { delimiter } = csv;
       return {
         head: written,
         header: { head: written, columns: options.columns!, delimiter },
         close: () => csv.reportGuarded(),
-        row: (batch, i, out) =>
-          csv.row(batch, i, scanObject(batch, i, members), members, out),
+        row: csvRows(csv),
       };
     }
   }
+}
+
+/** Goes through the runs of a batch, so only a block that does not match the header becomes records. */
+function csvRows(csv: CsvWriter): RowWriter["row"] {
+  const members = new JsonParts();
+  const writerOf = (run: BatchView): (i: number, out: ByteWriter) => void =>
+    run.blocks && csv.rowsOf(run.blocks[0]!) ||
+    ((i, out) => csv.row(run, i, scanObject(run, i, members), members, out));
+  let present:
+    | {
+      batch: BatchView;
+      from: number;
+      to: number;
+      write: ReturnType<typeof writerOf>;
+    }
+    | undefined;
+  return (batch, i, out) => {
+    if (present?.batch !== batch || i < present.from || i >= present.to) {
+      let to = 0;
+      const run = (batch.runs ?? [batch]).find(({ count }) =>
+        i < (to += count)
+      )!;
+      present = { batch, from: to - run.count, to, write: writerOf(run) };
+    }
+    const { from, write } = present, isLast = i === batch.count - 1;
+    if (isLast) present = undefined;
+    write(i - from, out);
+    if (isLast) csv.endBatch(batch.count);
+  };
 }
 
 /** The content of a file with these rows. Without a head, the rows are not copied. */

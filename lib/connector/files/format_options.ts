@@ -255,10 +255,16 @@ export function columnsConflict(
 }
 
 /** Earlier routers need `columns`. A large first batch shows more fields. */
-export function columnFacts(format: string, options: WriteOptions): Facts {
-  return findsColumns(format, options)
-    ? { level: 5, batch: bulkBatch(firstColumnsLingerMs) }
-    : {};
+export function columnFacts(
+  format: string,
+  options: WriteOptions & { readonly partition_by?: unknown },
+): Facts {
+  const takesBlocks = /^[ct]sv$/.test(format) && !options.partition_by;
+  return {
+    ...takesBlocks && { takesBlocks },
+    ...findsColumns(format, options) &&
+      { level: 5, batch: bulkBatch(firstColumnsLingerMs) },
+  };
 }
 
 /** True if a sink can write only JSON payloads in this format. */

@@ -99,10 +99,22 @@ export class SinkRows {
 }
 
 function withFieldsOf(
-  { bytes, view, payloads, count }: BatchView,
+  batch: BatchView,
   known: readonly string[],
 ): readonly string[] {
-  const names = new Set(known), parts = new JsonParts();
+  const names = new Set(known);
+  for (const run of batch.runs ?? [batch]) {
+    // All rows of a block have the same fields.
+    addFields(run.blocks ? run.slice(0, 1) : run, names);
+  }
+  return [...names];
+}
+
+function addFields(
+  { bytes, view, payloads, count }: BatchView,
+  names: Set<string>,
+): void {
+  const parts = new JsonParts();
   for (let i = 0, layout; i < count; i++) {
     const flags = scanJson(view, payloads.starts[i]!, payloads.ends[i]!, parts);
     if (!(flags & JsonFlag.Object) || layout && layout === parts.layout) {
@@ -115,5 +127,4 @@ function withFieldsOf(
       );
     }
   }
-  return [...names];
 }

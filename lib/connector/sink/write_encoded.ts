@@ -32,7 +32,8 @@ export async function writeEncoded(
   const out = spare ?? new ByteWriter();
   spare = undefined;
   out.length = 0;
-  out.reserve(batch.bytes.length);
+  // `bytes` would make the records of blocks.
+  if (!batch.runs) out.reserve(batch.bytes.length);
   const indexes: number[] = [];
   const ends: number[] = [];
   const refusals: Failure[] = [];
