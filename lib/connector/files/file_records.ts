@@ -294,6 +294,7 @@ export class FileRecords implements PartOutput {
 
   columns(names: readonly string[]): void {
     this.#table = { names: this.#names = names };
+    this.#typing?.columns(uniqueNames(names));
     for (const name of names) if (name) this.#stage.table?.columns.add(name);
   }
 

@@ -114,6 +114,11 @@ export class RowTyping {
     if (text.includes(";")) this.#habits.add(semicolons);
   }
 
+  /** Takes the names of CSV. If `auto` has a sample of each, it reports its readings before the first row. */
+  columns(names: readonly string[]): void {
+    if (this.#isAllAuto && names.every((it) => this.settled(it))) this.settle();
+  }
+
   /** The rule of a column of CSV, if a row has had that column. */
   settled(name: string): SettledColumn | undefined {
     const { column, isDescribed } = this.#members.get(name) ?? {};

@@ -1,6 +1,6 @@
 /** Drawn files are read with lines and without. All that a user sees must be the same. */
 import { Buffer } from "node:buffer";
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { logTo } from "../../../lib/base/log.ts";
 import { crc32cIn } from "../../../lib/base/crc32c.ts";
 import { FileRecords } from "../../../lib/connector/files/file_records.ts";
@@ -247,4 +247,16 @@ Deno.test("ordinary cells of CSV do not end a block", () => {
       assertEquals(read(file, FileRecords, true).inBlocks, 500, usual);
     }
   }
+});
+
+Deno.test("the readings of a sample are reported before the doubts about its rows", () => {
+  const bytes = new TextEncoder().encode("a,b\nid,sum\n1,5\n2,7\n3,9\n");
+  const file = {
+    bytes,
+    format: "csv" as const,
+    types: { "*": "auto" },
+    hasChecksum: false,
+  };
+  const said = JSON.stringify(read(file, FileRecords, true).seen.said);
+  assertMatch(said, /stays text.*part of the header/);
 });
