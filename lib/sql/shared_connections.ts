@@ -120,7 +120,7 @@ export function sharedConnections<
       const table = tableOf(options, stage);
       const writer = {
         write: sessionWrite(connections, table.sessionOn, lateCode),
-        finish: connections.shrink,
+        finish: () => connections.shrink?.(),
       };
       tables.set(writer, table);
       return writer;

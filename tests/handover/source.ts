@@ -1,7 +1,8 @@
 /** A topic that grows at a steady rate, and the reads of one router. They have the product's cursors. */
+import { asRecords } from "../../lib/data/block_records.ts";
 import { abortable } from "../../lib/base/abortable.ts";
 import { pause } from "../../lib/base/pause.ts";
-import type { Reader, ReadEvent } from "../../lib/connector/contract.ts";
+import type { Reader, SourceEvent } from "../../lib/connector/contract.ts";
 import { CursorRead } from "../../lib/connector/cursor/cursor_read.ts";
 import {
   checkpointOf,
@@ -98,7 +99,7 @@ export function topicSource(
       const events: Reader = request.from === undefined ? reader : {
         read: (start) => rereadEvents(reader, start, read.stored),
       };
-      const countOf = (event: ReadEvent) =>
+      const countOf = (event: SourceEvent) =>
         event.kind === "records" ? event.batch.count : 0;
       const send = async (): Promise<void> => {
         for await (const event of read.items(events, countOf, signal)) {
@@ -108,7 +109,10 @@ export function topicSource(
           }
           const { batch, batch: { count }, cursorAfter } = event;
           const sequenceNumber = read.ledger.add(count, cursorAfter);
-          const bytes = batch.serialize({ ...request, sequenceNumber });
+          const bytes = asRecords(batch).serialize({
+            ...request,
+            sequenceNumber,
+          });
           await admit({ bytes, count });
         }
       };

@@ -60,7 +60,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "after its stream's end",
   edits: [{
     file: "lib/records/flow/admission/source_session.ts",
-    from: "if (this.closed) return context.ports.release(bytes);",
+    from: "if (this.closed) context.ports.release(bytes);",
     to: "",
   }],
 }, {

@@ -63,7 +63,7 @@ export interface Connections<Connection> {
     call: PoolCall,
   ): Promise<T>;
   /** Closes the idle connections of this stage but one, so a server that allows only a few has room for others. */
-  shrink(): Promise<void>;
+  shrink?(): Promise<void>;
   /** Ends the calls of this stage. */
   close(): Promise<void>;
 }

@@ -17,7 +17,7 @@ import { tombstoneName } from "../../data/tombstone.ts";
 import { ByteReader } from "../../formats/byte_reader.ts";
 import { branchesName } from "../../formats/message_codec.ts";
 import { Misfit } from "../../formats/misfit.ts";
-import type { ReadEvent, ReadRecords, SourceEvent } from "../contract.ts";
+import type { ReadRecords, SourceEvent } from "../contract.ts";
 import type { Facts } from "../facts.ts";
 import { mayHaveIdHeaders, metadataIn, takeIdHeaders } from "./framing.ts";
 import { decodedEventBytes } from "./limits.ts";

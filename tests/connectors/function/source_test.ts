@@ -3,6 +3,7 @@
  * `long`, the router is killed 60 times.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { asRecords } from "../../../lib/data/block_records.ts";
 import { ConveyorError } from "../../../lib/base/errors.ts";
 import { log } from "../../../lib/base/log.ts";
 import { driver } from "../../../lib/builtin/function/source.ts";
@@ -31,7 +32,7 @@ async function polled(code: string, cursor?: string): Promise<string[][]> {
     if (event.kind === "progress") found.push([event.cursor]);
     else if (event.kind === "records") {
       const id = { sourceId: "s", partition: 0, sequenceNumber: 1n };
-      const view = new BatchView(event.batch.serialize(id));
+      const view = new BatchView(asRecords(event.batch).serialize(id));
       for (let i = 0; i < view.count; i++) {
         const key = text(view.idempotencyKey(i));
         found.push([text(view.payload(i)), key, event.cursorAfter(i)]);

@@ -1,4 +1,4 @@
-/** Draws a typed table for `chains_test.ts`, with the statements that make it and the queries that a user would ask. */
+/** Draws a typed table, with the statements that make it and the queries that a user would ask. */
 import type { Random } from "../../../lib/base/random.ts";
 
 export const engines = ["postgres", "mysql", "sqlite"] as const;
@@ -120,6 +120,46 @@ const kinds: Readonly<Record<string, Kind>> = {
   absent: texts("NA", "n/a", "7"),
 };
 
+/** Not all formats have these types. */
+const further: Readonly<Record<string, Pick<Kind, "types" | "values">>> = {
+  real: { types: ["real", "float"], values: ["0.1", "-3", "1e30"] },
+  loose: {
+    types: ["numeric"],
+    values: ["1", "0.500", "-12345678901234567890"],
+  },
+  span: { types: ["interval"], values: ["1 day 2 hours", "-3 months"] },
+  zoned: { types: ["timetz"], values: ["09:05:00+02"] },
+  host: { types: ["inet"], values: ["127.0.0.1", "::1"] },
+  raw: { types: ["json", "json"], values: ['{"a":\t"b\\n"}', "7", '"x"'] },
+  list: { types: ["int[]"], values: ["{1,2}", "{}", "{NULL}"] },
+  names: { types: ["text[]"], values: ['{"a,b","c\\\\d"}', "{x}"] },
+  short: { types: ["varchar(9)", "varchar(9)"], values: ["", "\\N", "\\."] },
+  choice: { types: [undefined, "enum('a','b')"], values: ["a", "b"] },
+  blob: { types: [undefined, "blob"], values: ["", "a\tb"] },
+  year: { types: [undefined, "year"], values: ["1999"] },
+  huge: {
+    types: [undefined, "bigint unsigned"],
+    values: ["18446744073709551615", "1"],
+  },
+};
+
+/** A large table has each of these values a few times. */
+const rare: Readonly<Record<Engine, Record<string, readonly string[]>>> = {
+  postgres: {
+    float: ["NaN", "-Infinity", "-0"],
+    money: ["NaN"],
+    day: ["infinity", "0044-03-15 BC"],
+    moment: ["-infinity", "12345-01-01 00:00:00"],
+    instant: ["infinity", "0001-01-01 00:00:00+00 BC"],
+    clock: ["24:00:00"],
+    raw: ["null"],
+    list: ["[0:1]={1,2}", "{{1},{2}}"],
+    words: ["a\r\b\f\v\x01", "é\\\t".repeat(20_000), "a".repeat(1_100_000)],
+  },
+  mysql: { clock: ["-100:00:00"], words: ["a\r\x01", "é\t".repeat(20_000)] },
+  sqlite: {},
+};
+
 export interface DrawnColumn {
   /** No other text of a run contains it. */
   readonly name: string;
@@ -164,9 +204,47 @@ export function drawColumns(random: Random, engine: Engine): DrawnColumn[] {
   });
 }
 
+type Values = Pick<DrawnColumn, "name" | "type" | "values">;
+
+/** Has every kind of the engine, but seldom arrays, for which PostgreSQL's sink takes no block. Half of the columns with rare values get some. */
+export function drawLargeTable(
+  random: Random,
+  engine: Engine,
+  rows: number,
+): Values[] {
+  const all = Object.entries({ ...kinds, ...further });
+  const hasArrays = random() < 1 / 3;
+  return all.flatMap(([kind, { types, values }]) => {
+    const type = types[engines.indexOf(engine)];
+    if (!type || type.endsWith("[]") && !hasArrays) return [];
+    const nulls = pick(random, [0, 0, 0.3]);
+    const odd = random() < 0.5 ? rare[engine][kind] : undefined;
+    const own = Array.from({ length: rows }, () => {
+      if (odd && random() < 3 / rows) return pick(random, odd);
+      return random() < nulls ? null : pick(random, values);
+    });
+    // MySQL reads a backslash in a literal as an escape.
+    const written = engine === "mysql"
+      ? own.map((it) => it?.replaceAll("\\", "\\\\") ?? null)
+      : own;
+    return [{ name: `c_${kind}_`, type, values: written }];
+  });
+}
+
+/** Gives a few lines of a CSV file a further cell, a word, a long number or a stray quote. */
+export function spoiled(random: Random, lines: readonly string[]): string[] {
+  const faults = [",more", "x", "00000000000000000001", ".123", ' "'];
+  return lines.map((line, n) => {
+    if (!/^\d+,/.test(line) || n % 1_999 > 0) return line;
+    const cells = line.split(",");
+    cells[1 + Math.floor(random() * 5)] += pick(random, faults);
+    return cells.join(",");
+  }).concat('1,too short,"');
+}
+
 export function creationOf(
   table: string,
-  columns: readonly DrawnColumn[],
+  columns: readonly Values[],
 ): string[] {
   const definitions = columns.map(({ name, type }) => `${name} ${type}`);
   const rows = columns[0]!.values.map((_, n) =>

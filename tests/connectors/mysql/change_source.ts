@@ -1,5 +1,6 @@
 /** Runs the driver of changes without a router. */
 import { assertMatch } from "@std/assert";
+import { asRecords } from "../../../lib/data/block_records.ts";
 import { driver } from "../../../lib/builtin/mysql/changes/source.ts";
 import { mysqlSource } from "../../../lib/builtin/mysql/source_definition.ts";
 import type {
@@ -67,8 +68,9 @@ export class Source {
       if (event.kind === "gap") this.gaps.push(event);
       if (event.kind === "progress") this.cursor = event.cursor;
       if (event.kind !== "records") continue;
-      this.lastEvent = event;
-      const { count, borders, payload } = event.batch;
+      const batch = asRecords(event.batch);
+      this.lastEvent = { ...event, batch };
+      const { count, borders, payload } = batch;
       for (let i = 0; i < count; i++) {
         payloads.push(
           textOf(

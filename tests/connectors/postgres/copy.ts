@@ -5,7 +5,7 @@ import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
 import type { SourceOptions } from "../../../lib/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/builtin/postgres/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
-import type { ReadEvent, ReadGap } from "../../../lib/connector/contract.ts";
+import type { ReadGap, SourceEvent } from "../../../lib/connector/contract.ts";
 import type { CursorRecord } from "../../../lib/connector/cursor/cursor_record.ts";
 import {
   changeEntry,
@@ -48,7 +48,7 @@ export class CopyTrial implements AsyncDisposable {
   readonly #tables = new Map<string, Map<string, [Row, string]>>();
   #position = "";
   #abort = new AbortController();
-  #events: AsyncIterator<ReadEvent> | undefined;
+  #events: AsyncIterator<SourceEvent> | undefined;
 
   constructor(server: PostgresServer, given: object) {
     this.#server = server;
@@ -71,7 +71,7 @@ export class CopyTrial implements AsyncDisposable {
     this.#events ??= this.#reader
       .read({ partition: 0, cursor: this.cursor, signal })
       [Symbol.asyncIterator]();
-    const event: ReadEvent = (await this.#events.next()).value;
+    const event: SourceEvent = (await this.#events.next()).value;
     if (event.kind === "gap") return void this.gaps.push(event);
     if (event.kind !== "records") this.pauses++;
     for (const record of recordsOf(event)) {

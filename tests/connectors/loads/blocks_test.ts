@@ -1,0 +1,216 @@
+/**
+ * Goal: a user sees no difference between blocks and records. Method: a seeded table with every type, NULL, long and odd
+ * values goes over each way twice, with and without blocks. The reports, the warnings, the dead letters and the targets
+ * must be equal. `-- COUNT` runs more tables.
+ */
+import { DatabaseSync } from "node:sqlite";
+import { assert, assertEquals } from "@std/assert";
+import type postgres from "postgres";
+import { runServer } from "../../fixtures/process/server_process.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
+import { testSeed } from "../../fixtures/test_seed.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
+import { peersMissing, python } from "../servers/parquet_peers.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { creationOf, drawLargeTable, spoiled } from "./drawn_table.ts";
+
+const tables = Number(Deno.args[0] ?? 1),
+  firstSeed = (testSeed - 1) * tables + 1;
+const rows = 12_000;
+const counter = new URL("count_blocks.ts", import.meta.url);
+
+/** One of the two ways, with its own folder and its own database as the target. */
+class Side implements AsyncDisposable {
+  readonly folder = new OnceFolder();
+  readonly sql: postgres.Sql;
+  readonly #env: Record<string, string>;
+
+  constructor(
+    readonly way: "on" | "off",
+    server: PostgresServer,
+    mysql: MySqlServer,
+  ) {
+    this.sql = server.clientOf(`way_${way}`);
+    this.#env = {
+      CONVEYOR_TEST_BLOCKS: way,
+      TMPDIR: this.folder.path,
+      FROM: server.url,
+      TO: server.url.replace(/postgres$/, `way_${way}`),
+      MYSQL: mysql.url,
+    };
+  }
+
+  /** Runs a line with one command, and returns all that it has shown or refused. */
+  async run(line: string) {
+    const { folder } = this;
+    const { code, stdout, stderr } = await runServer([], {
+      script: "clients/ctl/conveyor.ts",
+      deno: [...onLoopback, `--preload=${counter}`],
+      cwd: folder.path,
+      env: this.#env,
+    }, `${line} -o json`);
+    const letters = folder.names().filter((it) => it.includes("-refused-"))
+      .flatMap((name) => {
+        const lines = folder.lines(name);
+        Deno.removeSync(`${folder.path}/${name}`);
+        return lines;
+      });
+    return {
+      code,
+      // Two threads can warn in any order.
+      report: timeless(stdout).split(/,?\n/).sort(),
+      said: timeless(stderr).split("\n").sort(),
+      letters: letters.map(timeless),
+    };
+  }
+
+  /** The definition and the rows of a table of PostgreSQL or SQLite, or the content of a file. */
+  async content(target: string): Promise<unknown> {
+    const { folder, sql } = this;
+    if (target.endsWith(".csv")) return folder.lines(target);
+    if (target.endsWith(".parquet")) {
+      const script = `${import.meta.dirname}/parquet_rows.py`;
+      return (await python(script, folder.path, target)).split("\n");
+    }
+    if (target.endsWith(".db")) {
+      using database = new DatabaseSync(`${folder.path}/${target}`, {
+        readBigInts: true,
+      });
+      return ["select sql from sqlite_schema", "select * from t"]
+        .flatMap((query) => database.prepare(query).all());
+    }
+    return [
+      ...await sql`select attname, format_type(atttypid, atttypmod), attnotnull, col_description(attrelid, attnum)
+        from pg_attribute where attrelid = ${target}::regclass and attnum > 0 order by attnum`,
+      ...await sql`select t::text from ${sql(target)} t order by 1`,
+    ];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.sql.end();
+    this.folder[Symbol.dispose]();
+  }
+}
+
+/** The warning of formulas counts up to the end of some batch, so it differs between two runs of one way too. */
+function into(file: string): string {
+  return file.endsWith(".csv")
+    ? `${file} --write 'escape_formulas: false'`
+    : file;
+}
+
+/** Removes what differs between any two runs. */
+function timeless(text: string): string {
+  return text.replaceAll(/way_(on|off)|\/tmp\/\w+/g, "PLACE")
+    .replaceAll(/refused-[\w-]+/g, "refused")
+    .replaceAll(/(?<="idempotency_key":")[^"]+/g, atob)
+    .replaceAll(/snapshot:\w+/g, "snapshot")
+    .replaceAll(
+      /"(seconds|id|\w+_time|\w+_failure)": ?("[^"]*"|[\d.]+)/g,
+      '"$1"',
+    );
+}
+
+testOrSkip(
+  postgresMissing ?? mysqlMissing("mariadb") ?? peersMissing,
+  "a table gives the same targets, warnings and dead letters in blocks as in records",
+  async () => {
+    await using server = await PostgresServer.start();
+    await using mysql = await MySqlServer.start("mariadb");
+    for (let seed = firstSeed; seed < firstSeed + tables; seed++) {
+      for (const name of ["way_on", "way_off"]) {
+        await server.sql.unsafe(`drop database if exists ${name} with (force)`);
+        await server.sql.unsafe(`create database ${name}`);
+      }
+      await using on = new Side("on", server, mysql);
+      await using off = new Side("off", server, mysql);
+      await compareWays(seed, [on, off], server, mysql);
+    }
+  },
+);
+
+async function compareWays(
+  seed: number,
+  sides: readonly [Side, Side],
+  { sql }: PostgresServer,
+  mysql: MySqlServer,
+): Promise<void> {
+  const random = seededRandom(seed);
+  const both = <T>(work: (side: Side) => T) => Promise.all(sides.map(work));
+  const compare = async (
+    target: string,
+    line: string,
+    meanwhile?: (side: Side) => Promise<unknown>,
+  ) => {
+    const [on, off] = await both(async (side) => {
+      const [seen] = await Promise.all([side.run(line), meanwhile?.(side)]);
+      const content = await side.content(target).catch(String);
+      const blocks = Number(side.folder.lines("blocks").at(-1));
+      return { seen, content, blocks };
+    });
+    const where = `seed ${seed}: ${line}`;
+    assertEquals(on!.seen, off!.seen, where);
+    assertEquals(on!.content, off!.content, where);
+    assert(on!.blocks > 0 && off!.blocks === 0, `${where}: has no blocks`);
+    return on!.seen;
+  };
+  const isRefused = async (...run: Parameters<typeof compare>) =>
+    assert((await compare(...run)).letters.length > 0, `${run[1]}: no letter`);
+
+  await sql`drop table if exists t`;
+  for (
+    const each of creationOf("t", drawLargeTable(random, "postgres", rows))
+  ) {
+    await sql.unsafe(each);
+  }
+  await compare("t", 'conveyor copy "$FROM" "$TO" --table t');
+  for (const file of ["t.csv", "t.parquet", "t.db"]) {
+    await compare(file, `conveyor copy "$FROM" ${into(file)} --table t`);
+  }
+  await both(({ sql }) =>
+    sql.unsafe(
+      `truncate t; alter table t add check (id % 4999 <> ${1 + seed % 999})`,
+    )
+  );
+  await isRefused("t", 'conveyor copy "$FROM" "$TO" --table t --append');
+
+  await mysql.query("drop table if exists m");
+  for (const each of creationOf("m", drawLargeTable(random, "mysql", rows))) {
+    await mysql.query(each);
+  }
+  await compare("m", 'conveyor copy "$MYSQL" "$TO" --table m');
+  for (const file of ["m.parquet", "m.csv"]) {
+    await compare(file, `conveyor copy "$MYSQL" ${into(file)} --table m`);
+  }
+
+  const lines = spoiled(random, sides[0].folder.lines("m.csv"));
+  // The idempotency keys name the inode, so both ways read one file.
+  const bad = `${
+    sides[0].folder.write("bad.csv", `${lines.join("\n")}\n`).path
+  }/bad.csv`;
+  await isRefused("bad", `conveyor copy ${bad} "$TO" --append`);
+  await isRefused("bad.db", `conveyor copy ${bad} bad.db --table t --append`);
+  await compare("c.parquet", "conveyor copy m.csv c.parquet");
+
+  // The second half of the file comes after a migration of the target.
+  const half = sides[0].folder.lines("m.csv")
+    .findIndex((line) => line.startsWith(`${rows / 2 + 1},`));
+  await compare(
+    "c",
+    `(head -n ${half} m.csv; until [ -e migrated ]; do sleep 0.02; done; tail -n +${
+      half + 1
+    } m.csv) | conveyor copy - "$TO" --format csv --table c --append`,
+    async ({ sql, folder }) => {
+      await until(async () =>
+        (await sql`select from c where id = ${rows / 2}`.catch(() => []))
+          .length > 0
+      );
+      await sql`alter table c drop column c_words_, alter column c_money_ type numeric(9,1)`;
+      folder.write("migrated", "");
+    },
+  );
+}

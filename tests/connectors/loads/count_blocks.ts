@@ -1,0 +1,16 @@
+/** A preload of the command. It appends the number of calls that have brought blocks to a sink to the file "blocks". */
+import { hasBlocks } from "../../../lib/data/block_wire.ts";
+
+const { postMessage } = MessagePort.prototype;
+let calls = 0;
+
+MessagePort.prototype.postMessage = function (...args: [message: never]) {
+  const { name, request } = Object(args[0]);
+  if (name === "write" && hasBlocks(request.bytes)) calls++;
+  Reflect.apply(postMessage, this, args);
+};
+
+addEventListener(
+  "unload",
+  () => Deno.writeTextFileSync("blocks", `${calls}\n`, { append: true }),
+);

@@ -1,0 +1,24 @@
+import { assertEquals } from "@std/assert";
+import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { sendsBlocks } from "../../../lib/plan/block_paths.ts";
+
+function sends(edges: string, more = "", top = ""): boolean {
+  const { plan } = readPipelines(
+    "a.yaml",
+    `{ id: a, ${top} edges: [${edges}], stages: [${more}
+      { id: in, connector: { file: { path: a.csv, types: auto } } },
+      { id: out, connector: { sqlite: { path: a.db, table: a } } }] }`,
+  )[0]!;
+  return sendsBlocks(plan, "in");
+}
+
+Deno.test("a source sends blocks only if nothing behind it needs a record", () => {
+  const buffer = 'buffer: { jetstream: { servers: ["127.0.0.1:4222"] } },';
+  assertEquals([
+    sends("in -> out"),
+    sends("in -> f -> out", '{ id: f, function: "(record) => record" },'),
+    sends("in -> out, in -> log", "{ id: log, connector: { log: {} } },"),
+    sends("{ from_stage: in, to_stage: out, condition: { record_type: a } }"),
+    sends("in -> out", "", buffer),
+  ], [true, false, false, false, false]);
+});
