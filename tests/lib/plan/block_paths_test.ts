@@ -13,7 +13,8 @@ function sends(edges: string, more = "", top = ""): boolean {
 }
 
 Deno.test("a source sends blocks only if nothing behind it needs a record", () => {
-  const buffer = 'buffer: { jetstream: { servers: ["127.0.0.1:4222"] } },';
+  const buffer =
+    'buffer: { jetstream: { servers: ["127.0.0.1:4222"], stream: a } },';
   assertEquals([
     sends("in -> out"),
     sends("in -> f -> out", '{ id: f, function: "(record) => record" },'),
