@@ -14,7 +14,12 @@ import {
 } from "./format.ts";
 import { binaryFault } from "./encoding.ts";
 import type { Schema } from "./message_codec.ts";
-import { noBytes, type PartOutput, type RowOutput } from "./row.ts";
+import {
+  noBytes,
+  type PartOutput,
+  type RowEnd,
+  type RowOutput,
+} from "./row.ts";
 
 export interface BinaryInput {
   readonly size: number;
@@ -150,5 +155,9 @@ export function endBinaryRow(
   rows: number,
   fault?: string,
 ): void {
-  out.endRow({ byte: rows, line: rows, start: rows - 1, raw: noBytes }, fault);
+  out.endRow(binaryRowEnd(rows), fault);
+}
+
+export function binaryRowEnd(rows: number): RowEnd {
+  return { byte: rows, line: rows, start: rows - 1, raw: noBytes };
 }

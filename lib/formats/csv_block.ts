@@ -15,7 +15,8 @@ import {
   writeCell,
 } from "./cells/block_typer.ts";
 import { type RowForm, writeField } from "./csv_row.ts";
-import type { ByteRange } from "./row.ts";
+import { uniqueNames } from "./header_names.ts";
+import type { ByteRange, LineMaker } from "./row.ts";
 
 const tab = 9, lf = 10, quote = 0x22;
 
@@ -25,17 +26,31 @@ const blockEscapes = escapes.map((json, byte) => {
   return byte === 0 ? undefined : /[\\\t\n\r]/.test(char) ? json : char;
 });
 
-export interface NamedColumn {
+interface NamedColumn {
   readonly name: string;
   /** False if the header has no name there. A row without a value then lacks the field. */
   readonly isNamed: boolean;
   readonly column: SettledColumn;
 }
 
+/** Undefined unless each column of the header has a settled rule. */
+export function csvBlockOf(
+  header: readonly string[],
+  ruleOf: (name: string) => SettledColumn | undefined,
+): CsvBlock | undefined {
+  const count = header.findLastIndex(Boolean) + 1;
+  const columns = uniqueNames(header).slice(0, count).flatMap((name, k) => {
+    const column = ruleOf(name);
+    return column ? [{ name, isNamed: header[k] !== "", column }] : [];
+  });
+  return count > 0 && columns.length === count
+    ? new CsvBlock(columns)
+    : undefined;
+}
+
 /** The caller ends each row in `builder`. */
-export class CsvBlock {
+export class CsvBlock implements LineMaker {
   readonly builder: BlockBuilder = new BlockBuilder();
-  /** About the bytes that the payload of a row has besides its line. */
   readonly nameBytes: number;
   readonly #columns: readonly NamedColumn[];
   #typers: readonly BlockTyper[] | undefined;

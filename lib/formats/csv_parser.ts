@@ -11,6 +11,7 @@ import { guess, ofSource } from "../base/problem.ts";
 import type { Log } from "../base/log.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
+import { CsvBlock } from "./csv_block.ts";
 import { CsvDoubts } from "./csv_doubts.ts";
 import { headerHint, shortFault, titleFault } from "./csv_faults.ts";
 import type { CsvFields, Dialect, QuoteEscape } from "./csv_fields.ts";
@@ -202,7 +203,8 @@ export class CsvParser implements LineParser {
     const hasEscapes = this.#tries > 0 ||
       this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
     if (hasEscapes) return false;
-    if (this.#out.lines?.addLine(line.text, this.#form)) {
+    const { lines } = this.#out;
+    if (lines instanceof CsvBlock && lines.addLine(line.text, this.#form)) {
       this.#doubts!.addUsual(line, this.#dialect, this.#form);
       this.#out.endLine!(line);
       return true;
@@ -326,7 +328,8 @@ export class CsvParser implements LineParser {
       }
       fields = [...fields, ...Array(lacking).fill("")];
     }
-    if (this.#out.lines?.addFields(fields, emptyTexts)) {
+    const { lines } = this.#out;
+    if (lines instanceof CsvBlock && lines.addFields(fields, emptyTexts)) {
       this.#doubts!.add(fields.map((field) => field.trim()), end.line);
       return void this.#out.endLine!(end);
     }

@@ -2,10 +2,11 @@
  * How a reader passes on its rows. It appends each payload to the bytes of its output, so a row needs
  * no object. Nothing here depends on how a format separates its rows.
  */
+import type { BlockBuilder } from "../data/block.ts";
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
+import type { TypedColumn } from "../table/block_types.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { Log } from "../base/log.ts";
-import type { CsvBlock } from "./csv_block.ts";
 import type { JsonOutline } from "./json_outline.ts";
 
 /** A position between two rows: the bytes and the lines before it. */
@@ -36,6 +37,15 @@ export interface RowEnd extends Position {
   readonly raw: ByteRange;
 }
 
+/** Turns the plain rows of one input into the lines of blocks. */
+export interface LineMaker {
+  readonly builder: BlockBuilder;
+  /** About the bytes that the payload of a row has besides its line. */
+  readonly nameBytes: number;
+  /** The columns of the lines since the last call. */
+  takeColumns(): readonly TypedColumn[];
+}
+
 export interface RowOutput {
   /** Gets the payload of each row: UTF-8, or the original bytes if the row has a fault. */
   readonly payload: ByteWriter;
@@ -47,8 +57,10 @@ export interface RowOutput {
   json?(): boolean;
   /** If set, it gets the payloads of the first rows of CSV, TSV or JSON before `endRow` does. */
   readonly sample?: ((payload: Uint8Array) => void) | undefined;
-  /** If set, a plain row of CSV or TSV goes there, and ends with `endLine`. */
-  readonly lines?: CsvBlock | undefined;
+  /** If set, a plain row goes there, and ends with `endLine`. */
+  readonly lines?: LineMaker | undefined;
+  /** A file with a schema has its own maker of lines. The output decides when that becomes its `lines`. */
+  offer?(lines: LineMaker): void;
   endLine?(end: RowEnd): void;
   /** Gets the header of a table, so that an unreadable row can be read again after a correction. */
   header?(text: string): void;

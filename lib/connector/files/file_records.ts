@@ -13,11 +13,12 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import { flatRow } from "../../formats/cells/flat_row.ts";
 import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
-import { CsvBlock } from "../../formats/csv_block.ts";
+import { csvBlockOf } from "../../formats/csv_block.ts";
 import type { InputFormat } from "../../formats/format.ts";
 import { uniqueNames } from "../../formats/header_names.ts";
 import { keptHeaderCharsMax } from "../../formats/limits.ts";
 import {
+  type LineMaker,
   type Part,
   type PartOutput,
   partWords,
@@ -76,6 +77,7 @@ export class FileRecords implements PartOutput {
   readonly #rows: PendingRows;
   /** The names of the header, if the file or its part has one. */
   #names: readonly string[] = [];
+  #offered: LineMaker | undefined;
   #faults = 0;
   #typing: RowTyping | undefined;
   readonly #readings: ReadingLog;
@@ -128,7 +130,7 @@ export class FileRecords implements PartOutput {
     return this.#rows.batch.payload;
   }
 
-  get lines(): CsvBlock | undefined {
+  get lines(): LineMaker | undefined {
     return this.#rows.lines;
   }
 
@@ -144,6 +146,11 @@ export class FileRecords implements PartOutput {
   /** The last row so far. */
   get last(): RowMark | undefined {
     return this.#rows.last;
+  }
+
+  offer(lines: LineMaker): void {
+    const keepsValues = this.#typing?.isAllAuto ?? true;
+    if (this.#options.wantsBlocks && keepsValues) this.#offered = lines;
   }
 
   endLine(end: RowEnd): void {
@@ -224,6 +231,7 @@ export class FileRecords implements PartOutput {
     this.#offset = offset;
     this.#rows.dropRun();
     this.#names = [];
+    this.#offered = undefined;
     this.#noteTypes();
     this.#part = part;
     this.#watch = undefined;
@@ -252,16 +260,12 @@ export class FileRecords implements PartOutput {
 
   /** Undefined unless the rows need nothing but the rules of their columns. */
   #newRun(): Run | undefined {
-    const all = this.#names, count = all.findLastIndex(Boolean) + 1;
-    if (
-      count === 0 || this.#table || this.#folders || this.#memberFolders ||
-      this.#readings.unaskedBytes > 0
-    ) return undefined;
-    const columns = uniqueNames(all).slice(0, count).flatMap((name, k) => {
-      const column = this.#typing?.settled(name);
-      return column ? [{ name, isNamed: all[k] !== "", column }] : [];
-    });
-    if (columns.length < count) return undefined;
+    if (this.#table || this.#folders || this.#memberFolders) return undefined;
+    const rows = this.#readings.unaskedBytes > 0
+      ? this.#offered
+      : this.#offered ??
+        csvBlockOf(this.#names, (name) => this.#typing?.settled(name));
+    if (!rows) return undefined;
     const shape = {
       ...this.#shared,
       columns: [],
@@ -269,7 +273,7 @@ export class FileRecords implements PartOutput {
       keyNumbers: this.#checksumOf ? 2 : 1,
       numbered: "line",
     };
-    return { rows: new CsvBlock(columns), shape };
+    return { rows, shape };
   }
 
   keepFile(): void {

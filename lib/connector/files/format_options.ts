@@ -160,7 +160,7 @@ export function setFacts({ tables }: { readonly tables: unknown }): Facts {
   return tables ? { describes: "tables" } : {};
 }
 
-/** A row of CSV can be in a block if each of its columns has a rule in `types`. */
+/** A row of CSV can be in a block if each of its columns has a rule in `types`. Parquet needs no rule. */
 export function blockFacts(
   { format = "auto", path = "", types }: {
     readonly format: string | undefined;
@@ -171,7 +171,12 @@ export function blockFacts(
   const mayBeCsv = format === "auto"
     ? !/\.((nd)?jsonl?|xlsx|avro)(\.\w+)?$/i.test(path)
     : /^[ct]sv$/.test(format);
-  return mayBeCsv && types?.has(otherColumns) ? { sendsBlocks: true } : {};
+  const isParquet = format === "auto"
+    ? /\.parquet$/i.test(path)
+    : format === "parquet";
+  return isParquet || mayBeCsv && types?.has(otherColumns)
+    ? { sendsBlocks: true }
+    : {};
 }
 
 export type LakeOptions = Partial<ValuesOf<typeof lakeFields>>;

@@ -58,9 +58,9 @@ export const unlikeTablesMax = 10;
 /** Tables of a set that a message names, and that a command looks into unasked. */
 export const namedTablesMax = 20;
 
-/** Bytes of the records that a block of CSV stands for. Fewer than the least, between other rows, go as records. */
+/** Bytes of the records that a block of a file stands for. Fewer than the least, between other rows, go as records. */
 export const blockBytes = 1024 * 1024;
 export const blockBytesMin = 128 * 1024;
-/** If fewer plain rows come between two doubtful rows of CSV, the next rows go as records without a try. */
+/** If fewer plain rows come between two doubtful rows, the next rows go as records without a try. */
 export const runRowsMin = 10;
 export const runPauseRows = 100;

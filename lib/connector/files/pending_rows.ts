@@ -1,6 +1,6 @@
 /**
- * The rows of one input that the source has not sent yet, in their order. Plain rows of CSV are collected as the
- * lines of a block. Such a run ends at the next record, and becomes records itself if it is short.
+ * The rows of one input that the source has not sent yet, in their order. Plain rows of CSV and Parquet are
+ * collected as the lines of a block. Such a run ends at the next record, and becomes records itself if it is short.
  *
  *   rows read                                     events
  *   3,500 lines                                   a block
@@ -10,9 +10,8 @@
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import type { Block, BlockShape } from "../../data/block.ts";
 import { recordsOf } from "../../data/block_records.ts";
-import type { CsvBlock } from "../../formats/csv_block.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
-import type { Position, RowEnd } from "../../formats/row.ts";
+import type { LineMaker, Position, RowEnd } from "../../formats/row.ts";
 import type { ReadRows } from "../contract.ts";
 import {
   blockBytes,
@@ -30,7 +29,7 @@ export interface RowMark extends Position {
 
 /** The maker of lines, and what the records of its rows have in common. */
 export interface Run {
-  readonly rows: CsvBlock;
+  readonly rows: LineMaker;
   shape: BlockShape;
 }
 
@@ -62,7 +61,7 @@ export class PendingRows {
   }
 
   /** Undefined if the next row must be a record. */
-  get lines(): CsvBlock | undefined {
+  get lines(): LineMaker | undefined {
     // A block that is ready still has the memory of the run.
     return this.#pause > 0 || this.#ready.length > 0
       ? undefined

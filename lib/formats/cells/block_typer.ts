@@ -175,7 +175,7 @@ export class BlockTyper {
   }
 }
 
-function formOf(type: DataType): CellForm {
+export function formOf(type: DataType): CellForm {
   if (isNumeric(type)) return "number";
   if (type.kind === "json" || type.kind === "mixed") return "json";
   return type.kind === "boolean" ? "boolean" : "text";

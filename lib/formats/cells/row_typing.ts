@@ -58,6 +58,8 @@ export class RowTyping {
   readonly sample: ((payload: Uint8Array) => void) | undefined;
   /** True if the cells of some columns stay text, so that rows keep their mark. */
   readonly leavesCells: boolean;
+  /** True if only tables have cells that can change. */
+  readonly isAllAuto: boolean;
   readonly #types: GivenTypes;
   readonly #members = new Map<string, Member>();
   /** For the fields beyond `typedColumnsMax`. */
@@ -70,8 +72,6 @@ export class RowTyping {
 
   readonly #report: ReadingReport | undefined;
   readonly #isSheet: boolean;
-  /** True if only tables have cells that can change. */
-  readonly #isAllAuto: boolean;
   /** True if `auto` judges values that have kinds of their own. */
   #hasValues = false;
   #habits: Set<string>;
@@ -86,7 +86,7 @@ export class RowTyping {
     this.#report = report;
     this.#isSheet = isSheet;
     const rules = [...types.values()];
-    this.#isAllAuto = rules.every((rule) => isAuto(rule) && !rule.nulls);
+    this.isAllAuto = rules.every((rule) => isAuto(rule) && !rule.nulls);
     this.#habits = new Set(
       rules.filter((rule) =>
         rule.format ?? rule.decimal_comma ?? rule.thousands === ","
@@ -116,7 +116,7 @@ export class RowTyping {
 
   /** Takes the names of CSV. If `auto` has a sample of each, it reports its readings before the first row. */
   columns(names: readonly string[]): void {
-    if (this.#isAllAuto && names.every((it) => this.settled(it))) this.settle();
+    if (this.isAllAuto && names.every((it) => this.settled(it))) this.settle();
   }
 
   /** The rule of a column of CSV, if a row has had that column. */
@@ -192,7 +192,7 @@ export class RowTyping {
    */
   apply(rows: ByteWriter, start: number, cells?: string): string | undefined {
     const isJudged = cells || this.#isSheet || this.#hasValues;
-    if (!isJudged && this.#isAllAuto) return undefined;
+    if (!isJudged && this.isAllAuto) return undefined;
     if (!this.#scan(rows.bytes, rows.view, start, rows.length)) {
       return undefined;
     }

@@ -81,6 +81,8 @@ function outside(): Misfit {
 
 export class ColumnReader {
   readonly leaf: Leaf;
+  /** The number of its values and nulls. */
+  readonly count: number;
   /** The levels of the next value. Both are -1 after the last loaded value. */
   definition = -1;
   repetition = -1;
@@ -104,7 +106,7 @@ export class ColumnReader {
     this.leaf = leaf;
     this.#input = input;
     [this.#position, this.#end] = rangeOf(meta);
-    this.#valuesLeft = meta.count(5);
+    this.count = this.#valuesLeft = meta.count(5);
     this.#codec = codecNames[meta.count(4)] ?? "unknown";
     if (meta.count(1) !== leaf.physical) {
       throw new Misfit("has another type than the schema");
@@ -129,9 +131,9 @@ export class ColumnReader {
   }
 
   /** Appends the next value, which is not null. */
-  write(out: ByteWriter): void {
+  write(out: ByteWriter, write: Leaf["write"] = this.leaf.write): unknown {
     const { source, starts, ends } = this.#pages[0]!.values, n = this.#value;
-    this.leaf.write(out, source, starts[n]!, ends[n]!);
+    return write(out, source, starts[n]!, ends[n]!);
   }
 
   next(): void {

@@ -6,7 +6,12 @@ import { crc32 } from "node:zlib";
 import { nextTurn } from "../../base/pause.ts";
 import { sameBytes } from "../../base/same_bytes.ts";
 import { viewOf } from "../../data/byte_writer.ts";
-import { type BinaryInput, CutFile, endBinaryRow } from "../binary_format.ts";
+import {
+  type BinaryInput,
+  binaryRowEnd,
+  CutFile,
+  endBinaryRow,
+} from "../binary_format.ts";
 import { ByteReader } from "../byte_reader.ts";
 import { DamagedFile } from "../format.ts";
 import {
@@ -18,6 +23,7 @@ import {
 } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import type { RowOutput } from "../row.ts";
+import { ParquetLines } from "./block_lines.ts";
 import { magic } from "./codes.ts";
 import {
   bytesAt,
@@ -45,11 +51,14 @@ export async function* read(
     damagedFooter,
   );
   await out.describe?.(parquetDataType(schema.row, schema.leaves));
+  const lines = ParquetLines.of(schema.row, schema.leaves);
+  if (lines) out.offer?.(lines);
   let before = 0;
   for (const [n, { at, count }] of groups.entries()) {
     if (count > 0 && before + count > skipped) {
       const group = {
         schema,
+        lines,
         omitsNulls,
         before,
         count,
@@ -151,6 +160,7 @@ async function columnsOf(
 
 interface Group {
   readonly schema: FileSchema;
+  readonly lines: ParquetLines | undefined;
   readonly omitsNulls: boolean;
   /** The rows of the earlier groups. */
   readonly before: number;
@@ -166,7 +176,12 @@ async function* rowsOf(
 ): AsyncGenerator<void> {
   const assemble = assembler(group.schema.row, columns, group.omitsNulls);
   const lists = columns.filter(({ leaf }) => leaf.repeated > 0);
+  const lines = columns.every(({ count }) => count === group.count) &&
+    group.lines;
   const readRow = (row: number): void => {
+    if (lines && lines === out.lines && lines.addRow(columns)) {
+      return out.endLine!(binaryRowEnd(group.before + (group.done = row)));
+    }
     const { payload } = out, start = payload.length;
     let fault: string | undefined;
     try {

@@ -14,6 +14,7 @@ import {
   textOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../fixtures/formats/binary_rows.ts";
+import { parquetRowsInBlocks } from "../../fixtures/formats/taken_rows.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -80,6 +81,12 @@ testOrSkip(
           `${await rowsIn(`${folder}/text.other`)}`,
           /^{"a":"a"},Error: .*"a" is a text that is not UTF-8,{"a":"c"}$/,
         );
+      });
+      await test.step("and gives the same records in blocks", async () => {
+        for (const name of ["pyarrow.flat", "duckdb.flat"]) {
+          const bytes = Deno.readFileSync(`${folder}/${name}`);
+          assert(await parquetRowsInBlocks(bytes, name) > 1_000, name);
+        }
       });
       await test.step("but refuses the LZ4 of Hadoop by name", async () => {
         const bytes = Buffer.from(

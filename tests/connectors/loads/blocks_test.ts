@@ -171,6 +171,10 @@ async function compareWays(
   for (const file of ["t.csv", "t.parquet", "t.db"]) {
     await compare(file, `conveyor copy "$FROM" ${into(file)} --table t`);
   }
+  // The idempotency keys name the inode, so both ways read one file.
+  const fromParquet = (file: string, to: string) =>
+    `conveyor copy ${sides[0].folder.path}/${file} ${to}`;
+  await compare("p", fromParquet("t.parquet", '"$TO" --table p'));
   await both(({ sql }) =>
     sql.unsafe(
       `truncate t; alter table t add check (id % 4999 <> ${1 + seed % 999})`,
@@ -187,8 +191,15 @@ async function compareWays(
     await compare(file, `conveyor copy "$MYSQL" ${into(file)} --table m`);
   }
 
+  await compare("q", fromParquet("m.parquet", '"$TO" --table q'));
+  await compare("q.csv", fromParquet("m.parquet", into("q.csv")));
+  await compare("q.db", fromParquet("m.parquet", "q.db --table t"));
+  await both(({ sql }) =>
+    sql.unsafe(`truncate q; alter table q add check (id % 4999 <> 7)`)
+  );
+  await isRefused("q", fromParquet("m.parquet", '"$TO" --table q --append'));
+
   const lines = spoiled(random, sides[0].folder.lines("m.csv"));
-  // The idempotency keys name the inode, so both ways read one file.
   const bad = `${
     sides[0].folder.write("bad.csv", `${lines.join("\n")}\n`).path
   }/bad.csv`;

@@ -45,6 +45,16 @@ def write():
     db.sql("""copy (select 18446744073709551615::ubigint as a, 4294967295::uinteger as b, 0.1::float as c,
         '00112233-4455-6677-8899-aabbccddeeff'::uuid as d, '{"n":1}'::json as e, map {1: 'x'} as f,
         '2026-01-31 08:00:00.123456789'::timestamp_ns as g) to 'types.other' (format parquet)""")
+    flat = data.select(schema.names[:9])
+    flat = pa.concat_tables([flat.take([1, 2] * 1_200), flat.slice(0, 3), flat.take([1, 2] * 600)])
+    texts = pa.array([b"\xff" if n == 2_200 else b"a" for n in range(len(flat))]).view(pa.string())
+    flat = flat.append_column("text", texts)
+    pq.write_table(flat, "pyarrow.flat", row_group_size=900, data_page_size=100, use_deprecated_int96_timestamps=True)
+    db.sql("""copy (select n::utinyint as a, -n::smallint as b, n::float / 7 as c, md5(n::text)::uuid as d,
+        case when i = 3000 then '[1,' || chr(10) || '2]' else ' {"a": "\\n"}' end::json as e, n::text::enum('0', '1', '2') as f,
+        time '08:00' + interval (n) second as g, '2026-01-31 08:00:00.123456789'::timestamp_ns as h, null as k,
+        case when i = 3001 then date 'infinity' else date '2026-01-31' end as l, n::decimal(18, 3) as m
+        from (select i, i % 3 as n from range(5000) t(i))) to 'duckdb.flat' (format parquet, parquet_version v2)""")
     pq.write_table(data.select(["at"]).slice(0, 2), "int96.other", use_deprecated_int96_timestamps=True)
     pq.write_table(pa.table({"a": pa.array([b"a", b"\xff", b"c"]).view(pa.string())}), "text.other")
 

@@ -1,21 +1,15 @@
 /** Drawn files are read with lines and without. All that a user sees must be the same. */
-import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { logTo } from "../../../lib/base/log.ts";
 import { crc32cIn } from "../../../lib/base/crc32c.ts";
 import { FileRecords } from "../../../lib/connector/files/file_records.ts";
 import { ReadingLog } from "../../../lib/connector/files/reading_log.ts";
 import { typesOption } from "../../../lib/connector/files/types_option.ts";
-import { BatchView } from "../../../lib/data/batch_view.ts";
-import { Block } from "../../../lib/data/block.ts";
-import { asRecords } from "../../../lib/data/block_records.ts";
-import { JsonParts, scanJson } from "../../../lib/data/json_scan.ts";
 import type { RowEnd } from "../../../lib/formats/row.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
 import { Faults } from "../../../lib/records/pipeline/faults.ts";
-import { typedColumns } from "../../../lib/table/block_types.ts";
-import { fits } from "../../../lib/table/fitting.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { TakenRows } from "../../fixtures/formats/taken_rows.ts";
 import { Chance } from "../../simulation/chance.ts";
 
 /** The usual cells of a column, its odd ones, and a rule for it. */
@@ -136,9 +130,7 @@ function read(
   Output: typeof FileRecords,
   wantsBlocks: boolean,
 ) {
-  const said: unknown[] = [],
-    records: string[] = [],
-    cursors: (() => string)[] = [];
+  const said: unknown[] = [];
   const log = logTo(({ message, fields, problem }) =>
     void said.push([message, fields, problem])
   );
@@ -154,61 +146,16 @@ function read(
     keys,
     { ...stageOf(), log },
   );
-  let type: unknown, inBlocks = 0;
-  const take = () => {
-    for (const event of out.take((mark) => JSON.stringify(mark))) {
-      const { batch } = event, builder = asRecords(batch);
-      const first = {
-        sourceId: "s",
-        partition: 0,
-        sequenceNumber: BigInt(records.length),
-      };
-      const view = new BatchView(builder.serialize(first));
-      for (let i = 0; i < view.count; i++) {
-        const { starts, ends } = view.records;
-        records.push(
-          Buffer.from(view.bytes.subarray(starts[i], ends[i])).toString(
-            "latin1",
-          ),
-        );
-        cursors.push(() => event.cursorAfter(i));
-      }
-      if (batch instanceof Block) inBlocks += checked(batch, view).count;
-      type = event.type;
-    }
-  };
+  const taken = new TakenRows(out);
   for (
     const _ of new RowReader(file.format, { skip_lines: 0 }, out).whole(
       file.bytes,
     )
   ) {
-    if (out.isFull) take();
+    if (out.isFull) taken.take();
   }
-  take();
-  return {
-    inBlocks,
-    records,
-    seen: { said, type, cursors: cursors.map((it) => it()) },
-  };
-}
-
-/** The type of each column must hold its values. */
-function checked(block: Block, { bytes, view, payloads }: BatchView): Block {
-  assert(!block.lines.includes(0) && !block.lines.includes(13));
-  const parts = new JsonParts();
-  for (let i = 0; i < block.count; i++) {
-    scanJson(view, payloads.starts[i]!, payloads.ends[i]!, parts);
-    typedColumns(block.shape).forEach(({ type }, k) => {
-      const start = parts.valueStarts[k]!, end = parts.valueEnds[k]!;
-      if (fits(type, bytes, start, end, false)) return;
-      throw new Error(
-        `${JSON.stringify(type)} lacks ${
-          Buffer.from(bytes.subarray(start, end))
-        }`,
-      );
-    });
-  }
-  return block;
+  const { inBlocks, records, type, cursors } = taken.take();
+  return { inBlocks, records, seen: { said, type, cursors } };
 }
 
 Deno.test("the lines of CSV stand for the same records, with the same warnings and cursors", () => {
