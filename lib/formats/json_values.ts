@@ -7,6 +7,7 @@ import { decimalDigitsMax } from "./limits.ts";
 import { Misfit } from "./misfit.ts";
 
 const quote = 0x22;
+const hexDigits = new TextEncoder().encode("0123456789abcdef");
 
 /** Throws a Misfit unless the bytes are UTF-8. */
 export function writeString(
@@ -57,6 +58,21 @@ function characterEnd(bytes: Uint8Array, at: number, end: number): number {
 
 export function writeBytes(out: ByteWriter, bytes: Uint8Array): void {
   out.byte(quote).text(bytes.toBase64()).byte(quote);
+}
+
+/** Writes the 16 bytes from `start` on. */
+export function writeUuidText(
+  out: ByteWriter,
+  bytes: Uint8Array,
+  start: number,
+): void {
+  out.byte(quote);
+  for (let n = 0; n < 16; n++) {
+    const byte = bytes[start + n]!;
+    if (n >= 4 && n <= 10 && n % 2 === 0) out.byte(0x2d);
+    out.byte(hexDigits[byte >> 4]!).byte(hexDigits[byte & 15]!);
+  }
+  out.byte(quote);
 }
 
 export function writeInteger(out: ByteWriter, value: number | bigint): void {

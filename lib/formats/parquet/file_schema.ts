@@ -15,6 +15,7 @@ import {
   writeFloat,
   writeInteger,
   writeString,
+  writeUuidText,
 } from "../json_values.ts";
 import {
   decimalDigitsMax,
@@ -289,13 +290,7 @@ function writerOf(fields: Struct, physical: number, width: number): WriteValue {
         : writeString(out, source, start, end);
   }
   if (logical === Logical.Uuid && width === 16) {
-    return (out, { bytes }, start, end) =>
-      out.text(
-        bytes.subarray(start, end).toHex().replace(
-          /(.{8})(.{4})(.{4})(.{4})(.*)/,
-          '"$1-$2-$3-$4-$5"',
-        ),
-      );
+    return (out, { bytes }, at) => writeUuidText(out, bytes, at);
   }
   if (logical === Logical.Float16 && width === 2) {
     return (out, { view }, at) => writeDouble(out, view.getFloat16(at, true));
