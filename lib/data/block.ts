@@ -164,13 +164,15 @@ export class BlockCells {
   start = 0;
   end = 0;
   readonly #lines: DataView;
-  readonly #borders: Uint32Array;
+  readonly #borders: ArrayLike<number>;
   readonly #plain = new ByteWriter();
   /** Four bytes can be read before this position. */
   readonly #lastWord: number;
   #at: number;
 
-  constructor({ bytes, borders }: Block) {
+  constructor(
+    { bytes, borders }: { bytes: Uint8Array; borders: ArrayLike<number> },
+  ) {
     this.view = this.#lines = viewOf(bytes);
     this.#borders = borders;
     this.#lastWord = bytes.length - 3;

@@ -30,6 +30,12 @@ import type { MirrorTarget, TableCopy, TableWriter } from "./target.ts";
 
 type Writers = Map<SourceTable, TableWriter>;
 
+/** The metadata that the rows of a chunk share. */
+export interface RowPlace {
+  readonly position: string;
+  readonly table: string;
+}
+
 export class MirrorEngine {
   /** By the id of the table. `text` is the table's description when its copy was found. */
   readonly #copies = new Map<string, { text: string; copy: TableCopy }>();
@@ -39,6 +45,8 @@ export class MirrorEngine {
   /** The origin whose history is loaded, and whether the present batch has loaded it. */
   #origin: string | undefined;
   #hasLoaded = false;
+  /** Set during `writerAt`. */
+  #wanted: RowPlace & { writer?: TableWriter } | undefined;
 
   constructor(
     readonly session: MirrorSession,
@@ -68,6 +76,20 @@ export class MirrorEngine {
     }
   }
 
+  /** The writer that has taken the last record of `write`, if that has this position and table. A repeat has none. */
+  async writerAt(
+    place: RowPlace,
+    write: () => Promise<void>,
+  ): Promise<TableWriter | undefined> {
+    this.#wanted = { ...place };
+    try {
+      await write();
+      return this.#wanted.writer;
+    } finally {
+      this.#wanted = undefined;
+    }
+  }
+
   /** Stores what the cluster must know of the records that are now durable. */
   async #keep(): Promise<void> {
     const { history, waits } = this.session;
@@ -85,6 +107,8 @@ export class MirrorEngine {
     const { target } = this, migrator = this.#migrator;
     const { count } = changes.batch;
     const writers: Writers = new Map(), opened = new Set<string>();
+    const wanted = this.#wanted;
+    delete wanted?.writer;
     for (; changes.index < count; changes.index++) {
       const { table, notice } = changes.moveTo(changes.index);
       // A buffer can have these from a time with another target.
@@ -136,6 +160,11 @@ export class MirrorEngine {
       }
       const step = op === "truncate" ? writer.truncate() : writer.add(op);
       if (step) await step;
+      if (
+        wanted && changes.index === count - 1 &&
+        changes.position === wanted.position &&
+        tableText(table) === wanted.table
+      ) wanted.writer = writer;
     }
     await flush(writers);
   }

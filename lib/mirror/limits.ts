@@ -3,6 +3,11 @@
 /** Records and bytes of a batch for a mirror. More go into the next batch. */
 export const mirrorBatchRecords = 25_000;
 export const mirrorBatchBytes = 8 * 1024 * 1024;
+/** Rows, or bytes, of a table's blocks from which a mirror writes them as lines. Fewer share the commit of other records. */
+export const mirrorLineRowsMin = 2_500;
+export const mirrorLineBytesMin = 512 * 1024;
+/** The same for the rows that end a batch, which need a commit anyway. */
+export const mirrorLastLineRowsMin = 200;
 /** Tables that a mirror looks up or describes in one step. More take further steps. */
 export const mirrorTablesAtOnce = 100;
 /** Bytes of the records in one row of the kept changes, before compression. A mirror also has that much in its memory. */
@@ -44,6 +49,8 @@ export const siblingNamesMax = 32;
 /** The size that a chunk of a copy aims at, and the size at which it is cut. One row can be larger. */
 export const chunkBytes = 3 * 1024 * 1024;
 export const chunkBytesMax = 6 * 1024 * 1024;
+/** The neighbouring chunks of one step, at their full size. With more connections, each chunk is smaller. */
+export const stepChunksMax = 4;
 /** Rows of a table's first chunk, and of any chunk. More go into the next. */
 export const chunkFirstRows = 1_000;
 export const chunkRowsMax = 50_000;

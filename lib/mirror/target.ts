@@ -6,6 +6,7 @@
  * A target that can give each row a version only needs a `MirrorStore`.
  */
 import type { SourceTables, TableName } from "../connector/contract.ts";
+import type { Block } from "../data/block.ts";
 import type { Notice, RowSet, TableNotice } from "../data/table_change.ts";
 import type { RowOperation, RowReader } from "./changes/rows.ts";
 import type { ChangeCursor } from "./cursor.ts";
@@ -99,6 +100,11 @@ export interface TableWriter {
    * it must wait. It may take the next records too, and then leaves the cursor at the last one.
    */
   add(op: RowOperation): Promise<void> | undefined;
+  /**
+   * Writes the copied rows that follow the last one of `add`, which is durable. False if they must come as records,
+   * also if some are written.
+   */
+  writeLines?(blocks: readonly Block[], timeoutMs: number): Promise<boolean>;
   truncate(): Promise<void>;
   /** Runs the cascade at the cursor, behind all changes that were flushed. `passed` has the tables of its earlier steps. */
   cascade?(passed: readonly TableWriter[]): Promise<void>;

@@ -8,6 +8,7 @@ import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { inTime } from "../base/pause.ts";
 import type { StageContext, Writer } from "../connector/contract.ts";
+import { withBlocks } from "./copied_blocks.ts";
 import { MirrorEngine } from "./engine.ts";
 import { History } from "./history.ts";
 import type { MirrorOptions } from "./options.ts";
@@ -30,9 +31,10 @@ export function mirrorWriter(
   const open = (): Engine => {
     const session = new MirrorSession(options, stage, history, waits);
     const target = connect(session), plain = new MirrorEngine(session, target);
-    if (!target.shelf) return plain;
-    const whole = new WholeTransactions(plain, target.shelf);
-    return { session, target, write: whole.write.bind(whole) };
+    const next = target.shelf
+      ? new WholeTransactions(plain, target.shelf)
+      : plain;
+    return { session, target, write: withBlocks(plain, next.write.bind(next)) };
   };
   let engine: Engine | undefined;
   let running: Promise<unknown> = Promise.resolve();

@@ -4,6 +4,7 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
+import { isMirror } from "../mirror/options.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -14,9 +15,12 @@ export function sendsBlocks({ config, stages }: Plan, id: string): boolean {
   const edges = config.edges.filter(({ fromStage }) => fromStage === id);
   return !!source?.facts.sendsBlocks && !config.buffer &&
     source.config.routingRules.length === 0 && edges.length > 0 &&
-    edges.every(({ toStage, condition }) =>
-      !condition && stageOf(toStage)?.facts.takesBlocks
-    );
+    edges.every(({ toStage, condition }) => {
+      const sink = stageOf(toStage);
+      // The blocks of a mirror's source stand for changes, which other sinks would turn into records.
+      return !condition && sink?.facts.takesBlocks &&
+        isMirror(sink.options) === !!source.facts.feedsMirror;
+    });
 }
 
 /** The default batches of a sink that has its own for blocks, if all stages before it send blocks. */

@@ -157,6 +157,20 @@ export function bytesIn(blocks: readonly Block[]): number {
   return blocks.reduce((sum, { lines }) => sum + lines.length, 0);
 }
 
+/** At most `max` parts of about the same size, with at least `bytesMin` if there are several. */
+export function partsOf(
+  blocks: readonly Block[],
+  max: number,
+  bytesMin: number,
+): readonly (readonly Block[])[] {
+  const bytes = bytesIn(blocks), parts = [];
+  const count = Math.min(max, Math.floor(bytes / bytesMin)) || 1;
+  for (let part; blocks.length > 0; parts.push(part)) {
+    [part, blocks] = cut(blocks, Math.ceil(bytes / count));
+  }
+  return parts;
+}
+
 /** The rows that begin within the first `bytes` of the lines, and the others. */
 export function cut(
   blocks: readonly Block[],

@@ -119,6 +119,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "isFenced: true",
   }],
 }, {
+  name: "mirror lets the lines of a late router bring a deleted row back",
+  job: "connectors/mirror/postgres_mirror_sink",
+  edits: [{
+    file: "lib/builtin/postgres/mirror/ledger.ts",
+    from: "writes = $3::bigint for share",
+    to: "writes >= $3::bigint for share",
+  }],
+}, {
   name: "mirror's copy keeps the old rows that its own batch has written",
   job: "connectors/mirror/postgres_mirror_trips",
   edits: [{

@@ -253,7 +253,8 @@ export const postgresSink: Spec<SinkOptions> = {
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
   facts: (options) => {
-    const { url, table, mirror } = options, maxBytes = postgresBatchBytes;
+    const { url, table, mirror } = options, maxRecords = postgresBatchRecords;
+    const blockBatch = { maxRecords, maxBytes: postgresBlockBatchBytes };
     return {
       ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
       ...replaceFacts(options, url),
@@ -261,13 +262,8 @@ export const postgresSink: Spec<SinkOptions> = {
       replacesBy: [],
       hasTransactions: true,
       ...fittingFacts(options),
-      ...!mirror && { batch: { maxRecords: postgresBatchRecords, maxBytes } },
-      ...!mirror && !options.columns && {
-        takesBlocks: {
-          maxRecords: postgresBatchRecords,
-          maxBytes: postgresBlockBatchBytes,
-        },
-      },
+      ...!mirror && { batch: { maxRecords, maxBytes: postgresBatchBytes } },
+      takesBlocks: mirror || !options.columns && blockBatch,
       // A mirror asks the servers whether it is in a loop.
       writes: mirror ? undefined : { servers: databasesOf(url), name: table },
     };
@@ -295,6 +291,7 @@ export const postgresSource: Spec<SourceOptions> = {
         gives: "data",
         readsPart: 'reads changes, and not all rows. Give it a "query"',
         feedsMirror: options.existing_rows,
+        sendsBlocks: options.existing_rows,
         cannotGoBack: options.existing_rows
           ? undefined
           : "a replication slot forgets the changes that were delivered. To copy the rows of the tables, set existing_rows: true",

@@ -94,6 +94,12 @@ export const postgresListedPartitionsMax = 1_500;
 export const postgresDetailedTablesMax = 5_000;
 /** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
 export const postgresChunkLockTimeoutMs = 100;
+/** Bytes of an average row up to which a chunk is read as lines. Larger rows gain nothing from blocks. */
+export const postgresLineBytesMax = 64 * 1024;
+/** Bytes of lines for which a mirror uses one more connection to its target. */
+export const postgresMirrorPartBytesMin = 256 * 1024;
+/** Pause after a server has refused a further connection of a mirror. Then the mirror asks again. */
+export const postgresRedialMs = 60_000;
 /** Pause between two looks at the transactions that a copy waits for. */
 export const postgresWriterPollMs = 20;
 /** With this many changes in about this time, a source is busy. Below it, no change waits. */
@@ -127,7 +133,7 @@ export const postgresRangesAhead = 6;
 export const postgresRangeAheadBytes = 2 * 1024 * 1024;
 /** Pause of such a connection after a small read of its socket. */
 export const postgresRangePauseMs = 2;
-/** Connections that a snapshot leaves free below each limit of the server. It opens fewer of its own. */
+/** Connections that a snapshot or a mirror leaves free below each limit of the server. It opens fewer of its own. */
 export const postgresSpareConnections = 3;
 /** Time for which the sink of a snapshot may take nothing. Then the further connections close for a while. */
 export const postgresSinkStallMs = 3_000;

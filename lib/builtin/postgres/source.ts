@@ -20,6 +20,7 @@ import type {
   ReadRecords,
   ReadStart,
   SourceDriver,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
 import type { LagMeter } from "../../connector/lag.ts";
@@ -158,7 +159,7 @@ class SlotReader implements Reader {
     return this.#connections.close();
   }
 
-  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read(start: ReadStart): AsyncGenerator<SourceEvent> {
     const socket = new PacedSocket();
     const { existing_rows } = this.#options;
     const settings = { ...replication, ...existing_rows && mirrorText };
@@ -196,7 +197,7 @@ class SlotReader implements Reader {
     sql: Sql,
     socket: PacedSocket,
     read: ReadStart,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const { signal, keepGap } = read;
     /** The gaps that were found beside the stream, and are not yielded yet. */
     const gaps: ReadGap[] = [];

@@ -11,6 +11,8 @@ interface Size {
   readonly limit: number;
   /** The part of a request that the answer is expected to take. */
   readonly share: number;
+  /** The average of the last answer. */
+  readonly rowBytes?: number;
 }
 
 /** Half of a request is enough for the first chunks of a group. */
@@ -33,6 +35,17 @@ export class ChunkSizes {
       .map(({ limit }) => limit);
   }
 
+  /** Undefined until an answer has had rows of the table. */
+  rowBytes(table: string): number | undefined {
+    return this.#next.get(table)?.rowBytes;
+  }
+
+  /** True if the next chunk of the table has its full size, and more than one row. */
+  isLarge(table: string): boolean {
+    const { share, limit } = this.#next.get(table) ?? first;
+    return share >= 1 && limit > 1;
+  }
+
   /** Notes the answer to a query for `limit` rows. Returns true if it has the table's last row. */
   note(
     table: string,
@@ -44,8 +57,14 @@ export class ChunkSizes {
     if (!isCut && count < limit) return true;
     const fitting = count * chunkBytes / bytes;
     const rows = Math.min(Math.ceil(fitting), 8 * limit, rowsMax);
-    next.set(table, { limit: rows, share: rows / Math.min(fitting, rowsMax) });
+    const share = rows / Math.min(fitting, rowsMax);
+    next.set(table, { limit: rows, share, rowBytes: bytes / count });
     if (next.size > copyGroupTables) next.delete(next.keys().next().value!);
     return false;
+  }
+
+  /** The table's rows have ended. */
+  forget(table: string): void {
+    this.#next.delete(table);
   }
 }

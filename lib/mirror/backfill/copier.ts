@@ -34,6 +34,7 @@ export type Read<F extends Forms> = ChunkRead & {
   readonly known: F["known"];
   readonly table: F["table"];
   readonly rows: F["rows"];
+  /** Of the largest answer. */
   readonly bytes: number;
   /** Is called when the rows are records. */
   readonly release?: () => void;

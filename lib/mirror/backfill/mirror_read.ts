@@ -12,9 +12,11 @@ import type {
   ReadEvent,
   ReadRecords,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../connector/contract.ts";
 import type { BatchBuilder } from "../../data/batch_builder.ts";
+import type { Block } from "../../data/block.ts";
 import { chunkBytesMax, copyStepTimeoutMs } from "../limits.ts";
 import { ChangeMarks } from "./change_marks.ts";
 import { Commits, commitTable, type Reached } from "./commits.ts";
@@ -84,7 +86,7 @@ export abstract class MirrorRead<F extends Forms> {
   protected async *run(
     streamCursor: string,
     mayEnd = (): boolean => true,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const { copier } = this, { signal, until } = this.#parts.start;
     this.cursor = cursorWith(copier.state, streamCursor);
     for (let progressDueMs = 0; !signal.aborted;) {
@@ -150,7 +152,7 @@ export abstract class MirrorRead<F extends Forms> {
   }
 
   /** Records of one kind follow each other, so that a target can write many tables at once. */
-  async *#step(arrival: Arrival<F>): AsyncGenerator<ReadEvent> {
+  async *#step(arrival: Arrival<F>): AsyncGenerator<SourceEvent> {
     const { copier } = this, { reads, settled } = arrival;
     const nextPlace = await this.enter(arrival), place = nextPlace();
     await this.#sent.follow(copier.state, [...settled.values()]);
@@ -199,8 +201,11 @@ export abstract class MirrorRead<F extends Forms> {
     reads: readonly Read<F>[],
     place: Place,
     end: Place,
-  ): Generator<ReadEvent> {
+  ): Generator<SourceEvent> {
     for (const { table, rows, release } of reads) {
+      for (const block of this.records.blocks(table, rows, place)) {
+        yield this.#event(block);
+      }
       for (const batch of this.records.rows(table, rows, place)) {
         yield this.#event(batch);
       }
@@ -239,7 +244,7 @@ export abstract class MirrorRead<F extends Forms> {
     if (batch) yield this.#event(batch);
   }
 
-  #event(batch: BatchBuilder): ReadEvent {
+  #event<Rows extends BatchBuilder | Block>(batch: Rows): ReadEvent<Rows> {
     const { cursor } = this;
     return { kind: "records", batch, cursorAfter: () => cursor };
   }

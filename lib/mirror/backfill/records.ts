@@ -4,6 +4,7 @@ import { systemClock } from "../../base/clock.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
+import { type Block, BlockBuilder } from "../../data/block.ts";
 import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import {
   changeEntry,
@@ -11,6 +12,7 @@ import {
   noticePayload,
   positionText,
 } from "../../data/table_change.ts";
+import type { TypedShape } from "../../table/block_types.ts";
 import { chunkEventBytes, chunkEventRecords } from "../limits.ts";
 
 /** The place in the stream at which records are added. */
@@ -39,7 +41,18 @@ export interface CopiedRows {
   writeKey(out: ByteWriter): void;
   /** Writes the payload from the value of `after` to its end. */
   writeAfter(payload: ByteWriter): void;
+  /** Set if rows can go on in blocks. */
+  readonly lines?: CopiedLines | undefined;
 }
+
+export interface CopiedLines
+  extends Required<Pick<TypedShape, "columns" | "key">> {
+  /** Appends the line of row `i`, which then counts as dropped. False if the row needs a record, or none. */
+  take(i: number, out: ByteWriter): boolean;
+}
+
+const copiedEntry = { [changeEntry.copied]: "true" };
+const beforeInsert = 'null,"after":';
 
 export class CopyRecords {
   /** A row that is copied twice may have changed, so no key is used again. */
@@ -68,11 +81,34 @@ export class CopyRecords {
     const batch = this.#next(into);
     batch.payload.text(noticePayload(table.name));
     batch.fields.raw(
-      fieldsOf("notice", table, place, {
+      sharedFields(sharedParts("notice", table, place, {
         [changeEntry.notice]: JSON.stringify(notice),
-      }),
+      })),
     );
     batch.end();
+  }
+
+  /** Yields the earlier records, and then the rows that are lines. `rows` has the others. */
+  *blocks(
+    table: CopiedTable,
+    { lines, count }: CopiedRows,
+    place: Place,
+  ): Generator<BatchBuilder | Block> {
+    if (!lines) return;
+    if (this.#batch) yield this.take()!;
+    const { seconds, nanos } = place.eventTime, block = new BlockBuilder();
+    const shape: TypedShape = {
+      ...sharedParts("insert", table, place, copiedEntry),
+      eventTime: { seconds: Number(seconds), nanos },
+      columns: lines.columns,
+      key: lines.key,
+      keyStart: new TextDecoder().decode(this.#keyHead),
+      around: [headOf("insert", table) + beforeInsert, "}"],
+    };
+    for (let i = 0; i < count;) {
+      i = this.#fillBlock(block, lines, i, count);
+      if (block.count > 0) yield block.take(shape);
+    }
   }
 
   /** Yields each batch that is full. An absent row becomes a delete. */
@@ -83,11 +119,9 @@ export class CopyRecords {
   ): Generator<BatchBuilder> {
     const partsOf = (op: string, beforeRow: string): RowParts => ({
       head: viewOf(new TextEncoder().encode(headOf(op, table) + beforeRow)),
-      fields: viewOf(
-        fieldsOf(op, table, place, { [changeEntry.copied]: "true" }),
-      ),
+      fields: viewOf(sharedFields(sharedParts(op, table, place, copiedEntry))),
     });
-    const insert = partsOf("insert", 'null,"after":');
+    const insert = partsOf("insert", beforeInsert);
     const remove = partsOf("delete", "");
     for (let i = 0; i < chunk.count;) {
       i = this.#fill(chunk, i, insert, remove);
@@ -122,6 +156,19 @@ export class CopyRecords {
       ) return i + 1;
     }
     return count;
+  }
+
+  #fillBlock(
+    block: BlockBuilder,
+    lines: CopiedLines,
+    from: number,
+    count: number,
+  ): number {
+    let i = from;
+    while (i < count && block.lines.length < chunkEventBytes) {
+      if (lines.take(i++, block.lines)) block.end(this.#count++);
+    }
+    return i;
   }
 
   /** Starts a record. */
@@ -162,13 +209,13 @@ function headOf(op: string, { name }: CopiedTable): string {
   return `{"op":"${op}","table":${JSON.stringify(name)},"before":`;
 }
 
-function fieldsOf(
+function sharedParts(
   op: string,
   { name, text }: NamedTable,
   { position, metadata, eventTime }: Place,
   more: Record<string, string>,
-): Uint8Array {
-  return sharedFields({
+) {
+  return {
     recordType: `${name}.${op}`,
     metadata: {
       ...metadata,
@@ -177,5 +224,5 @@ function fieldsOf(
       ...more,
     },
     eventTime,
-  });
+  };
 }

@@ -2,7 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { pause } from "../../base/pause.ts";
 import type {
-  ReadEvent,
+  SourceEvent,
   StageMemory,
   TableName,
 } from "../../connector/contract.ts";
@@ -54,10 +54,10 @@ export class CopyReporter {
 
   /** Passes the events of a read on, and reports until it ends. */
   async *during(
-    events: AsyncIterable<ReadEvent>,
+    events: AsyncIterable<SourceEvent>,
     memory: StageMemory | undefined,
     reading: AbortSignal,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const ended = new AbortController();
     if (memory) {
       void this.#run(memory, AbortSignal.any([reading, ended.signal]));

@@ -1,4 +1,6 @@
 /** Records for a mirror, as a source would send them. */
+import { type Block, BlockBuilder } from "../../../lib/data/block.ts";
+import type { CellForm } from "../../../lib/data/cell_json.ts";
 import {
   changeEntry,
   type Notice,
@@ -51,6 +53,25 @@ export class Changes {
   copied(after: Row): Partial<Record> {
     return this.#record({ op: "insert", after }, {
       [changeEntry.copied]: "true",
+    });
+  }
+
+  /** Copied rows at one position. Each has the texts of its cells. */
+  block(rows: readonly (readonly unknown[])[], forms: CellForm[] = []): Block {
+    const { metadata = {} } = this.copied({}), out = new BlockBuilder();
+    for (const cells of rows) {
+      out.lines.raw(bytesOf(`${cells.join("\t")}\n`));
+      out.end(out.count);
+    }
+    return out.take({
+      columns: this.table.columns.map(([name], n) => ({
+        name,
+        form: forms[n] ?? (n === 0 ? "number" : "text"),
+      })),
+      key: [0],
+      keyStart: "",
+      metadata,
+      around: ['{"op":"insert","after":', "}"],
     });
   }
 

@@ -5,6 +5,8 @@
  * Debian's PostgreSQL and on 18. The first round starts with the first copy. A PostgreSQL target has half
  * of the tables from `pg_dump`, and must never stop. At another target the test takes the advice of a stop.
  *
+ * At PostgreSQL, each part then crashes in the first copy of a table that is large enough for four connections.
+ *
  * At PostgreSQL and SQLite, a reader must never see a part of a transaction. The seed draws the conditions.
  *
  * Each round has `--scenes` groups of tables, and five kinds of migration for each.
@@ -25,6 +27,7 @@ import { postgres18Missing } from "../servers/postgres18.ts";
 import { Auditor, Bank } from "./bank.ts";
 import { drawConditions } from "./conditions.ts";
 import { runFromMySql } from "./from_mysql/rounds.ts";
+import { killFirstCopy } from "./killed_copy.ts";
 import { runEachKind } from "./migrations/each_kind.ts";
 import { churnSql, drawScenes, type Scene } from "./migrations/scene.ts";
 import { postgresSource, RunningMirror, type Step } from "./running_mirror.ts";
@@ -103,6 +106,11 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   });
   await using router = await HostedRouter.start();
   const workload = new Workload(source.sql, random, Number(flags.rows));
+  const crashes = [
+    () => router.restart(),
+    () => source.crash(),
+    () => target.crash(),
+  ];
   const inRound = Number(flags.scenes);
   // Both versions draw from one deck, so a short run repeats no kind.
   const count = Number(flags.rounds) * inRound;
@@ -129,11 +137,6 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   await mirror.apply(target.firstRow && drawn.batch);
   await mirror.begun();
   await using auditor = target.firstRow && new Auditor(target, bank);
-  const crashes = [
-    () => router.restart(),
-    () => source.crash(),
-    () => target.crash(),
-  ];
 
   for (let round = 1; round <= Number(flags.rounds); round++) {
     const playing = scenes.splice(0, inRound);
@@ -159,6 +162,14 @@ async function run(name: string, version: 18 | undefined): Promise<void> {
   }
   const { stdout } = await router.ctl("letters", "list", "-o", "json");
   assertEquals(JSON.parse(stdout), []);
+  // One version in each run is enough.
+  if (name === "postgres" && Number(flags.seed) % 2 === (version ? 0 : 1)) {
+    const backends = "pgbouncer" in drawn.target ? 2 : 4;
+    const scene = { source, target, router, workload, random };
+    await mirror.delete();
+    await killFirstCopy(scene, crashes, backends);
+    console.log("A large table is equal after crashes in its first copy");
+  }
 }
 
 function stepsOf(

@@ -2,12 +2,16 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
+import { BatchView } from "../../../lib/data/batch_view.ts";
+import { BlockBatch } from "../../../lib/data/block_batch.ts";
+import type { CellForm } from "../../../lib/data/cell_json.ts";
 import {
   openSink,
   optionsOf,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { Changes } from "./changes.ts";
@@ -54,6 +58,106 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       assertEquals(await rows("repeats"), ["(1,a,)", "(2,c,)"]);
     },
   );
+
+  const lines = (from: number, count: number, ...cells: string[]) =>
+    Array.from({ length: count }, (_, n) => [from + n, ...cells]);
+
+  await t.step("stores the same for blocks as for their records", async () => {
+    const random = seededRandom(1);
+    const pick = (...all: string[]) => all[Math.floor(random() * all.length)]!;
+    const types = {
+      paid: "boolean",
+      at: "timestamp with time zone",
+      doc: "json",
+    };
+    const forms: CellForm[] = [
+      "number",
+      "text",
+      "boolean",
+      "timestamp",
+      "json",
+    ];
+    const cells = lines(0, 600).map(([id]) => [
+      id,
+      pick("\\N", "", "NULL", '{é,"', "\\\\.", "a\\tb\\n\\v\\\\N"),
+      pick("t", "f", "\\N"),
+      pick("2026-01-31 10:00:00.5+00", "0044-03-15 00:00:00+00 BC", "infinity"),
+      pick('"\\\\n"', ' {"a":\\t1} ', "1.50", "\\N"),
+    ]);
+    // Lines cannot go into a column of text, which gets the texts of records.
+    for (const [n, own] of [{}, { paid: "text" }, { at: "text" }].entries()) {
+      const stored = [];
+      for (const way of ["records", "blocks"]) {
+        const name = `${way}_${n}`, c = new Changes(name);
+        const columns = c.table.columns.slice(0, 2);
+        c.table = {
+          ...c.table,
+          columns: [...columns, ...Object.entries(types)],
+        };
+        await sql.unsafe(
+          `create table ${name} (id int primary key, email text, ${
+            Object.entries({ ...types, ...own }).map((it) => it.join(" "))
+          })`,
+        );
+        await using sink = await open(name);
+        // COPY meets this row in the second block.
+        await sink.write([...c.start(), c.put({ id: 400 })]);
+        for (const part of [cells.slice(0, 300), cells.slice(300)]) {
+          const batch = BlockBatch.of(c.block(part, forms));
+          await sink.write(
+            way === "blocks" ? batch : new BatchView(batch.bytes),
+          );
+        }
+        stored.push(await rows(name));
+      }
+      assertEquals(stored[1], stored[0]);
+    }
+    // Only the first row of a block has gone as a record.
+    const parts =
+      await sql`select count(*)::int from blocks_0 group by xmin::text order by min(id)`;
+    assertEquals(parts.map(({ count }) => count), [1, 299, 1, 299]);
+  });
+
+  await t.step("a late router's lines bring no deleted row back", async () => {
+    const c = new Changes("late_lines");
+    await using late = await open("late_lines");
+    await using next = await open("late_lines");
+    await late.write(c.start());
+    const chunk = BlockBatch.of(c.block(lines(0, 600, "a", "b")));
+    await late.write(chunk.slice(0, 300));
+    await next.write(chunk);
+    await next.write(Array.from({ length: 299 }, (_, n) => c.remove(301 + n)));
+    await late.write(chunk.slice(301, 600));
+    assertEquals(await server.count("late_lines"), 301);
+  });
+
+  await t.step("a new copy in blocks keeps only its own rows", async () => {
+    const c = new Changes("renewed");
+    await using sink = await open("renewed");
+    const write = (from: number) =>
+      sink.write(BlockBatch.of(c.block(lines(from, 300, "a", "b"))));
+    await sink.write([...c.start(), c.end()]);
+    await sink.write([100, 400, 900].map((id) => c.put({ id })));
+    await sink.write(c.start());
+    // COPY does not meet this row, although its key is among the old ones.
+    await sql`delete from renewed where id = 100`;
+    await write(0);
+    await write(300);
+    await sink.write([c.end()]);
+    assertEquals(await server.count("renewed"), 600);
+  });
+
+  await t.step("names the row of a block that the target refuses", async () => {
+    await sql`create table fussy (id int primary key check (id <> 250), email text, big text)`;
+    const c = new Changes("fussy");
+    await using sink = await open("fussy");
+    await sink.write(c.start());
+    const chunk = BlockBatch.of(c.block(lines(0, 300, "a", "b")));
+    assertStringIncludes(await stop(sink.write(chunk)), '{"id":250}');
+    await sql`alter table fussy drop constraint fussy_id_check`;
+    await sink.write(chunk);
+    assertEquals(await server.count("fussy"), 300);
+  });
 
   await t.step(
     "skips the repeats of a table that has become a partition",

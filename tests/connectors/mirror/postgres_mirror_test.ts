@@ -35,8 +35,8 @@ async function everyType(
   }
   await createEveryType(source);
   await insertEveryValue(source);
-  // With this many rows the sink uses COPY.
-  await source`insert into every_type (id) select -generate_series(1, 500)`;
+  // The first chunk has 1,000 records. The other rows travel in blocks.
+  await source`insert into every_type (id) select -generate_series(1, 4000)`;
   await trial.apply();
   await trial.equal();
   await insertEveryValue(source);

@@ -23,3 +23,22 @@ Deno.test("a source sends blocks only if nothing behind it needs a record", () =
     sends("in -> out", "", buffer),
   ], [true, false, false, false, false]);
 });
+
+Deno.test("the source of a mirror sends blocks only to mirrors that take them", () => {
+  const url = 'url: "postgres://127.0.0.1/a"';
+  const sendsTo = (sink: string): boolean =>
+    sendsBlocks(
+      readPipelines(
+        "a.yaml",
+        `{ id: a, edges: [in -> out], stages: [
+          { id: in, connector: { postgres: { ${url}, tables: [a], existing_rows: true } } },
+          { id: out, connector: { ${sink} } }] }`,
+      )[0]!.plan,
+      "in",
+    );
+  assertEquals([
+    sendsTo(`postgres: { ${url}, mirror: true }`),
+    sendsTo(`postgres: { ${url}, table: b }`),
+    sendsTo("sqlite: { path: a.db, mirror: true }"),
+  ], [true, false, false]);
+});

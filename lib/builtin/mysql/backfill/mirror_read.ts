@@ -11,6 +11,7 @@ import type { Place } from "../../../mirror/backfill/records.ts";
 import type {
   ReadEvent,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../../connector/contract.ts";
 import { ChangedValues } from "../changed_values.ts";
@@ -72,7 +73,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
   async *events(
     stream: ChangeStream,
     { cursor, signal, atEnd }: ReadStart,
-  ): AsyncGenerator<ReadEvent> {
+  ): AsyncGenerator<SourceEvent> {
     const { copier } = this, stored = copier.state;
     this.#stream = copier.stream = stream;
     await this.#positions.load(stored);

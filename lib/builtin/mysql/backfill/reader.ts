@@ -3,8 +3,8 @@ import { firstState, progressOf } from "../../../mirror/backfill/progress.ts";
 import { CopyReporter } from "../../../mirror/backfill/reporter.ts";
 import type {
   Reader,
-  ReadEvent,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../../connector/contract.ts";
 import type { LagMeter } from "../../../connector/lag.ts";
@@ -42,7 +42,7 @@ export class MirrorReader implements Reader {
     this.#stage = stage;
   }
 
-  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+  async *read(start: ReadStart): AsyncGenerator<SourceEvent> {
     const options = this.#options, stage = this.#stage, { signal } = start;
     const db = new Connection(options, {}, true);
     let mirror: MySqlRead | undefined;

@@ -1,16 +1,24 @@
 /**
- * The rows of one query, as the server sent them. They wait for their marker in the stream, and the
+ * The rows of one step, as the server sent them. They wait for their marker in the stream, and the
  * changes that pass meanwhile correct them. So each row is exact at the position of the marker.
  */
 import { Buffer } from "node:buffer";
+import { BlockCells } from "../../../data/block.ts";
 import { ByteWriter, viewOf } from "../../../data/byte_writer.ts";
 import type { Key } from "../../../mirror/backfill/progress.ts";
 import { type Column, notSent, sqlNull, type Tuple } from "../wire/pgoutput.ts";
 
-/** The rows of an answer. Each has its number of values, and then each value with its length. */
+/** The rows of an answer. Each is a line of COPY, or else has its number of values, and each value with its length. */
 export interface Rows {
   readonly view: DataView;
   readonly starts: readonly number[];
+  readonly areLines: boolean;
+}
+
+interface Part extends Omit<Rows, "areLines"> {
+  /** The number of its first row in the chunk. */
+  readonly first: number;
+  readonly cells: BlockCells | undefined;
 }
 
 /** The columns of a table, and those of its key in the order of the index. */
@@ -22,18 +30,28 @@ export interface Layout {
 export class Chunk {
   /** The values of the row that `read` has found. */
   readonly row: Tuple;
-  readonly #rows: Rows;
+  readonly #parts: readonly Part[];
   readonly #layout: Layout;
   readonly #dropped: Uint8Array;
   readonly #merged = new Map<number, DataView>();
   /** A hash table of the rows' numbers plus one. The first change of the table builds it. */
   #index: Int32Array | undefined;
+  /** The values of the line that was read last. */
+  #values: ByteWriter | undefined;
 
   /** A row can have one more value than the table has columns. It is NULL if the row is absent. */
-  constructor(rows: Rows, layout: Layout) {
-    this.#rows = rows;
+  constructor(answers: readonly Rows[], layout: Layout) {
+    let count = 0;
+    this.#parts = answers.map(({ view, starts, areLines }) => {
+      const bytes = new Uint8Array(view.buffer, view.byteOffset);
+      const cells = areLines
+        ? new BlockCells({ bytes, borders: starts })
+        : undefined;
+      count += starts.length;
+      return { view, starts, cells, first: count - starts.length };
+    });
     this.#layout = layout;
-    this.#dropped = new Uint8Array(rows.starts.length);
+    this.#dropped = new Uint8Array(count);
     this.row = new Int32Array(layout.columns.length + 1);
   }
 
@@ -46,12 +64,20 @@ export class Chunk {
     return this.row[this.row.length - 1] === sqlNull;
   }
 
-  /** Fills `row`, and returns the bytes that it refers to. Undefined if the row was dropped. */
+  get hasLines(): boolean {
+    return this.#parts.some(({ cells }) => cells);
+  }
+
+  /** Fills `row`, and returns the bytes that it refers to, until the next call. Undefined if the row was dropped. */
   read(i: number): DataView | undefined {
     if (this.#dropped[i]) return undefined;
     const merged = this.#merged.size > 0 ? this.#merged.get(i) : undefined;
-    const view = merged ?? this.#rows.view, { row } = this;
-    let at = merged ? 0 : this.#rows.starts[i]!;
+    const part = this.#partOf(i), { row } = this;
+    if (part.cells && !merged) {
+      return this.#readLine(part.cells, i - part.first);
+    }
+    const view = merged ?? part.view;
+    let at = merged ? 0 : part.starts[i - part.first]!;
     const count = view.getUint16(at);
     at += 2;
     row[row.length - 1] = notSent;
@@ -61,6 +87,18 @@ export class Chunk {
       at += size < 0 ? 4 : 4 + size;
     }
     return view;
+  }
+
+  /** Moves the line of a row to `out`. False if a change has met the row, or if it has more than `bytesMax`. */
+  takeLine(i: number, out: ByteWriter, bytesMax: number): boolean {
+    const { view, starts, first, cells } = this.#partOf(i);
+    // The length of a frame precedes its body, and counts itself.
+    const start = starts[i - first]!, size = view.getInt32(start - 4) - 4;
+    if (!cells || size > bytesMax || this.#dropped[i]) return false;
+    if (this.#merged.size > 0 && this.#merged.has(i)) return false;
+    out.range(view, start, start + size);
+    this.#dropped[i] = 1;
+    return true;
   }
 
   /** Must be asked before any change. */
@@ -94,6 +132,29 @@ export class Chunk {
 
   clear(): void {
     this.#dropped.fill(1);
+  }
+
+  #partOf(i: number): Part {
+    let n = this.#parts.length - 1;
+    while (this.#parts[n]!.first > i) n--;
+    return this.#parts[n]!;
+  }
+
+  #readLine(cells: BlockCells, line: number): DataView {
+    const { row } = this, values = this.#values ??= new ByteWriter();
+    cells.moveTo(line);
+    // No value starts at `notSent`.
+    values.length = 1;
+    for (let n = 0; n < row.length - 1; n++) {
+      row[n] = cells.next() ? values.length : sqlNull;
+      if (row[n] === sqlNull) continue;
+      values.reserve(4);
+      values.view.setInt32(values.length, cells.end - cells.start);
+      values.length += 4;
+      values.range(cells.view, cells.start, cells.end);
+    }
+    row[row.length - 1] = notSent;
+    return values.view;
   }
 
   #find(view: DataView, key: readonly Column[], tuple: Tuple): number {

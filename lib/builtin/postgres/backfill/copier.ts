@@ -175,8 +175,9 @@ export class PostgresCopier extends Copier<PostgresForms> {
   ): Promise<Read<PostgresForms>[]> {
     const answers = await this.#parts.reader.ranges(ranges);
     return answers.map((answer, n) => {
-      const { known, of } = ranges[n]!, read = this.#readOf(known, answer);
-      const last = read.rows.chunk.lastKey();
+      const { known, of } = ranges[n]!,
+        read = this.#readOf(known, answer.parts);
+      const last = read.rows.chunk.lastKey() ?? of.after;
       return { ...read, of, last, isLast: answer.isLast };
     });
   }
@@ -188,7 +189,7 @@ export class PostgresCopier extends Copier<PostgresForms> {
     const { reader } = this.#parts;
     const answer = await reader.keys(known, keys.map(({ key }) => key));
     const asked = keys.slice(0, answer.starts.length);
-    return { ...this.#readOf(known, answer), asked };
+    return { ...this.#readOf(known, [answer]), asked };
   }
 
   protected refused(error: unknown): string | undefined {
@@ -236,10 +237,12 @@ export class PostgresCopier extends Copier<PostgresForms> {
     return this.#parts.reader.close();
   }
 
-  #readOf(known: KnownTable, answer: Answer) {
-    const table = this.describe(known), chunk = new Chunk(answer, table);
+  #readOf(known: KnownTable, parts: readonly Answer[]) {
+    const table = this.describe(known), chunk = new Chunk(parts, table);
     const rows = { ...copiedRows(table, chunk), chunk };
-    return { known, table, rows, bytes: answer.bytes, release: answer.release };
+    const bytes = Math.max(...parts.map((it) => it.bytes));
+    const release = (): void => parts.forEach((it) => it.release());
+    return { known, table, rows, bytes, release };
   }
 }
 

@@ -1,9 +1,14 @@
 /** A table with the bytes that each of its records repeats, for changes and copied rows alike. */
 import { type ByteWriter, constant } from "../../../data/byte_writer.ts";
 import { tableText } from "../../../data/table_change.ts";
-import type { CopiedRows } from "../../../mirror/backfill/records.ts";
+import type {
+  CopiedLines,
+  CopiedRows,
+} from "../../../mirror/backfill/records.ts";
+import { chunkEventBytes } from "../../../mirror/limits.ts";
+import { typeWithId } from "../../../table/postgres_types.ts";
 import { type Column, columnOf, type Tuple } from "../wire/pgoutput.ts";
-import { writeRow } from "../changes/row_json.ts";
+import { cellFormOf, writeRow } from "../changes/row_json.ts";
 import type { Catalog, KnownTable } from "./catalog.ts";
 import type { Chunk, Layout } from "./chunk.ts";
 import { type CopyState, rulesOf } from "./copy_state.ts";
@@ -88,7 +93,39 @@ export function copiedRows(table: DescribedTable, chunk: Chunk): CopiedRows {
       writeRow(payload, view!, written, row);
       writeJsonNulls(payload.byte(closingBrace), view!, table, row);
     },
+    lines: chunk.hasLines ? copiedLines(table, chunk) : undefined,
   };
+}
+
+function copiedLines(table: DescribedTable, chunk: Chunk): CopiedLines {
+  const { columns, writtenKey, json } = table;
+  const exact = columns.filter(({ type }) => type === jsonType);
+  // The record of a line would not tell JSON's null from NULL, and would have no line end in a value.
+  const isPlain = (i: number): boolean => {
+    const view = chunk.read(i), { row } = chunk;
+    return view !== undefined &&
+      !json.some(({ index }) => isJsonNull(view, row[index]!)) &&
+      !exact.some(({ index }) => hasLineEnd(view, row[index]!));
+  };
+  return {
+    columns: columns.map(({ name, type, modifier }) => ({
+      name,
+      form: cellFormOf(type),
+      type: typeWithId(type, modifier),
+    })),
+    key: writtenKey.map(({ index }) => index),
+    take: (i, out) =>
+      (json.length === 0 || isPlain(i)) &&
+      chunk.takeLine(i, out, chunkEventBytes),
+  };
+}
+
+function hasLineEnd(view: DataView, at: number): boolean {
+  if (at <= 0) return false;
+  for (let i = at + 4, end = i + view.getInt32(at); i < end; i++) {
+    if (view.getUint8(i) === 10 || view.getUint8(i) === 13) return true;
+  }
+  return false;
 }
 
 /** Adds to a complete payload the columns whose `null` is a JSON value, and not SQL's NULL. */

@@ -82,7 +82,9 @@ export class PostgresSourceInspector implements SourceInspector {
       log,
       load: (name) => stage.memory?.load(name),
     });
-    this.#reader = new ChunkReader(options, settings, inspectionPageRows);
+    this.#reader = new ChunkReader(options, settings, {
+      rowsMax: inspectionPageRows,
+    });
   }
 
   mark({ writers }: { readonly writers: boolean }): Promise<string> {
@@ -130,13 +132,11 @@ export class PostgresSourceInspector implements SourceInspector {
         known: queried(tables[n]!),
         of: { after: after ? JSON.parse(after) : undefined },
       })));
-      return pages.map((rows, n) => {
+      return pages.map(({ parts, isLast }, n) => {
         const described = this.#describe(tables[n]!);
-        const last = rows.isLast
-          ? undefined
-          : new Chunk(rows, described).lastKey();
-        const records = this.#records(described, rows);
-        rows.release();
+        const last = isLast ? undefined : new Chunk(parts, described).lastKey();
+        const records = this.#records(described, parts);
+        for (const each of parts) each.release();
         return { ...records, next: last && JSON.stringify(last) };
       });
     });
@@ -145,7 +145,7 @@ export class PostgresSourceInspector implements SourceInspector {
   lookUp({ table, keys }: TableKeys): Promise<SourceRows> {
     return this.#read(table, async (known) => {
       const rows = await this.#reader.keys(queried(known), keys.map(bytesOf));
-      return this.#records(this.#describe(known), rows);
+      return this.#records(this.#describe(known), [rows]);
     });
   }
 
@@ -167,7 +167,7 @@ export class PostgresSourceInspector implements SourceInspector {
           await ask(indexes.slice(0, indexes.length >> 1));
           return await ask(indexes.slice(indexes.length >> 1));
         }
-        versionsOf(new Chunk(rows, layout)).forEach((version, n) => {
+        versionsOf(new Chunk([rows], layout)).forEach((version, n) => {
           if (version === 0) absent.push(indexes[n]!);
         });
         await ask(indexes.slice(rows.starts.length));
@@ -229,7 +229,7 @@ export class PostgresSourceInspector implements SourceInspector {
     return describeKnown(table, this.#state, this.#catalog);
   }
 
-  #records(table: DescribedTable, rows: Rows): SourceRows {
+  #records(table: DescribedTable, rows: readonly Rows[]): SourceRows {
     const chunk = new Chunk(rows, table);
     const batch = inspectedBatch(this.#stage, table, copiedRows(table, chunk), {
       "postgres.lsn": "0/0",

@@ -12,8 +12,10 @@ import type {
   ReadEvent,
   ReadGap,
   ReadStart,
+  SourceEvent,
   StageContext,
 } from "../../../connector/contract.ts";
+import { wantsBlocks } from "../../../connector/source/blocks.ts";
 import type { ChangeRecords } from "../changes/change_records.ts";
 import { changeType } from "../changes/change_type.ts";
 import {
@@ -26,6 +28,7 @@ import {
 import { slotOf, type SourceOptions } from "../definition.ts";
 import { slotDistance } from "../changes/lag.ts";
 import { postgresCommitWaitMs, postgresStatusMs } from "../limits.ts";
+import { connectionsOf } from "../pool.ts";
 import type { Position } from "../changes/position.ts";
 import type { WalStream } from "../wire/wal_stream.ts";
 import { Announcer } from "./announcer.ts";
@@ -55,6 +58,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   readonly #sql: Sql;
   readonly #catalog: Catalog;
   readonly #announcer: Announcer;
+  readonly #reader: ChunkReader;
   #stream!: Stream;
   /** The changes of the last `pass`. */
   #count = 0;
@@ -77,7 +81,9 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
       save: (name, text) => memory?.save(name, text),
     });
     catalog.copied = state.tables;
-    const reader = new ChunkReader(options, settings);
+    const reader = this.#reader = new ChunkReader(options, settings, {
+      connections: connectionsOf(options),
+    });
     const parts = { sql, catalog, reader, slot, stage };
     const copier = this.copier = new PostgresCopier(parts, state);
     this.observer = new StreamTables(copier, catalog, this.marks);
@@ -90,7 +96,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     });
   }
 
-  async *events(stream: Stream): AsyncGenerator<ReadEvent> {
+  async *events(stream: Stream): AsyncGenerator<SourceEvent> {
     const { copier, reporter } = this, { cursor = "", signal } = stream.start;
     const close = (): Promise<unknown> =>
       Promise.all([disconnect(this.#sql), copier.close()]);
@@ -171,9 +177,10 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     this.#announcer.forget(table);
   }
 
-  async *#events(): AsyncGenerator<ReadEvent> {
+  async *#events(): AsyncGenerator<SourceEvent> {
     const { wal, changes, slotStart, gaps, start } = this.#stream;
     await this.copier.checkLevel(stateOf(start.cursor) ? "later" : "always");
+    this.#reader.wantsLines = await wantsBlocks(this.stage);
     yield* this.run(changes.cursor(slotStart), () => gaps.length === 0);
     if (!start.signal.aborted) yield* wal.finish();
   }

@@ -8,6 +8,7 @@ import { chunkBytesMax } from "../../../mirror/limits.ts";
 import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
+import { leavesRoomSql } from "../further_connections.ts";
 import { postgresSmallReadBytes } from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
@@ -15,7 +16,7 @@ import type { Rows } from "./chunk.ts";
 
 export interface Answer extends Rows {
   readonly bytes: number;
-  /** True if the query has more rows. The answer has at least one then. */
+  /** True if the query has more rows. */
   readonly isCut: boolean;
   /** Ends the use of the rows, so that a later answer can have their memory. */
   release(): void;
@@ -34,10 +35,18 @@ export class RowConnection {
   /** Of the answer that is arriving: its position among the frames, and those of its rows in it. */
   #first = 0;
   #starts: number[] = [];
+  #areLines = false;
   #error: Error | undefined;
+  readonly #rowsMin: number;
 
-  constructor(options: ServerOptions, settings: Settings) {
+  /** A cut answer has at least `rowsMin` rows, of any size. */
+  constructor(options: ServerOptions, settings: Settings, rowsMin = 1) {
     this.#sql = connect(options, settings, { transport: this.#socket });
+    this.#rowsMin = rowsMin;
+  }
+
+  async leavesRoom(): Promise<boolean> {
+    return (await this.query(leavesRoomSql)).starts.length > 0;
   }
 
   /**
@@ -83,8 +92,10 @@ export class RowConnection {
     frames.add(bytes);
     while (frames.hasFrame && !this.#isTooLarge) {
       const type = frames.next();
-      if (type === frame.row) this.#starts.push(frames.start - this.#first);
-      else if (type === frame.error) this.#error = errorOf(frames.body);
+      if (isRow(type)) {
+        this.#starts.push(frames.start - this.#first);
+        this.#areLines = type === frame.copyData;
+      } else if (type === frame.error) this.#error = errorOf(frames.body);
       else if (type === frame.ready) this.#settle(false);
     }
     if (this.#isTooLarge) {
@@ -95,7 +106,7 @@ export class RowConnection {
 
   get #isTooLarge(): boolean {
     return this.#frames.nextEnd - this.#first > chunkBytesMax &&
-      this.#frames.nextType === frame.row && this.#starts.length > 0;
+      isRow(this.#frames.nextType) && this.#starts.length >= this.#rowsMin;
   }
 
   #settle(isCut: boolean): void {
@@ -115,12 +126,18 @@ export class RowConnection {
       else if (memory) this.#spares.push(memory);
       memory = undefined;
     };
+    const areLines = this.#areLines;
     if (this.#error) waiting?.reject(this.#error);
-    else waiting?.resolve({ view, starts, bytes, isCut, release });
+    else waiting?.resolve({ view, starts, areLines, bytes, isCut, release });
     this.#first = frames.end;
     this.#starts = [];
     this.#error = undefined;
   }
+}
+
+/** COPY sends each row in a frame of its own. */
+function isRow(type: number | undefined): boolean {
+  return type === frame.row || type === frame.copyData;
 }
 
 function closed(): Error {

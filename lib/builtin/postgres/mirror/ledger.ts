@@ -65,12 +65,18 @@ const advanceSql = `
     update conveyor.mirrors set position = $1, writes = writes + 1
     where mirror = $2 and origin = $3 and writes = $4::bigint returning 1
   ) select 1 / count(*) as "fails if another router has written" from advanced`;
+const fenceSql = `
+  select 1 / count(*) as "fails if another router has written" from (
+    select from conveyor.mirrors where mirror = $1 and origin = $2 and writes = $3::bigint for share
+  ) fence`;
 
 export class Ledger {
   readonly origin: string;
   position = "";
   /** True if writes fire no triggers, so foreign keys are not checked. */
   isReplica = false;
+  /** False if a transaction keeps its first snapshot. After a wait for a part, it would not see that part's rows. */
+  takesParts = false;
   readonly #sql: Sql;
   readonly #session: MirrorSession;
   #writes = 0;
@@ -95,7 +101,8 @@ export class Ledger {
     const ledger = new Ledger(sql, session, origin);
     const [row] = await ledger.#query(
       `insert into conveyor.mirrors as m (mirror, origin) values ($1, $2)
-      on conflict (mirror, origin) do update set writes = m.writes returning position, writes`,
+      on conflict (mirror, origin) do update set writes = m.writes
+      returning position, writes, current_setting('transaction_isolation') as isolation`,
       mirror,
       origin,
     );
@@ -104,6 +111,7 @@ export class Ledger {
     }
     ledger.position = row!.position;
     ledger.#writes = Number(row!.writes);
+    ledger.takesParts = row!.isolation === "read committed";
     ledger.isReplica = await mayBeReplica(sql);
     history.wrote(ledger.position);
     return ledger;
@@ -145,27 +153,41 @@ export class Ledger {
 
   /** Runs a COPY in one transaction. `reached` gives the position after the last piece. */
   commitCopy(
-    { text, pieces, statements }: Copy,
+    copy: Copy,
     reached: () => string,
     timeoutMs: number,
   ): Promise<void> {
-    return this.#transaction(async (sql, begin, end) => {
-      const opened = sql.batch([
-        begin,
-        ...this.#opening(timeoutMs),
-        ...queriesOf(this.#sql, statements),
-      ]).then(() => {});
-      // The server stores the rows meanwhile. Only an open transaction gets their end.
-      const data = async function* () {
-        yield* pieces;
-        await opened;
-      };
-      const commit = () => this.#advance(sql, reached(), [], [end]);
-      const copied = copyIn(sql, text, data(), commit);
-      await Promise.allSettled([opened, copied]);
-      await opened;
-      await copied;
-    });
+    return this.#transaction((sql, begin, end) =>
+      this.#copy(
+        sql,
+        [begin, ...this.#opening(timeoutMs)],
+        copy,
+        () => this.#advance(sql, reached(), [], [end]),
+      )
+    );
+  }
+
+  /**
+   * Writes more copied rows of the present position, on any connection. Such parts commit in any order, so they do not
+   * count as writes. They share a lock at their end, for which the next write of any router waits.
+   */
+  async commitPart(
+    client: Sql,
+    work: Copy | readonly Statement[],
+    timeoutMs: number,
+  ): Promise<void> {
+    using sql = await client.reserve();
+    const opening = [sql`begin`, ...this.#opening(timeoutMs)];
+    const commit = (before: readonly Query[] = []) =>
+      this.#fenced(sql, before, [fenceSql], [sql`commit`]);
+    try {
+      await ("pieces" in work
+        ? this.#copy(sql, opening, work, commit)
+        : commit([...opening, ...queriesOf(this.#sql, work)]));
+    } catch (error) {
+      await sql`rollback`.catch(() => {});
+      throw error;
+    }
   }
 
   /** Runs `work` in one transaction without a timeout. `work` must use only the client that it gets. */
@@ -212,6 +234,25 @@ export class Ledger {
     }
   }
 
+  async #copy(
+    sql: postgres.ReservedSql,
+    opening: readonly Query[],
+    { text, pieces, statements }: Copy,
+    commit: () => Promise<void>,
+  ): Promise<void> {
+    const opened = sql.batch([...opening, ...queriesOf(this.#sql, statements)])
+      .then(() => {});
+    // The server stores the rows meanwhile. Only an open transaction gets their end.
+    const data = async function* () {
+      yield* pieces;
+      await opened;
+    };
+    const copied = copyIn(sql, text, data(), commit);
+    await Promise.allSettled([opened, copied]);
+    await opened;
+    await copied;
+  }
+
   #opening(timeoutMs: number): Query[] {
     const opening = this.#query(
       openingSql,
@@ -231,23 +272,27 @@ export class Ledger {
     before: readonly Query[],
     after: readonly Query[],
   ): Promise<void> {
-    const { name, history } = this.#session;
     const position = reached > this.position ? reached : this.position;
-    const update = this.#query(
-      advanceSql,
-      position,
-      name,
-      this.origin,
-      this.#writes,
-    );
-    await sql.batch([...before, update, ...after]).catch((error) => {
+    await this.#fenced(sql, before, [advanceSql, position], after);
+    this.position = position;
+    this.#writes++;
+    if (!this.#held) this.#session.history.wrote(position);
+  }
+
+  /** The last three parameters of the fence name the ledger's row, as this router knows it. */
+  async #fenced(
+    sql: Pick<Sql, "batch">,
+    before: readonly Query[],
+    fence: readonly [text: string, ...values: string[]],
+    after: readonly Query[],
+  ): Promise<void> {
+    const { name } = this.#session;
+    const query = this.#query(...fence, name, this.origin, this.#writes);
+    await sql.batch([...before, query, ...after]).catch((error) => {
       const isOvertaken = error.code === "22012" &&
         error.index === before.length;
       throw isOvertaken ? new Overtaken() : error;
     });
-    this.position = position;
-    this.#writes++;
-    if (!this.#held) history.wrote(position);
   }
 
   #query(text: string, ...values: readonly unknown[]): Query {

@@ -29,7 +29,11 @@ import { sqlNameOf } from "./sql_names.ts";
 import { fitTable } from "./table_fit.ts";
 import { rowsSql } from "./table_plan.ts";
 import { including } from "./table_state.ts";
-import { sameKey, type TablePair } from "./table_statements.ts";
+import {
+  sameKey,
+  type TablePair,
+  TableStatements,
+} from "./table_statements.ts";
 import type { PostgresTarget, Stop } from "./target.ts";
 import {
   alone,
@@ -258,6 +262,11 @@ export class PostgresCopy implements TableCopy {
       isReplica: target.isReplica,
       muted: table.isOwned ? sourceTriggers(table, state) : [],
       add: (op) => transactions.add(writer, op),
+      writeLines: (blocks, timeoutMs) => {
+        const table = new TableStatements(changes.batch, writer, false);
+        return target.lines.write(target.ledger, table, blocks, timeoutMs)
+          .catch((error) => Promise.reject(target.fault(error)));
+      },
       flush: () => Promise.resolve(transactions.finishRows()),
       cascade: (passed) =>
         addCascade(target, [...passed as (TableWriter & TablePair)[], writer]),

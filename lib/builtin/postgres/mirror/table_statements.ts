@@ -3,6 +3,7 @@
  * travel only as parameters and as data of COPY.
  */
 import type { BatchView } from "../../../data/batch_view.ts";
+import type { Block, BlockShape } from "../../../data/block.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { NetRows, RowState } from "../../../mirror/changes/net_rows.ts";
 import {
@@ -12,7 +13,12 @@ import {
 } from "../../../mirror/changes/rows.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { postgresCopyPieceBytes, postgresKeptBytesMax } from "../limits.ts";
-import { type CellRows, copyPieces, writeArray } from "../sink/cell_texts.ts";
+import {
+  arraysOf,
+  type CellRows,
+  copyPieces,
+  writeArray,
+} from "../sink/cell_texts.ts";
 import { canCopy, type Conversion, valueSql } from "./conversions.ts";
 import type { Fitting } from "./fitting.ts";
 import { literal } from "./sql_names.ts";
@@ -106,18 +112,64 @@ export class TableStatements {
 
   /** Inserts the reader's row for as long as `readNext` returns true. Fails if the target has one of the keys. */
   copy(readNext: () => boolean): Copy {
-    const pair = this.#pair, { sqlName } = pair.target;
-    const text = `copy ${sqlName} (${this.#names(this.#written)}) from stdin`;
     const { after: cells, isJson } = this.#reader;
     const row = { source: this.#batch, cells, columns: this.#written, isJson };
+    const pieces = copyPieces(row, readNext, postgresCopyPieceBytes);
+    return this.#copy(pieces, this.#statements);
+  }
+
+  /** True if the lines of this shape store the same as their records. */
+  takesLines({ columns }: BlockShape): boolean {
+    const { muted, conversions } = this.#pair;
+    return muted.length === 0 &&
+      columns.length === this.#columns.length &&
+      columns.every(({ form }, n) => {
+        const { isGenerated, plainType } = this.#columns[n]!;
+        return !isGenerated && !conversions[n] &&
+          (form === "json") === this.#reader.isJson[n] &&
+          // The records have other texts for these.
+          (form !== "boolean" && form !== "timestamp" ||
+            plainType.startsWith(form));
+      });
+  }
+
+  /** True if a trigger, or the sequence of a column of the target, could see the order of the rows. */
+  get showsOrder(): boolean {
+    const { replicaTriggers, columns } = this.#pair.target;
+    return replicaTriggers.length > 0 ||
+      columns.some((it) => it.hasSequence && !this.#columns.includes(it));
+  }
+
+  /** Fails if the target has one of the keys. */
+  copyOfLines(blocks: readonly Block[]): Copy {
+    return this.#copy(blocks.map(({ lines }) => lines), this.#renewal(blocks));
+  }
+
+  upsertOfLines(blocks: readonly Block[]): readonly Statement[] {
+    const text = this.#upsertSql(this.#select(this.#written));
+    const arrays = arraysOf(blocks, this.#written);
+    return [...this.#renewal(blocks), { text, arrays, pair: this.#pair }];
+  }
+
+  /** Keeps these rows from the sweep. */
+  #renewal(blocks: readonly Block[]): readonly Statement[] {
+    const { oldKeys } = this.#pair, { key } = this.#reader;
+    if (!oldKeys) return [];
+    const text = this.#deleteSql(oldKeys, this.#select(key));
+    return [{ text, arrays: arraysOf(blocks, key) }];
+  }
+
+  #copy(pieces: Copy["pieces"], before: readonly Statement[]): Copy {
+    const pair = this.#pair, { sqlName } = pair.target;
+    const text = `copy ${sqlName} (${this.#names(this.#written)}) from stdin`;
     const zone = pair.conversions.find((it) => it?.zone)?.zone;
     return {
       text,
-      pieces: copyPieces(row, readNext, postgresCopyPieceBytes),
+      pieces,
       statements: [
         ...zone ? [{ text: `set local time zone ${literal(zone)}` }] : [],
         { text: `lock table only ${sqlName} in row exclusive mode`, pair },
-        ...this.#statements,
+        ...before,
       ],
     };
   }
@@ -172,28 +224,28 @@ export class TableStatements {
   #delete(table: string, from: CellRows, rows: readonly number[]): void {
     if (rows.length === 0) return;
     const { text, arrays } = this.#values(from, rows, this.#reader.key);
-    this.#statements.push({
-      text: `delete from ${table} t using ${text} v where ${
-        this.#sameKey("t", "v")
-      }`,
-      arrays,
-    });
+    this.#statements.push({ text: this.#deleteSql(table, text), arrays });
+  }
+
+  #deleteSql(table: string, keys: string): string {
+    const isSame = this.#sameKey("t", "v");
+    return `delete from ${table} t using ${keys} v where ${isSame}`;
   }
 
   #upsert(rows: readonly number[]): void {
     if (rows.length === 0) return;
-    const columns = this.#written;
-    const { text, arrays } = this.#values(this.#net, rows, columns);
-    const settings = this.#settings(columns, "excluded");
+    const { text, arrays } = this.#values(this.#net, rows, this.#written);
     this.#makeRoom(text, arrays);
-    this.#statements.push({
-      text: `insert into ${this.#pair.target.sqlName} as t (${
-        this.#names(columns)
-      }) overriding system value ${text} on conflict (${
-        this.#names(this.#reader.key)
-      }) do ${settings ? `update set ${settings}` : "nothing"}`,
-      arrays,
-    });
+    this.#statements.push({ text: this.#upsertSql(text), arrays });
+  }
+
+  #upsertSql(values: string): string {
+    const settings = this.#settings(this.#written, "excluded");
+    return `insert into ${this.#pair.target.sqlName} as t (${
+      this.#names(this.#written)
+    }) overriding system value ${values} on conflict (${
+      this.#names(this.#reader.key)
+    }) do ${settings ? `update set ${settings}` : "nothing"}`;
   }
 
   /** Gives a row its new key and keeps its omitted values. A repeat finds no row, and changes nothing. */
@@ -259,6 +311,13 @@ export class TableStatements {
       writeArray(out, this.#batch, from, rows, n, this.#reader.isJson[n]!);
       return out.length;
     });
+    return {
+      text: this.#select(columns, used),
+      arrays: ends.map((end, k) => out.bytes.subarray(ends[k - 1] ?? 0, end)),
+    };
+  }
+
+  #select(columns: readonly number[], used = 0): string {
     const list = columns.map((n, k) =>
       `${
         valueSql(
@@ -268,10 +327,7 @@ export class TableStatements {
         )
       } as ${this.#names([n])}`
     );
-    return {
-      text: `(select ${list})`,
-      arrays: ends.map((end, k) => out.bytes.subarray(ends[k - 1] ?? 0, end)),
-    };
+    return `(select ${list})`;
   }
 
   #present({ cells, width }: CellRows, r: number): number[] {

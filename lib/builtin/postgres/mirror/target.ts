@@ -21,6 +21,7 @@ import {
 import type { SinkOptions } from "../definition.ts";
 import { migrationAdvice, userOf } from "./advice.ts";
 import { Alteration, isRefusal, shownWords } from "./alteration.ts";
+import { LineWrites } from "./copied_lines.ts";
 import { fittingText } from "./fitting.ts";
 import { requireSameFitting, requireZone } from "./fitting_check.ts";
 import { KnownPlaces } from "./known_places.ts";
@@ -75,6 +76,7 @@ export class PostgresTarget implements MirrorTarget {
   /** The batches that do without COPY, because the last one met an existing row. */
   copyPause = 0;
   readonly shelf: PostgresShelf = new PostgresShelf(this);
+  readonly lines: LineWrites;
   readonly #client: Sql;
   #hasLedger = true;
   /** Set at `apply`. */
@@ -87,6 +89,7 @@ export class PostgresTarget implements MirrorTarget {
     readonly refusals: Refusals = new Map(),
   ) {
     this.#client = client;
+    this.lines = new LineWrites(client, options, session);
     this.serverName = serverOf(options);
     this.sharedWayOut = 'Use {{schema}} and {{table}} in the option "table"' +
       (options.lower_case ? ', or remove "lower_case"' : "");
@@ -301,8 +304,8 @@ export class PostgresTarget implements MirrorTarget {
     return isWriting(this.options, this.session.name);
   }
 
-  close(): Promise<void> {
-    return disconnect(this.#client);
+  async close(): Promise<void> {
+    await Promise.all([disconnect(this.#client), this.lines.close()]);
   }
 
   async #find(source: TableName, notice?: Notice): Promise<TableCopy> {

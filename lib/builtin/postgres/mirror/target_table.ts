@@ -50,6 +50,8 @@ export interface TargetColumn {
   readonly isGenerated: boolean;
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
+  /** True if its identity or its default takes the numbers of a sequence. */
+  readonly hasSequence: boolean;
 }
 
 export interface UniqueKey {
@@ -140,7 +142,10 @@ export const targetTableSql = `
         'labels', array(select enumlabel from pg_enum where enumtypid = plain),
         'isLoose', attcollation in (select oid from pg_collation where not collisdeterministic),
         'isRequired', attnotnull, 'isGenerated', attgenerated <> '', 'isIdentity', attidentity <> '',
-        'isAlwaysIdentity', attidentity = 'a')
+        'isAlwaysIdentity', attidentity = 'a',
+        'hasSequence', attidentity <> '' or atthasdef and exists(
+          select from pg_attrdef d join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
+          join pg_sequence on seqrelid = refobjid where adrelid = attrelid and adnum = attnum))
       from pg_attribute, lateral (
         with recursive bases(plain, size, depth) as (
           select atttypid, atttypmod, 0

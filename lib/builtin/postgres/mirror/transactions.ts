@@ -37,7 +37,7 @@ import { readTarget } from "./target_table.ts";
 /** The server has refused a transaction. The cursor is back at its first change. */
 class Refused extends Error {}
 
-const uniqueViolation = "23505";
+export const uniqueViolation = "23505";
 
 export class Transactions {
   readonly #target: PostgresTarget;

@@ -9,7 +9,8 @@
  *                                              select … from only b where ctid >= '(0,0)'
  *   a view, a foreign table, a server of 13    select … from it, however large
  */
-import { postgresRangeBytes, postgresSpareConnections } from "../limits.ts";
+import { roomSql } from "../further_connections.ts";
+import { postgresRangeBytes } from "../limits.ts";
 
 export interface Part {
   /** With `offset`, it goes on after some rows. */
@@ -77,15 +78,8 @@ export function sizesSql(ids: readonly number[]): string {
 export const shareSql = `select pg_export_snapshot(), least(
     current_setting('max_locks_per_transaction')::int * most / 2
       / (select count(*) from pg_locks where pid = pg_backend_pid()) - 1,
-    least(
-      most - current_setting('superuser_reserved_connections')::int - at_server,
-      (select nullif(rolconnlimit, -1) from pg_roles where rolname = session_user) - of_role,
-      (select nullif(datconnlimit, -1) from pg_database where datname = current_database()) - at_database
-    ) - ${postgresSpareConnections})
-  from cast(current_setting('max_connections') as bigint) as most, (
-    select count(datname) as at_server, count(*) filter (where usename = session_user) as of_role,
-      count(*) filter (where datname = current_database()) as at_database
-    from pg_stat_activity) as used`;
+    ${roomSql})
+  from cast(current_setting('max_connections') as bigint) as most`;
 
 interface PlanNode {
   readonly "Node Type": string;

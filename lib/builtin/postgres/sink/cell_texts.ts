@@ -4,6 +4,7 @@
  * escape much as JSON does, so most strings are copied as they are.
  */
 import { textIn } from "../../../../proto/text_cache.ts";
+import { type Block, BlockCells } from "../../../data/block.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { JsonSource } from "../../../data/json_scan.ts";
 import { type Cells, sqlNull } from "../../../mirror/changes/rows.ts";
@@ -59,6 +60,38 @@ export function writeArray(
     }
   }
   out.byte(0x7d);
+}
+
+/** An array of texts for each of these columns of the blocks. */
+export function arraysOf(
+  blocks: readonly Block[],
+  columns: readonly number[],
+): Uint8Array[] {
+  const arrays: (ByteWriter | undefined)[] = [];
+  for (const n of columns) arrays[n] = new ByteWriter();
+  for (const block of blocks) {
+    const cells = new BlockCells(block);
+    for (let row = 0; row < block.count; row++) {
+      cells.moveTo(row);
+      for (let n = 0; n < arrays.length; n++) {
+        const hasValue = cells.next(), out = arrays[n];
+        out?.byte(out.length === 0 ? 0x7b : 0x2c);
+        if (out && hasValue) writeItem(out, cells);
+        else out?.text("NULL");
+      }
+    }
+  }
+  return columns.map((n) => arrays[n]!.byte(0x7d).written);
+}
+
+function writeItem(out: ByteWriter, { view, start, end }: BlockCells): void {
+  let copied = start;
+  out.byte(quote);
+  for (let at = start; at < end; at++) {
+    if (inArray.escapes[view.getUint8(at)] === 0) continue;
+    out.range(view, copied, copied = at).byte(backslash);
+  }
+  out.range(view, copied, end).byte(quote);
 }
 
 /** The row that a reader has read last, and the columns that COPY takes. */

@@ -16,11 +16,10 @@ import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import type { Connections } from "../../../connector/connection/pool.ts";
 import {
-  bytesIn,
-  cut,
   type Lines,
   type LinesCall,
   type LineWriter,
+  partsOf,
   rowsIn,
 } from "../../../sql/block_writes.ts";
 import { namesOf } from "../../../sql/clauses.ts";
@@ -69,7 +68,8 @@ export class LineCopy implements LineWriter<PostgresColumn> {
   }
 
   async write(lines: Lines<PostgresColumn>, call: LinesCall): Promise<number> {
-    const parts = partsOf(lines.blocks, this.#connectionsFor(lines));
+    const max = this.#connectionsFor(lines);
+    const parts = partsOf(lines.blocks, max, postgresPartBytesMin);
     const failed = await this.#copy(lines, parts, call);
     if (!failed) return 0;
     const { part, error, isAtCommit } = failed;
@@ -153,15 +153,6 @@ async function commit(
     if (!isAtCommit) await sql`rollback`.catch(() => {});
     return await before ?? { part, error, isAtCommit };
   }
-}
-
-function partsOf(blocks: Part, max: number): readonly Part[] {
-  const bytes = bytesIn(blocks), parts: Part[] = [];
-  const count = Math.min(max, Math.floor(bytes / postgresPartBytesMin)) || 1;
-  for (let part; blocks.length > 0; parts.push(part)) {
-    [part, blocks] = cut(blocks, Math.ceil(bytes / count));
-  }
-  return parts;
 }
 
 /** True if a trigger, a rule of the table or a default can give another result for another order of the rows. */

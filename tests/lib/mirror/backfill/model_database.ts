@@ -1,6 +1,9 @@
 /** A database in memory, with what the loop of a copy needs of it. Each wait of the loop lets an application write. */
 import type { Random } from "../../../../lib/base/random.ts";
-import type { ReadEvent } from "../../../../lib/connector/contract.ts";
+import type {
+  ReadEvent,
+  SourceEvent,
+} from "../../../../lib/connector/contract.ts";
 import { BatchBuilder } from "../../../../lib/data/batch_builder.ts";
 import { positionText } from "../../../../lib/data/table_change.ts";
 import {
@@ -178,7 +181,7 @@ export class ModelRead extends MirrorRead<ModelForms> {
     this.copier = new ModelCopier(db, parts, cursor);
   }
 
-  events(): AsyncGenerator<ReadEvent> {
+  events(): AsyncGenerator<SourceEvent> {
     return this.run(this.streamCursor());
   }
 
