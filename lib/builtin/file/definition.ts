@@ -23,6 +23,7 @@ import {
   type Spec,
 } from "../../connector/definition.ts";
 import type { Facts } from "../../connector/facts.ts";
+import { draftOption } from "../../sql/replace/options.ts";
 import { draftConflict, draftFacts, draftFields } from "./drafts/options.ts";
 import {
   binaryConflict,
@@ -384,7 +385,11 @@ function sinkFacts(options: FileSinkOptions): Facts {
     ...(folder !== undefined || isParquet) &&
       { batch: bulkBatch(1_000, { ...options, format }) },
     worksBetweenWrites: isParquet,
-    ...parquetTakesBlocks(options, format) && { takesBlocks: true },
+    // The parts of a draft are joined. Two smaller batches fit into a source's window, so both ends work at once.
+    ...parquetTakesBlocks(options, format) && {
+      takesBlocks: !path || !draftOption(options) ||
+        bulkBatch(1_000, { format, merge: true }),
+    },
     replacesBy: [],
     ...draftFacts(options, path ? "file" : "folder", path ?? folder!),
   };
