@@ -102,9 +102,7 @@ async function moveOwnTables(t: Deno.TestContext, moving: MySqlMoving) {
       let isOver = false;
       const switched = cutover(0).finally(() => isOver = true);
       while (!isOver) {
-        await from.query(
-          "insert into other.log select sleep(0.1)",
-        );
+        await from.query("use other", "insert into log select sleep(0.1)");
       }
       await switched;
       await target.unsafe(
