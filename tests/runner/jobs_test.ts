@@ -94,8 +94,8 @@ Deno.test("each gate has each feature, the checks of the whole tree, and the new
   }
 });
 
-Deno.test("each job that takes turns is in exactly one of four turns", () => {
-  assertEquals(gates.length, 4);
+Deno.test("each job that takes turns is in exactly one of eight turns", () => {
+  assertEquals(gates.length, 8);
   const turning = (jobs: readonly Job[]) =>
     namesOf(jobs.filter(({ tier }) => tier === "turn")).sort();
   assertEquals(turning(gates.flat()), turning(jobs));

@@ -5,10 +5,11 @@ export const jobSecondsMax = 600;
 
 /**
  * The budgets, as time of the whole queue by the costs in the list. A machine that takes 1.4 times as long
- * still stays within two minutes, half an hour and four hours. `jobs_test.ts` checks them.
+ * still stays within two minutes and four hours, and one that takes 1.65 times as long within half an hour.
+ * `jobs_test.ts` checks them.
  */
 export const quickSecondsMax = 80;
-export const gateSecondsMax = 1_280;
+export const gateSecondsMax = 1_080;
 export const longSecondsMax = 152 * 60;
 /** The groups of jobs that take turns in the gate. */
-export const turnCount = 4;
+export const turnCount = 8;
