@@ -144,6 +144,43 @@ Deno.test("one lane overlaps its calls only at a transform that states a number 
   }
 });
 
+Deno.test("one lane sends one batch at a time to a lookup that states needs_order", async () => {
+  for (const needsOrder of [false, true]) {
+    await using setup = await RouterSetup.start();
+    const shop = new Shop(setup), store = await shop.store();
+    const asked: string[] = [];
+    let open = 0, most = 0;
+    const names = new PlainServer().add(lookupService, {
+      getCapabilities: () => ({
+        supportsBatch: true,
+        maxBatchSize: 7,
+        needsOrder,
+      }),
+      batchLookup: async ({ records }) => {
+        asked.push(...records.map(textOf));
+        most = Math.max(most, ++open);
+        await nextTurn();
+        open--;
+        const status = LookupStatus.Found;
+        return {
+          results: records.map(({ id }) => ({ originalId: id, status })),
+        };
+      },
+    });
+    await shop.serve(names, "names", ServiceType.Lookup);
+    await shop.apply({
+      lookup_service: "names",
+      lookup: { key_fields: ["text"] },
+    });
+    // The first batch goes alone.
+    await shop.push(texts(1));
+    await shop.push(texts(300).slice(1));
+    assertEquals(most === 1, needsOrder);
+    if (needsOrder) assertEquals(asked, texts(300));
+    assertEquals(store.texts, texts(300));
+  }
+});
+
 Deno.test("a stage with a backlog does not starve another stage at a service with one call at a time", async () => {
   await using setup = await RouterSetup.start();
   const shop = new Shop(setup), store = await shop.store();

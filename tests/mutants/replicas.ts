@@ -12,6 +12,24 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "{ queue }",
   }],
 }, {
+  name: "a lane forwards a batch that it took ahead before the earlier batches",
+  job: lanes,
+  filter: "batches in flight give the order",
+  edits: [{
+    file: "lib/records/flow/stages/turns.ts",
+    from: "this.#open.push({ lane, end });",
+    to: "this.#open.splice(1, 0, { lane, end });",
+  }],
+}, {
+  name: "a lookup that states needs_order gets several batches at a time",
+  job: "integration/stated_limits",
+  filter: "states needs_order",
+  edits: [{
+    file: "lib/records/replicas/replica.ts",
+    from: " && !needsOrder",
+    to: "",
+  }],
+}, {
   name: "a lane takes over the buckets of a lane that is in a call",
   job: lanes,
   edits: [{
