@@ -2,13 +2,14 @@
  * Goal: a reader sees all rows of one run, whenever `once` is killed. Method: each round has other rows and types,
  * and ends with `kill -9` at a random time, while a reader asks without a pause. `SEED` repeats the times.
  */
-import { assertEquals } from "@std/assert";
-import { inTime, nextTurn } from "../../../lib/base/pause.ts";
+import { assert, assertEquals } from "@std/assert";
+import { inTime, nextTurn, pause } from "../../../lib/base/pause.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import type { Database } from "./databases.ts";
 import { mysqlDatabase } from "./mysql.ts";
 import { databases } from "./postgres.ts";
@@ -102,3 +103,87 @@ for (const { name, missing, start } of [...databases, mysql]) {
     });
   });
 }
+
+/** Each transfer moves two rows to new places of the heap, so ranges of two snapshots would show. */
+async function killCopies(server: PostgresServer): Promise<void> {
+  const random = seededRandom(seed), rows = 100_000, { sql } = server;
+  await sql.unsafe(`create table accounts as
+    select id, 100 as balance, 0 as moves, repeat(md5(id::text), 6) as note from generate_series(1, ${rows}) id;
+    alter table accounts add primary key (id); analyze accounts`);
+  await sql`create database copied`;
+  const target = server.clientOf("copied");
+  using folder = new OnceFolder();
+  const to = server.url.replace(/postgres$/, "copied");
+  const start = () =>
+    folder.start(`copy ${server.url} ${to} --table accounts --replace`);
+  const movesAt = async (end: typeof sql): Promise<number> => {
+    const [[count, balance, moves]] = await end`
+      select count(*)::int, sum(balance)::int, sum(moves)::int from accounts`
+      .values() as unknown as [[number, number, number]];
+    assertEquals([count, balance], [rows, 100 * rows]);
+    return moves;
+  };
+  /** Returns false if the run was killed. */
+  const copy = async (ms = 120_000): Promise<boolean> => {
+    const before = await movesAt(sql);
+    await using run = start();
+    const code = await inTime(ms, run.ended());
+    if (code === undefined) return false;
+    assertEquals(code, 0, run.lines.join("\n"));
+    assert(await movesAt(target) >= before);
+    return true;
+  };
+
+  const ending = new AbortController(), loops: Promise<void>[] = [];
+  const repeat = (step: () => Promise<unknown>): void =>
+    void loops.push((async () => {
+      for (; !ending.signal.aborted; await pause(20)) await step();
+    })());
+  const copiers = { postgres: 0, copied: 0 };
+  repeat(() => {
+    const a = 1 + Math.floor(random() * rows), b = a % rows + 1;
+    return sql.unsafe(`update accounts set moves = moves + 1,
+      balance = balance + case id when ${a} then 7 else -7 end where id in (${a}, ${b})`);
+  });
+  repeat(async () => {
+    const ends = await sql<{ datname: keyof typeof copiers; n: number }[]>`
+      select datname, count(*)::int as n from pg_stat_activity where query like 'copy %' group by 1`;
+    for (const { datname, n } of ends) {
+      copiers[datname] = Math.max(copiers[datname], n);
+    }
+  });
+  try {
+    const startMs = performance.now();
+    assert(await copy());
+    const wholeMs = performance.now() - startMs;
+    assertEquals(copiers, { postgres: 4, copied: 4 });
+    let last = 0;
+    repeat(async () => {
+      const moves = await movesAt(target);
+      assert(moves >= last, `${moves} moves follow ${last}`);
+      last = moves;
+      await pause(200);
+    });
+    for (let round = 0; round < 3; round++) {
+      await copy((0.3 + 0.9 * random()) * wholeMs);
+    }
+    assert(await copy());
+  } finally {
+    ending.abort();
+    await Promise.all(loops);
+  }
+  const left = await target`select from pg_class where relname ~ '^_conv'`;
+  assertEquals(left.length, 0);
+  await target.end();
+}
+
+testOrSkip(
+  postgresMissing,
+  "a copy in blocks on four distant connections survives kill -9, under writes",
+  async () => {
+    await using server = await PostgresServer.start({ roundTripMs: 20 });
+    await killCopies(server).catch((cause) => {
+      throw new Error(`SEED ${seed}`, { cause });
+    });
+  },
+);
