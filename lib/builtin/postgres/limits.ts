@@ -94,8 +94,8 @@ export const postgresListedPartitionsMax = 1_500;
 export const postgresDetailedTablesMax = 5_000;
 /** Time for which a chunk waits for a lock, and the changes with it. Then it is tried again. */
 export const postgresChunkLockTimeoutMs = 100;
-/** Bytes of an average row up to which a chunk is read as lines. Larger rows gain nothing from blocks. */
-export const postgresLineBytesMax = 64 * 1024;
+/** Bytes of a row of a chunk. After a larger one, the next chunk is read as records on one connection, which needs less memory. */
+export const postgresLineBytesMax = 256 * 1024;
 /** Bytes of lines for which a mirror uses one more connection to its target. */
 export const postgresMirrorPartBytesMin = 256 * 1024;
 /** Pause after a server has refused a further connection of a mirror. Then the mirror asks again. */

@@ -11,8 +11,14 @@ interface Size {
   readonly limit: number;
   /** The part of a request that the answer is expected to take. */
   readonly share: number;
-  /** The average of the last answer. */
-  readonly rowBytes?: number;
+  /** True if the last answer had only rows that are worth lines. */
+  readonly hasSmallRows?: boolean;
+}
+
+interface Answered extends Pick<Size, "hasSmallRows"> {
+  readonly count: number;
+  readonly bytes: number;
+  readonly isCut: boolean;
 }
 
 /** Half of a request is enough for the first chunks of a group. */
@@ -35,22 +41,21 @@ export class ChunkSizes {
       .map(({ limit }) => limit);
   }
 
-  /** Undefined until an answer has had rows of the table. */
-  rowBytes(table: string): number | undefined {
-    return this.#next.get(table)?.rowBytes;
+  /** False until an answer has had rows of the table. */
+  hasSmallRows(table: string): boolean {
+    return this.#next.get(table)?.hasSmallRows ?? false;
   }
 
-  /** True if the next chunk of the table has its full size, and more than one row. */
+  /** True if the next chunk of the table has its full size. */
   isLarge(table: string): boolean {
-    const { share, limit } = this.#next.get(table) ?? first;
-    return share >= 1 && limit > 1;
+    return (this.#next.get(table) ?? first).share >= 1;
   }
 
   /** Notes the answer to a query for `limit` rows. Returns true if it has the table's last row. */
   note(
     table: string,
     limit: number,
-    { count, bytes, isCut }: { count: number; bytes: number; isCut: boolean },
+    { count, bytes, isCut, hasSmallRows = false }: Answered,
   ): boolean {
     const next = this.#next, rowsMax = this.#rowsMax;
     next.delete(table);
@@ -58,7 +63,7 @@ export class ChunkSizes {
     const fitting = count * chunkBytes / bytes;
     const rows = Math.min(Math.ceil(fitting), 8 * limit, rowsMax);
     const share = rows / Math.min(fitting, rowsMax);
-    next.set(table, { limit: rows, share, rowBytes: bytes / count });
+    next.set(table, { limit: rows, share, hasSmallRows });
     if (next.size > copyGroupTables) next.delete(next.keys().next().value!);
     return false;
   }

@@ -57,6 +57,8 @@ const beforeInsert = 'null,"after":';
 export class CopyRecords {
   /** A row that is copied twice may have changed, so no key is used again. */
   readonly #keyHead: DataView;
+  /** Is used again until a chunk has no lines. */
+  #block: BlockBuilder | undefined;
   #count = 0;
   #batch: BatchBuilder | undefined;
 
@@ -94,9 +96,10 @@ export class CopyRecords {
     { lines, count }: CopiedRows,
     place: Place,
   ): Generator<BatchBuilder | Block> {
-    if (!lines) return;
+    if (!lines) return void (this.#block = undefined);
     if (this.#batch) yield this.take()!;
-    const { seconds, nanos } = place.eventTime, block = new BlockBuilder();
+    const { seconds, nanos } = place.eventTime;
+    const block = this.#block ??= new BlockBuilder();
     const shape: TypedShape = {
       ...sharedParts("insert", table, place, copiedEntry),
       eventTime: { seconds: Number(seconds), nanos },

@@ -23,6 +23,8 @@ interface Database {
   /** The round trips of a read that finds nothing to do, and of a step. */
   readonly start: number;
   readonly step: number;
+  /** Those that a large table adds, because the link also counts the trips that run beside each other. */
+  readonly further?: number;
 }
 
 /** Looks at the catalog, and signs of life, follow a timer. */
@@ -30,7 +32,7 @@ const tripsEachSecond = 6;
 
 async function tripSteps(
   t: Deno.TestContext,
-  { link, open, run, start, step }: Database,
+  { link, open, run, start, step, further = 0 }: Database,
 ): Promise<void> {
   const stage = stageOf();
   let cursor: string | undefined;
@@ -79,7 +81,9 @@ async function tripSteps(
 
   await t.step("a chunk takes one step", async () => {
     await run(table("large", 1_000 + 6 * 3_000, 1_000));
-    assertEquals(await read(start + 9 * step), { large: upTo(19_000) });
+    assertEquals(await read(start + 9 * step + further), {
+      large: upTo(19_000),
+    });
   });
 
   await t.step("a request that is cut loses no row of its tables", async () => {
@@ -111,6 +115,8 @@ testOrSkip(postgresMissing, "a copy from a distant PostgreSQL", async (t) => {
     run: (statements) => server.sql.unsafe(statements.join(";")),
     start: 40,
     step: 2,
+    // Three logins, and the borders of each step.
+    further: 3 * 5 + 6,
   });
 });
 

@@ -19,7 +19,7 @@ import { identifier } from "../../../sql/clauses.ts";
 import type { Settings } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { FurtherConnections } from "../further_connections.ts";
-import { postgresChunkLockTimeoutMs, postgresLineBytesMax } from "../limits.ts";
+import { postgresChunkLockTimeoutMs } from "../limits.ts";
 import { loginPlanOf } from "../login/login_plan.ts";
 import { literal } from "../mirror/sql_names.ts";
 import { columnOf } from "../wire/pgoutput.ts";
@@ -81,7 +81,10 @@ export class ChunkReader {
   async ranges(ranges: readonly Start[]): Promise<Range[]> {
     const ids = ranges.map(({ known }) => `${known.id}`);
     const limits = this.#sizes.limits(ids), answers: Range[] = [];
-    if (this.#further.max > 0 && this.#sizes.isLarge(ids[0]!)) {
+    if (
+      this.#further.max > 0 && this.#sizes.isLarge(ids[0]!) &&
+      this.#sizes.hasSmallRows(ids[0]!)
+    ) {
       return [await this.#neighbours(ranges[0]!, limits[0]!)];
     }
     const asked = limits.map((limit, n) =>
@@ -160,9 +163,15 @@ export class ChunkReader {
         else {
           const { starts: { length: count }, bytes, isCut } = result.value;
           parts.push(result.value);
+          const hasSmallRows = parts.every((it) => it.hasSmallRows);
           isWhole = !isCut && count < limitOf(n);
           if (count === 0) continue;
-          this.#sizes.note(id, chunkRows, { count, bytes, isCut: true });
+          this.#sizes.note(id, chunkRows, {
+            count,
+            bytes,
+            isCut: true,
+            hasSmallRows,
+          });
         }
       }
       if (isWhole) this.#sizes.forget(id);
@@ -204,7 +213,7 @@ export class ChunkReader {
     last?: Key,
   ): Promise<Answer> {
     const isCopy = this.wantsLines && this.#isUtf8 &&
-      (this.#sizes.rowBytes(`${known.id}`) ?? Infinity) <= postgresLineBytesMax;
+      this.#sizes.hasSmallRows(`${known.id}`);
     const values: string[] = [], key = listOf(known.key);
     // COPY takes no parameters.
     const sqlOf = (texts: Key): string =>

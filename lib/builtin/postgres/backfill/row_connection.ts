@@ -9,7 +9,7 @@ import { PacedSocket } from "../../../connector/connection/paced_socket.ts";
 import { connect, disconnect, type Settings, type Sql } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { leavesRoomSql } from "../further_connections.ts";
-import { postgresSmallReadBytes } from "../limits.ts";
+import { postgresLineBytesMax, postgresSmallReadBytes } from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
 import { requestOf } from "../wire/request.ts";
 import type { Rows } from "./chunk.ts";
@@ -18,6 +18,7 @@ export interface Answer extends Rows {
   readonly bytes: number;
   /** True if the query has more rows. */
   readonly isCut: boolean;
+  readonly hasSmallRows: boolean;
   /** Ends the use of the rows, so that a later answer can have their memory. */
   release(): void;
 }
@@ -127,8 +128,12 @@ export class RowConnection {
       memory = undefined;
     };
     const areLines = this.#areLines;
+    const hasSmallRows = starts.every((start, n) =>
+      (starts[n + 1] ?? bytes) - start <= postgresLineBytesMax
+    );
+    const rows = { view, starts, areLines, hasSmallRows };
     if (this.#error) waiting?.reject(this.#error);
-    else waiting?.resolve({ view, starts, areLines, bytes, isCut, release });
+    else waiting?.resolve({ ...rows, bytes, isCut, release });
     this.#first = frames.end;
     this.#starts = [];
     this.#error = undefined;
