@@ -1,7 +1,7 @@
 /** Finds the zero bytes in the texts for a database that cannot store them. It removes them, or refuses their rows. */
-import { Buffer } from "node:buffer";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { optionText } from "../base/option_words.ts";
+import { includesAscii } from "../data/includes_ascii.ts";
 import { textIn } from "../../proto/text_cache.ts";
 import type { Rows } from "./rows.ts";
 
@@ -14,7 +14,7 @@ export function handleZeroBytes(rows: Rows, removes: boolean): void {
   const { cells, table } = rows, { batch, made, ranges } = cells;
   const { starts, ends } = batch.payloads;
   const payloads = batch.bytes.subarray(starts[0], ends[batch.count - 1]);
-  if (!hasZero(payloads) && !hasZero(made.written)) return;
+  if (![payloads, made.written].some((it) => includesAscii(it, zero))) return;
   for (const column of table.columns) {
     // This type keeps the escape as it is.
     if (column.type === "json") continue;
@@ -31,10 +31,6 @@ export function handleZeroBytes(rows: Rows, removes: boolean): void {
       rows.doubts.set(column, { warning: removed, records: found.length });
     } else rows.refuse(found, refusal(column.name));
   }
-}
-
-function hasZero({ buffer, byteOffset, length }: Uint8Array): boolean {
-  return Buffer.from(buffer, byteOffset, length).includes(zero);
 }
 
 function refusal(column: string): Error {

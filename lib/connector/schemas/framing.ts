@@ -1,5 +1,5 @@
 /** Confluent's framing: the id of a schema comes before a message, or in one of its headers. */
-import { Buffer } from "node:buffer";
+import { includesAscii } from "../../data/includes_ascii.ts";
 import { FieldReader } from "../../../proto/field_reader.ts";
 import { textIn } from "../../../proto/text_cache.ts";
 import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
@@ -41,10 +41,8 @@ export function readSchemaId(input: ByteReader): SchemaId {
 const headerName = /(?:^|(base64\.))__(key|value)_schema_id$/;
 
 /** A quick test for all bytes of a batch. */
-export function mayHaveIdHeaders(
-  { buffer, byteOffset, length }: Uint8Array,
-): boolean {
-  return Buffer.from(buffer, byteOffset, length).includes("_schema_id");
+export function mayHaveIdHeaders(bytes: Uint8Array): boolean {
+  return includesAscii(bytes, "_schema_id");
 }
 
 /** Parts the serialized fields of a record into the framings of these parts, and all other fields. */

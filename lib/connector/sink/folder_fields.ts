@@ -2,7 +2,7 @@
  * The fields that a source of files has added from the names of folders without being asked. A target that
  * was there before keeps its form, so a sink can leave them out.
  */
-import { Buffer } from "node:buffer";
+import { includesAscii } from "../../data/includes_ascii.ts";
 import { FieldReader } from "../../../proto/field_reader.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -26,8 +26,8 @@ export function folderFieldsOf(batch: BatchView, i: number): string[] {
 
 /** Those of all records. It is quick for a batch without any. */
 export function folderFieldsIn(batch: BatchView): ReadonlySet<string> {
-  const { buffer, byteOffset, length } = batch.bytes, names = new Set<string>();
-  if (Buffer.from(buffer, byteOffset, length).includes(folderColumnsName)) {
+  const names = new Set<string>();
+  if (includesAscii(batch.bytes, folderColumnsName)) {
     for (let i = 0; i < batch.count; i++) {
       for (const name of folderFieldsOf(batch, i)) names.add(name);
     }
