@@ -19,7 +19,7 @@ export function fieldTypes(
   atSource: DataType,
 ): { field: string; type: string }[] {
   const options = { ...group(rowFields).read({}, "", new Faults()), table: "" };
-  const names = firstNames(batch, options, anyName);
+  const names = firstNames(batch, options, anyName, atSource);
   if (names.size === 0) return [];
   const table = tableOf(draftOf(undefined, names, []), options);
   const rows = new Rows(batch, {

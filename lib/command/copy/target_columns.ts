@@ -33,11 +33,15 @@ export async function targetColumns(
     if (to.place === "-" || JSON.stringify(sink.options).includes("{{")) {
       return [];
     }
-    const { fields } = await read(target, {
-      format: sink.options.format,
-      types: "auto",
-      require_files: false,
-    });
+    const { format } = sink.options;
+    const isParquet = format
+      ? format === "parquet"
+      : /\.parquet$/.test(to.place);
+    const { fields } = await read(
+      target,
+      { format, types: "auto", require_files: false },
+      isParquet ? 0 : undefined,
+    );
     return fields.map(({ field, type }) => ({ column: field, type }));
   }
   const [name, schema] = parts.toReversed(), isOne = name !== eachTable;

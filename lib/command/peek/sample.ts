@@ -31,12 +31,13 @@ export class Sample implements PipelineTypes {
   type: DataType = unknownType;
   readonly #recordsMax: number;
   #bytes = 0;
+  readonly #described = Promise.withResolvers<void>();
 
   private constructor(recordsMax: number) {
     this.#recordsMax = recordsMax;
   }
 
-  /** Messages have no secrets. */
+  /** Messages have no secrets. With a `recordsMax` of 0, the sample ends when the source announces its columns. */
   static async of(
     source: NamedConnector,
     timeoutMs: number,
@@ -76,7 +77,10 @@ export class Sample implements PipelineTypes {
       };
       const reader = await driver.open(options, context) as Reader;
       try {
-        await sample.#fill(reader, ending, log);
+        await Promise.race([
+          sample.#fill(reader, ending, log),
+          sample.#described.promise,
+        ]);
         return sample;
       } finally {
         ending.abort();
@@ -108,6 +112,7 @@ export class Sample implements PipelineTypes {
     for (const record of this.records) {
       if (record.recordType !== unreadableType) batch.add(record);
     }
+    if (batch.count === 0 && this.#recordsMax > 0) return [];
     return fieldTypes(viewOf(batch), this.type);
   }
 
@@ -121,7 +126,11 @@ export class Sample implements PipelineTypes {
 
   announce(type: DataType): Promise<void> {
     this.type = joined(this.type, type);
-    return Promise.resolve();
+    const hasColumns = type.kind === "object" && type.fields.length > 0;
+    if (this.#recordsMax > 0 || !hasColumns) return Promise.resolve();
+    this.#described.resolve();
+    // The reader must load no rows.
+    return new Promise(() => {});
   }
 
   load(): ReturnType<PipelineTypes["load"]> {
