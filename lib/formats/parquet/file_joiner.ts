@@ -56,13 +56,14 @@ export async function* joinedFile(
     for (const { column, pages } of group.columns) {
       chunks.push({ 2: 0n, 3: { ...column, 9: BigInt(position) } });
       position += Number(column[7]);
-      yield pages.written;
-      if (pages.bytes.length > 4 * pages.length) pages.free();
-      pages.length = 0;
+      for (const each of pages) {
+        yield each;
+        free(each);
+      }
     }
     groups.push({ 1: chunks, 2: group.unpackedBytes, 3: group.rows });
     count += group.rows;
-    group = new RowGroup(group.buffers);
+    group = new RowGroup();
   }
   yield magic;
   for await (const file of files) {
@@ -72,7 +73,6 @@ export async function* joinedFile(
     if (group.isFull) yield* endGroup();
   }
   if (group.rows > 0n) yield* endGroup();
-  for (const buffer of group.buffers) buffer.free();
   yield appendFooter(new ByteWriter(), {
     ...last,
     3: count,
@@ -81,7 +81,10 @@ export async function* joinedFile(
   });
 }
 
-/** Yields each row group of a file of this writer as a file, so that a file of any size can be joined. */
+/**
+ * Yields each row group of a file of this writer as a file, so that a file of any size can be joined. `input` must
+ * give new memory to each read.
+ */
 export async function* groupFiles(
   input: BinaryInput,
 ): AsyncGenerator<Uint8Array> {
@@ -102,7 +105,9 @@ export async function* groupFiles(
     file.raw(magic).reserve(Number(end - start));
     for (let at = Number(start); at < end; at += readChunkBytes) {
       const size = Math.min(readChunkBytes, Number(end) - at);
-      file.raw(await bytesAt(input, at, size));
+      const chunk = await bytesAt(input, at, size);
+      file.raw(chunk);
+      free(chunk);
     }
     yield appendFooter(file, { ...footer, 4: [{ ...group, 1: chunks }] });
   }
@@ -110,13 +115,10 @@ export async function* groupFiles(
 }
 
 class RowGroup {
-  readonly columns: { column: Column; readonly pages: ByteWriter }[] = [];
+  readonly columns: { column: Column; readonly pages: Uint8Array[] }[] = [];
   rows = 0n;
   unpackedBytes = 0n;
   #fileBytes = 0;
-
-  /** Each row group reuses the buffers of the last. */
-  constructor(readonly buffers: ByteWriter[] = []) {}
 
   get isFull(): boolean {
     return this.#fileBytes >= parquetGroupBytes ||
@@ -138,14 +140,16 @@ class RowGroup {
         const start = Number(column[9]), own = this.columns[n];
         const pages = file.subarray(start, start + Number(column[7]));
         if (own) own.column = sumOf(own.column, column);
-        else {this.columns.push({
-            column,
-            pages: this.buffers[n] ??= new ByteWriter(),
-          });}
-        this.columns[n]!.pages.raw(pages);
+        else this.columns.push({ column, pages: [] });
+        this.columns[n]!.pages.push(new Uint8Array(pages));
       }
     }
   }
+}
+
+/** The collector would let 64 MiB of such buffers wait. */
+function free({ buffer }: Uint8Array): void {
+  (buffer as ArrayBuffer).transfer(0);
 }
 
 function sumOf(a: Column, b: Column): Column {
