@@ -386,6 +386,14 @@ export const connectorMutants: readonly Mutant[] = [{
       "format(case relkind when 'r' then 'only ' else '' end || '%I.%I', nspname, relname)",
   }],
 }, {
+  name: "an append is repeated after a failure in the middle of a batch",
+  job: "connectors/query/snapshot",
+  edits: [{
+    file: "lib/sql/table_driver.ts",
+    from: "{ ...call, cutShort: failed }",
+    to: "call",
+  }],
+}, {
   name: "a snapshot repeats the rows of a range that it reads again",
   job: "connectors/query/snapshot",
   edits: [{

@@ -153,6 +153,19 @@ const situations: Record<string, Situation> = {
       /a repeat could double its rows/,
     );
     assertEquals(await server.count("h.notes"), 0);
+    // The refused row splits the batch, so the connection breaks after a part has been committed.
+    await server.sql.unsafe(
+      `create schema halves; grant usage on schema halves to reader;
+      create table halves.ids as select generate_series(1, 4) as id;
+      create table h.ids (id int check (id <> 2)); alter sequence h.tries restart;
+      create trigger cut before insert on h.ids for each row when (new.id = 4) execute function h.cut()`,
+    );
+    const ids = from({ snapshot: ["halves.ids"] });
+    assertMatch(
+      await copy(folder, ids, into(server, "h"), 78),
+      /a repeat could double its rows/,
+    );
+    assertEquals(await server.count("h.ids"), 1);
   },
 
   async "what cannot be copied is named"(server, folder, from) {
