@@ -110,6 +110,7 @@ export function sharedConnections<
         return Array.from(rows.refusals, ([i, why]) => failureAt(i, why));
       });
     }, { timeoutMs, signal, lateCode, pulse });
+  const unfinished = new Set<Writer>();
   return {
     check: (options, stage) =>
       connections.use(
@@ -118,10 +119,16 @@ export function sharedConnections<
       ),
     open(options, stage) {
       const table = tableOf(options, stage);
-      const writer = {
+      const writer: Writer = {
         write: sessionWrite(connections, table.sessionOn, lateCode),
-        finish: () => connections.shrink?.(),
+        // The steps after the last table's rows need connections of their own.
+        async finish() {
+          unfinished.delete(writer);
+          if (unfinished.size === 0) await connections.shrink?.();
+        },
+        close: () => void unfinished.delete(writer),
       };
+      unfinished.add(writer);
       tables.set(writer, table);
       return writer;
     },

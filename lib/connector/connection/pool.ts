@@ -62,7 +62,7 @@ export interface Connections<Connection> {
     work: (connection: Connection, loan: Loan) => Promise<T>,
     call: PoolCall,
   ): Promise<T>;
-  /** Closes the idle connections of this stage but one, so a server that allows only a few has room for others. */
+  /** Closes the idle connections of this stage, so a server that allows only a few has room for others. */
   shrink?(): Promise<void>;
   /** Ends the calls of this stage. */
   close(): Promise<void>;
@@ -193,16 +193,22 @@ export class Pool<Connection extends Pooled> {
 
   async shrink(usage: Usage): Promise<void> {
     const own = this.#idle.filter((entry) => (entry.usage ?? usage) === usage);
-    await Promise.all(own.slice(0, -1).map((entry) => this.#remove(entry)));
+    if (this.#waiting.size === 0) this.#endDial();
+    for (const entry of own) void this.#remove(entry);
+    await Promise.all(this.#closing);
   }
 
   /** All stages must have been dismissed. */
   async close(): Promise<void> {
     this.#cancelPause?.();
-    if (this.#dialing) void this.#drop(this.#dialing);
-    this.#dialing = undefined;
+    this.#endDial();
     for (const entry of [...this.#idle]) void this.#remove(entry);
     await Promise.all(this.#closing);
+  }
+
+  #endDial(): void {
+    if (this.#dialing) void this.#drop(this.#dialing);
+    this.#dialing = undefined;
   }
 
   #borrow(

@@ -323,7 +323,7 @@ testOrSkip(postgresMissing, "blocks for postgres", async (t) => {
     await until(
       async () =>
         (await sql`select from pg_stat_activity where usename = 'few'`)
-          .length === 1,
+          .length === 0,
       { stallMs: 5_000 },
     );
   });
