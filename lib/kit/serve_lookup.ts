@@ -110,7 +110,7 @@ function handlersOf(
     getCapabilities: () => ({
       lookupId: id,
       supportsBatch: true,
-      ...(order === "key" || concurrency === 1) && { needsOrder: true },
+      ...order === "none" && concurrency > 1 && { anyOrder: true },
     }),
   };
 }

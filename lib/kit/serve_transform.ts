@@ -271,6 +271,7 @@ function handlersOf(
       transformId: id,
       supportedRecordTypes: recordTypes,
       supportsStreaming: true,
+      ...order === "none" && concurrency > 1 && { anyOrder: true },
     }),
   };
 }

@@ -140,8 +140,8 @@ export interface Capabilities {
   /** Typical duration of one lookup in microseconds, for people to read. */
   avgLatencyUs: bigint;
   /**
-   * Whether it must get the batches of a lane one after the other. If not,
-   * several can be in flight.
+   * Whether it may get the records of a key in any order. Then a lane can have
+   * several batches in flight. The router still forwards the results in order.
    */
-  needsOrder?: boolean | undefined;
+  anyOrder?: boolean | undefined;
 }

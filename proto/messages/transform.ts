@@ -180,9 +180,12 @@ export interface Capabilities {
   maxBatchSize: number;
   /**
    * Largest number of batches in flight from one router or sidecar; 0: no
-   * limit. With 2 or more, the transform also allows several batches of one
-   * lane at once, so it can get the records of a key in any order. The router
-   * still forwards the results in order.
+   * limit.
    */
   maxConcurrentBatches: number;
+  /**
+   * Whether it may get the records of a key in any order. Then a lane can have
+   * several batches in flight. The router still forwards the results in order.
+   */
+  anyOrder?: boolean | undefined;
 }

@@ -126,12 +126,16 @@ Deno.test("a transform gets no more records and calls than it states, from all i
   assertEquals((await shop.stage()).errors, 0n);
 });
 
-Deno.test("one lane overlaps its calls only at a transform that states a number of batches", async () => {
-  for (const maxConcurrentBatches of [0, 3]) {
+Deno.test("one lane overlaps its calls only at a transform that states any_order", async () => {
+  for (const anyOrder of [undefined, true]) {
     await using setup = await RouterSetup.start();
     const shop = new Shop(setup), store = await shop.store();
     const model = new PlainServer().shouts({
-      getCapabilities: () => ({ maxBatchSize: 7, maxConcurrentBatches }),
+      getCapabilities: () => ({
+        maxBatchSize: 7,
+        maxConcurrentBatches: 3,
+        anyOrder,
+      }),
     });
     model.before = nextTurn;
     await shop.serve(model, "model", ServiceType.Transform);
@@ -139,13 +143,13 @@ Deno.test("one lane overlaps its calls only at a transform that states a number 
     // The first batch goes alone.
     await shop.push(texts(1));
     await shop.push(texts(300).slice(1));
-    assertEquals(model.most > 1, maxConcurrentBatches > 1);
+    assertEquals(model.most > 1, !!anyOrder);
     assertEquals(store.texts, loud(texts(300)));
   }
 });
 
-Deno.test("one lane sends one batch at a time to a lookup that states needs_order", async () => {
-  for (const needsOrder of [false, true]) {
+Deno.test("one lane overlaps its calls only at a lookup that states any_order", async () => {
+  for (const anyOrder of [undefined, true]) {
     await using setup = await RouterSetup.start();
     const shop = new Shop(setup), store = await shop.store();
     const asked: string[] = [];
@@ -154,7 +158,7 @@ Deno.test("one lane sends one batch at a time to a lookup that states needs_orde
       getCapabilities: () => ({
         supportsBatch: true,
         maxBatchSize: 7,
-        needsOrder,
+        anyOrder,
       }),
       batchLookup: async ({ records }) => {
         asked.push(...records.map(textOf));
@@ -175,8 +179,8 @@ Deno.test("one lane sends one batch at a time to a lookup that states needs_orde
     // The first batch goes alone.
     await shop.push(texts(1));
     await shop.push(texts(300).slice(1));
-    assertEquals(most === 1, needsOrder);
-    if (needsOrder) assertEquals(asked, texts(300));
+    assertEquals(most > 1, !!anyOrder);
+    if (!anyOrder) assertEquals(asked, texts(300));
     assertEquals(store.texts, texts(300));
   }
 });

@@ -21,12 +21,13 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "this.#open.splice(1, 0, { lane, end });",
   }],
 }, {
-  name: "a lookup that states needs_order gets several batches at a time",
+  name:
+    "a service that does not state any_order gets several batches at a time",
   job: "integration/stated_limits",
-  filter: "states needs_order",
+  filter: "states any_order",
   edits: [{
     file: "lib/records/replicas/replica.ts",
-    from: " && !needsOrder",
+    from: "this.#stated.anyOrder && ",
     to: "",
   }],
 }, {

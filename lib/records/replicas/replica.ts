@@ -95,13 +95,9 @@ export class Replica implements ServiceInstance, Instance {
     return lowest(this.#stated.recordsMax, singles || 0);
   }
 
-  /** A transform can keep state, so it must state that it takes several. Single lookups overlap already. */
+  /** A service can keep state, so it must allow several. Single lookups overlap already. */
   get batchesMax(): number {
-    const { callsMax, needsOrder } = this.#stated;
-    const overlaps = this.#parts.role === "lookup"
-      ? !this.#isSingle && !needsOrder
-      : Boolean(callsMax);
-    return overlaps ? this.#callsMax : 1;
+    return this.#stated.anyOrder && !this.#isSingle ? this.#callsMax : 1;
   }
 
   get hasRoom(): boolean {

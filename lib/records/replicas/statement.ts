@@ -22,8 +22,8 @@ export interface Statement {
   readonly exactlyOnce?: boolean;
   /** True for a lookup that takes only one record in a call. */
   readonly lacksBatches?: boolean;
-  /** True for a lookup that must get the batches of a lane one after the other. */
-  readonly needsOrder?: boolean | undefined;
+  /** True for a lookup or transform that may get several batches of a lane at once. */
+  readonly anyOrder?: boolean | undefined;
 }
 
 export interface Question {
@@ -46,6 +46,7 @@ export const questions: Readonly<Record<Role, Question>> = {
         recordsMax: stated.maxBatchSize,
         callsMax: stated.maxConcurrentBatches,
         recordTypes: stated.supportedRecordTypes,
+        anyOrder: stated.anyOrder,
       };
     },
   },
@@ -56,7 +57,7 @@ export const questions: Readonly<Record<Role, Question>> = {
       return {
         recordsMax: stated.maxBatchSize,
         lacksBatches: !stated.supportsBatch,
-        needsOrder: stated.needsOrder,
+        anyOrder: stated.anyOrder,
       };
     },
   },
