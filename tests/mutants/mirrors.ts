@@ -10,6 +10,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mirror from postgres takes a rewritten table for empty",
+  job: "connectors/postgres/copy_rules",
+  edits: [{
+    file: "lib/builtin/postgres/backfill/row_connection.ts",
+    from: "[parseOf(query), copy]",
+    to: "[copy]",
+  }],
+}, {
   name: "mirror forgets the later tables of a group in a crash",
   job: "lib/mirror/backfill/mirror_read",
   edits: [{

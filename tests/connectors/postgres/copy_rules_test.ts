@@ -113,6 +113,36 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
     await copy.equals("items");
   });
 
+  for (const isolation of ["read committed", "repeatable read"]) {
+    await t.step(
+      `lock: a chunk sees the rows of a rewrite that it has waited for, with ${isolation}`,
+      async () => {
+        await using copy = await trial();
+        const sinksBehind = () => Promise.resolve({ takeBlocks: true });
+        Object.assign(copy.stage, { sinksBehind });
+        await sql.unsafe(
+          `alter role current_user set default_transaction_isolation = '${isolation}'`,
+        );
+        let rewrite: Promise<unknown> | undefined;
+        afterChunk(() => {
+          // The stream lacks such a column, so it causes no new copy.
+          rewrite = sql.unsafe(`do $$ begin
+            alter table items add twice int generated always as (2 * n) stored;
+            while not exists(select from pg_locks where not granted) loop perform pg_sleep(0.002); end loop;
+          end $$`).execute();
+          return until(async () =>
+            (await sql`select from pg_stat_activity where wait_event = 'PgSleep'`)
+              .length > 0
+          );
+        });
+        await copy.settle();
+        await rewrite;
+        await sql`alter role current_user reset all`;
+        assertEquals(copy.rows("items").length, 10_000);
+      },
+    );
+  }
+
   await t.step(
     "merge: an update without its large value joins the row",
     async () => {

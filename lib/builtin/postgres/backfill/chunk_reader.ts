@@ -29,6 +29,8 @@ import { type Answer, RowConnection } from "./row_connection.ts";
 
 const planning = {
   lock_timeout: `${postgresChunkLockTimeoutMs}`,
+  // With one snapshot from before its lock, a query would miss the rows of a rewritten table.
+  default_transaction_isolation: "read committed",
   // A policy then causes an error, and cannot hide rows.
   row_security: "off",
   // Without statistics, the server may sort the whole table for each chunk.
@@ -232,8 +234,7 @@ export class ChunkReader {
         sqlOf(last)
       }) order by ${key}`
       : first;
-    const text = isCopy ? `copy (${query}) to stdout` : query;
-    return this.#query(connection, known, text, values);
+    return this.#query(connection, known, query, isCopy ? "lines" : values);
   }
 
   #own(): RowConnection {
@@ -248,14 +249,17 @@ export class ChunkReader {
     connection: RowConnection,
     { keySchemas }: CatalogTable,
     text: string,
-    values: readonly string[],
+    values: readonly string[] | "lines",
   ): Promise<Answer> {
     // ORDER BY finds the operators of a type such as citext by itself, but ">" needs their schema.
     const path = [...new Set(["pg_catalog", ...keySchemas])].join();
     const setting = path !== (this.#paths.get(connection) ?? "pg_catalog") &&
       connection.query(`set search_path = ${path}`);
     this.#paths.set(connection, path);
-    return (await Promise.all([setting, connection.query(text, values)]))[1];
+    const answer = values === "lines"
+      ? connection.lines(text)
+      : connection.query(text, values);
+    return (await Promise.all([setting, answer]))[1];
   }
 }
 

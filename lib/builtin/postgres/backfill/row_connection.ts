@@ -11,7 +11,7 @@ import type { ServerOptions } from "../definition.ts";
 import { leavesRoomSql } from "../further_connections.ts";
 import { postgresLineBytesMax, postgresSmallReadBytes } from "../limits.ts";
 import { errorOf, frame, FrameReader } from "../wire/frames.ts";
-import { requestOf } from "../wire/request.ts";
+import { parseOf, requestOf } from "../wire/request.ts";
 import type { Rows } from "./chunk.ts";
 
 export interface Answer extends Rows {
@@ -55,22 +55,35 @@ export class RowConnection {
    * transaction of its own, and they are answered in order. Those behind a cut answer fail.
    */
   query(text: string, values: readonly string[] = []): Promise<Answer> {
-    if (this.isClosed) return Promise.reject(closed());
-    const answer = Promise.withResolvers<Answer>();
-    this.#unanswered.push(answer);
-    if (this.#unsent.push(requestOf(text, values)) === 1) {
-      (this.#opening ??= this.#open()).then(
-        () => this.#socket.write(Buffer.concat(this.#unsent.splice(0))),
-        (error) => this.#fail(error),
-      );
-    }
-    return answer.promise;
+    return this.#send(requestOf(text, values));
+  }
+
+  /**
+   * The same with the rows as lines. COPY takes its snapshot before it waits for its lock, and a table that a migration
+   * has rewritten meanwhile would look empty. So the lock is taken first.
+   */
+  lines(query: string): Promise<Answer> {
+    const copy = requestOf(`copy (${query}) to stdout`, []);
+    return this.#send(Buffer.concat([parseOf(query), copy]));
   }
 
   close(): Promise<void> {
     this.#fail(closed());
     this.#socket.close();
     return disconnect(this.#sql);
+  }
+
+  #send(request: Uint8Array): Promise<Answer> {
+    if (this.isClosed) return Promise.reject(closed());
+    const answer = Promise.withResolvers<Answer>();
+    this.#unanswered.push(answer);
+    if (this.#unsent.push(request) === 1) {
+      (this.#opening ??= this.#open()).then(
+        () => this.#socket.write(Buffer.concat(this.#unsent.splice(0))),
+        (error) => this.#fail(error),
+      );
+    }
+    return answer.promise;
   }
 
   async #open(): Promise<void> {

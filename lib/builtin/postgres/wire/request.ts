@@ -13,17 +13,24 @@ export function requestOf(
     bytes.writeUIntBE(value, 0, size);
     return bytes;
   };
-  const message = (type: string, parts: Uint8Array[]): Uint8Array =>
-    frameOf(type.charCodeAt(0), Buffer.concat(parts));
   const bound = values.flatMap((
     value,
   ) => [integer(value.length, 4), Buffer.from(value, "latin1")]);
   const count = integer(values.length, 2);
   return Buffer.concat([
-    message("P", [Buffer.from(`\0${text}\0\0\0`)]),
+    parseOf(text),
     message("B", [Buffer.alloc(4), count, ...bound, Buffer.alloc(2)]),
     ...result === "described" ? [message("D", [Buffer.from("P\0")])] : [],
     message("E", [Buffer.alloc(5)]),
     message("S", []),
   ]);
+}
+
+/** Locks the tables of the statement until the next Sync. */
+export function parseOf(text: string): Uint8Array {
+  return message("P", [Buffer.from(`\0${text}\0\0\0`)]);
+}
+
+function message(type: string, parts: Uint8Array[]): Uint8Array {
+  return frameOf(type.charCodeAt(0), Buffer.concat(parts));
 }
