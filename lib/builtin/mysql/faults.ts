@@ -16,9 +16,10 @@ export function isServerError(error: unknown): error is ServerError {
 
 /** SQLSTATEs of connections, deadlocks, memory and statements that were ended. */
 const temporaryStates = /^(08|25|40|70|HY001)/;
+export const tooManyConnections: readonly number[] = [1040, 1203, 1226];
 const temporaryNumbers = new Set([
   ...[1021, 1030, 1041, 1114, 1135], // No space, memory or thread
-  ...[1040, 1203, 1226], // Too many connections
+  ...tooManyConnections,
   ...[1180, 1205, 1206, 1412, 3572], // Commits and locks
   ...[1290, 1836, 1874], // The server is read-only, as during a failover.
   ...[1053, 1927, 3024, 3032, 4031], // Shutdowns and timeouts

@@ -35,8 +35,10 @@ export interface Dialect {
 export interface QuerySession {
   /** The first call of a session for a snapshot. */
   tables(): Promise<readonly ListedTable[]>;
-  /** Reads the definition of each table, before the snapshot. */
-  define(tables: readonly ListedTable[]): Promise<readonly TableDefinition[]>;
+  /** Reads the definition of each table, before the snapshot. Undefined if the server allows no second connection. */
+  define(
+    tables: readonly ListedTable[],
+  ): Promise<readonly TableDefinition[] | undefined>;
   /** Takes one snapshot of some of these tables, and returns the type of the rows of each. */
   beginSnapshot(tables: readonly ChosenTable[]): Promise<readonly DataType[]>;
   /** The rows of all of them, for a server that lists no estimates. */

@@ -79,6 +79,13 @@ export class SnapshotReader implements Reader {
     const defined = this.#options.definitions
       ? await session.define(chosen)
       : [];
+    if (!defined) {
+      log.warn(
+        "Tables are copied without their declared types and rules, because the source allows no second connection",
+        {},
+        leftOut,
+      );
+    }
     const found = await session.beginSnapshot(chosen);
     const results = chosen.map(({ name, key }, n) => (
       { name, key, type: found[n]! }
@@ -95,7 +102,7 @@ export class SnapshotReader implements Reader {
         name,
         key,
         type: this.#results[n]!.type,
-        definition: defined[n] && underTypes(defined[n], this.#options.types),
+        definition: defined?.[n] && underTypes(defined[n], this.#options.types),
       }
     ));
     this.#stage.run?.input.expect(

@@ -498,6 +498,25 @@ const situations: Record<string, Situation> = {
     assertEquals(runs.records, []);
   },
 
+  async "a user with one connection gets the rows, and a warning"(
+    server,
+    folder,
+    from,
+  ) {
+    await server
+      .sql`create user one password 'owl' connection limit 1 in role reader`;
+    const url = server.directUrl.replace("postgres:elephant", "one:owl");
+    const source = from({ url, snapshot: ["shop.stores"], definitions: true });
+    assertMatch(
+      await copy(folder, source, into(server, "h")),
+      /allows no second connection/,
+    );
+    assertEquals(
+      await server.count("h.stores"),
+      await server.count("shop.stores"),
+    );
+  },
+
   async "a table costs few round trips"(server, folder, from) {
     await server.sql.unsafe(
       `create schema many; grant usage on schema many to reader; ${

@@ -21,7 +21,12 @@ import type { QueryOptions } from "../../../sql/query/options.ts";
 import { zeroDateWarning } from "../changed_values.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { QuerySourceOptions } from "../definition.ts";
-import { misfit, serverFault, serverOf } from "../faults.ts";
+import {
+  misfit,
+  serverFault,
+  serverOf,
+  tooManyConnections,
+} from "../faults.ts";
 import { mysqlBlockRowsMin, mysqlQueryHeldMs } from "../limits.ts";
 import { loginPlanOf } from "../login_plan.ts";
 import { placeOf } from "../server_options.ts";
@@ -110,12 +115,18 @@ class Session implements QuerySession {
     return await this.#orFault(listTables(this.#connection));
   }
 
-  define(tables: readonly ListedTable[]): Promise<readonly TableDefinition[]> {
+  define(
+    tables: readonly ListedTable[],
+  ): Promise<readonly TableDefinition[] | undefined> {
     return withConnection(
       this.options,
       (db) => readDefinitions(db, tables),
       {},
       true,
+    ).catch((error) =>
+      tooManyConnections.includes(error.cause?.errno)
+        ? undefined
+        : Promise.reject(error)
     );
   }
 

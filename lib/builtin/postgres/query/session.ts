@@ -73,6 +73,8 @@ export function postgresDialect(options: Options, log: Log): Dialect {
   };
 }
 
+const tooManyConnections = "53300";
+
 const timeTypes = new Map([
   [1082, "date"],
   [1114, "timestamp"],
@@ -136,8 +138,13 @@ class Session implements QuerySession {
 
   define(
     tables: readonly PostgresTable[],
-  ): Promise<readonly TableDefinition[]> {
-    return withDatabase(this.#options, (sql) => readDefinitions(sql, tables));
+  ): Promise<readonly TableDefinition[] | undefined> {
+    return withDatabase(this.#options, (sql) => readDefinitions(sql, tables))
+      .catch((error) =>
+        error.cause?.code === tooManyConnections
+          ? undefined
+          : Promise.reject(error)
+      );
   }
 
   beginSnapshot(
