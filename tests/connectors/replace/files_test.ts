@@ -37,7 +37,9 @@ class Exports extends OnceFolder {
   async kill(sink: object): Promise<void> {
     this.#lead(endless, sink);
     await using run = this.start("once p.yaml");
-    await until(() => this.drafts().some((name) => name.endsWith("-draft")));
+    await until(() =>
+      this.drafts().some((name) => /(-draft|\.part)$/.test(name))
+    );
     run.signal("SIGKILL");
     await run.ended();
   }
@@ -45,7 +47,7 @@ class Exports extends OnceFolder {
   drafts(): string[] {
     return globSync(`${this.path}/**/.conveyor-draft*`).flatMap((path) => [
       path,
-      ...globSync(`${path}/**`),
+      ...globSync([`${path}/**`, `${path}/**/.*.parts/*`]),
     ]);
   }
 
