@@ -31,7 +31,7 @@ export class Sample implements PipelineTypes {
   type: DataType = unknownType;
   readonly #recordsMax: number;
   #bytes = 0;
-  readonly #described = Promise.withResolvers<void>();
+  readonly #ending = new AbortController();
 
   private constructor(recordsMax: number) {
     this.#recordsMax = recordsMax;
@@ -48,7 +48,7 @@ export class Sample implements PipelineTypes {
     const { stage, secrets } = await resolveConnector(source, new Grants(true));
     const options = resolvedOptions(stage, secrets),
       hide = secretHider(secrets);
-    const sample = new Sample(recordsMax), ending = new AbortController();
+    const sample = new Sample(recordsMax), ending = sample.#ending;
     const log = logTo(({ level, message, fields, problem }) => {
       const text = hide(advised(message, problem?.advice) + fieldsText(fields));
       if (level !== "debug") {
@@ -77,10 +77,9 @@ export class Sample implements PipelineTypes {
       };
       const reader = await driver.open(options, context) as Reader;
       try {
-        await Promise.race([
-          sample.#fill(reader, ending, log),
-          sample.#described.promise,
-        ]);
+        await sample.#fill(reader, ending, log).catch((error) => {
+          if (recordsMax > 0 || !ending.signal.aborted) throw error;
+        });
         return sample;
       } finally {
         ending.abort();
@@ -128,9 +127,8 @@ export class Sample implements PipelineTypes {
     this.type = joined(this.type, type);
     const hasColumns = type.kind === "object" && type.fields.length > 0;
     if (this.#recordsMax > 0 || !hasColumns) return Promise.resolve();
-    this.#described.resolve();
-    // The reader must load no rows.
-    return new Promise(() => {});
+    this.#ending.abort();
+    return Promise.reject(this.#ending.signal.reason);
   }
 
   load(): ReturnType<PipelineTypes["load"]> {
