@@ -162,11 +162,8 @@ async function compareWays(
     assert((await compare(...run)).letters.length > 0, `${run[1]}: no letter`);
 
   await sql`drop table if exists t`;
-  for (
-    const each of creationOf("t", drawLargeTable(random, "postgres", rows))
-  ) {
-    await sql.unsafe(each);
-  }
+  const columns = drawLargeTable(random, "postgres", rows);
+  for (const each of creationOf("t", columns)) await sql.unsafe(each);
   await compare("t", 'conveyor copy "$FROM" "$TO" --table t');
   for (const file of ["t.csv", "t.parquet", "t.db"]) {
     await compare(file, `conveyor copy "$FROM" ${into(file)} --table t`);
@@ -174,7 +171,10 @@ async function compareWays(
   // The idempotency keys name the inode, so both ways read one file.
   const fromParquet = (file: string, to: string) =>
     `conveyor copy ${sides[0].folder.path}/${file} ${to}`;
-  await compare("p", fromParquet("t.parquet", '"$TO" --table p'));
+  // A file with lists has no blocks.
+  if (!columns.some(({ type }) => type.endsWith("[]"))) {
+    await compare("p", fromParquet("t.parquet", '"$TO" --table p'));
+  }
   await both(({ sql }) =>
     sql.unsafe(
       `truncate t; alter table t add check (id % 4999 <> ${1 + seed % 999})`,
