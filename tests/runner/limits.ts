@@ -5,8 +5,8 @@ export const jobSecondsMax = 600;
 
 /**
  * The budgets, as time of the whole queue by the costs in the list. A machine that takes 1.4 times as long
- * still stays within two minutes and four hours, and one that takes 1.65 times as long within half an hour.
- * `jobs_test.ts` checks them.
+ * still stays within two minutes and four hours. The gate stays within half an hour on a machine that takes
+ * 1.65 times as long. `jobs_test.ts` checks the budgets.
  */
 export const quickSecondsMax = 80;
 export const gateSecondsMax = 1_080;

@@ -29,7 +29,7 @@ export interface Further {
 export class FurtherConnections<Connection extends Further> {
   readonly max: number;
   readonly #open: () => Connection;
-  /** True for those that have answered. */
+  /** The value is true once the connection has answered. */
   readonly #all = new Map<Connection, boolean>();
   #redialMs = 0;
   #cancelClose: (() => void) | undefined;

@@ -23,7 +23,7 @@ interface Database {
   /** The round trips of a read that finds nothing to do, and of a step. */
   readonly start: number;
   readonly step: number;
-  /** Those that a large table adds, because the link also counts the trips that run beside each other. */
+  /** The further trips of a large table. The link counts the trips of each of its connections. */
   readonly further?: number;
 }
 

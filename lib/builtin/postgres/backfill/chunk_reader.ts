@@ -137,7 +137,7 @@ export class ChunkReader {
     await Promise.all([connection?.close(), this.#further.close()]);
   }
 
-  /** Reads neighbouring ranges at once, and answers with those that have no hole before them. */
+  /** Reads neighbouring ranges at once, and returns their rows up to the first hole. */
   async #neighbours({ known, of }: Start, chunkRows: number): Promise<Range> {
     const further = this.#further, id = `${known.id}`;
     const rows = Math.ceil(

@@ -30,8 +30,9 @@ const deadlock = "40P01";
 export class LineWrites {
   readonly #own: Sql;
   readonly #further: FurtherConnections<ReturnType<typeof openFurther>>;
-  /** The next writes that do without COPY, and those that do without lines. */
+  /** The number of next writes that use an upsert in place of COPY. */
   #upserts = 0;
+  /** The number of next writes that go as records. */
   #pause = 0;
 
   constructor(own: Sql, options: SinkOptions, session: MirrorSession) {

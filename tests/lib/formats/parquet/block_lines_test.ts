@@ -8,7 +8,7 @@ import { parquetOf } from "../../../fixtures/formats/parquet_bytes.ts";
 import { parquetRowsInBlocks } from "../../../fixtures/formats/taken_rows.ts";
 import { Chance } from "../../../simulation/chance.ts";
 
-/** The type of a column, its usual values as JSON, and those that a block cannot have. */
+/** The type of a column, its usual values as JSON, and the values that a block cannot have. */
 const kinds: readonly (readonly [string, string, string?])[] = [
   ["smallint", "0|-7|32767"],
   ["bigint", "1|-4294967297|9223372036854775807"],
