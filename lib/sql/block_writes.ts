@@ -97,7 +97,7 @@ export class BlockWrites<C extends StoredColumn> {
         this.#pauseLeft = Math.max(0, this.#pauseLeft - rows);
         done(rows);
       }
-      this.#hasWritten = true;
+      this.#hasWritten = this.keeper.hasRows = true;
     }
   }
 

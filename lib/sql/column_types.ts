@@ -26,7 +26,7 @@ import {
 import { UsualValues } from "../table/usual_values.ts";
 import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
-import { floatSpelling, spellingOf } from "./spelling.ts";
+import { clockSpelling, floatSpelling, spellingOf } from "./spelling.ts";
 import type { ChosenType, Column, Table } from "./table.ts";
 import { type FirstType, textType } from "./table_change.ts";
 
@@ -34,6 +34,10 @@ import { type FirstType, textType } from "./table_change.ts";
 const number: DataType = { kind: "bigDecimal" };
 const boolean: DataType = { kind: "boolean" };
 const json: DataType = { kind: "json" };
+
+/** Each finds the digits after the point of a JSON value. */
+const floatDigits = /^"?-?\d*(?:\.(\d+)|\d)"?$/;
+const secondDigits = /^"\d\d:\d\d:\d\d(?:\.(\d+))?"$/;
 
 /** Gets a value as `fits` does. Returns true to stop. */
 type Visitor = (
@@ -88,7 +92,9 @@ export class ColumnValues {
     const type = usual ? this.#kept(usual, fresh) : fresh;
     const isTextToBeExact = !usual && type.kind === "string" &&
       (first.kind !== "string" || shown.kind === "number");
-    const spelling = isFloat(type) ? this.#zeros() : this.#spelling(type);
+    const spelling = isFloat(type)
+      ? floatSpelling(this.#paddedDigits(floatDigits))
+      : this.#spelling(type);
     const isDoubtful = usual?.kind === "string" && fresh.kind !== "string" &&
       isDoubtfulText(
         this.#past!.former!,
@@ -228,6 +234,9 @@ export class ColumnValues {
   #spelling(type: DataType): string | undefined {
     let spelling: string | undefined;
     if (type.kind !== "boolean" && type.kind !== "time") return undefined;
+    if (type.kind === "time" && type.form === "clock") {
+      return clockSpelling(this.#paddedDigits(secondDigits));
+    }
     this.#each((bytes, start, end) => {
       if (bytes[start] !== char.quote) return true;
       if (end - start === 2) return false;
@@ -238,16 +247,16 @@ export class ColumnValues {
     return spelling;
   }
 
-  /** If floats have trailing zeros, their spelling has the digits after the point that all have. */
-  #zeros(): string | undefined {
+  /** The number of digits after the point that all values have. It is 0 if no value has a trailing zero. */
+  #paddedDigits(pattern: RegExp): number {
     let least = Infinity, isPadded = false;
     this.#each((bytes, start, end) => {
-      const found = /^"?-?\d*(?:\.(\d+)|\d)"?$/.exec(textIn(bytes, start, end));
+      const found = pattern.exec(textIn(bytes, start, end));
       if (found) least = Math.min(least, found[1]?.length ?? 0);
       isPadded ||= !!found?.[1]?.endsWith("0");
       return least === 0;
     });
-    return isPadded ? floatSpelling(least) : undefined;
+    return isPadded ? least : 0;
   }
 
   /** Visits the values of accepted records, unless any type of the column would hold them, or `usual` has them. */

@@ -1,8 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * A spelling says how the records write the booleans, floats or timestamps of a column: `True`, `0.00`, or
- * `0000-00-00 00:00:00+02:00`. The column's mark stores it. So if the column becomes text, the stored values
- * look like later ones, sort with them, and still match as keys.
+ * A spelling says how the records write the booleans, floats or times of a column: `True`, `0.00`,
+ * `00:00:00.000`, or `0000-00-00 00:00:00+02:00`. The column's mark stores it. So if the column becomes text,
+ * the stored values look like later ones, sort with them, and still match as keys.
  */
 import type { DataType } from "../table/data_type.ts";
 import { inferredDigitsMax } from "../table/limits.ts";
@@ -47,6 +47,16 @@ export function floatSpelling(scale: number): string | undefined {
 /** The least number of digits after the point. */
 export function floatScale(spelling: string | undefined): number {
   return /^0\.(0+)$/.exec(spelling ?? "")?.[1]?.length ?? 0;
+}
+
+/** The spelling of times of day that have at least `digits` digits after the seconds. */
+export function clockSpelling(digits: number): string | undefined {
+  return digits > 0 ? `00:00:00.${"0".repeat(digits)}` : undefined;
+}
+
+/** The least number of digits after the seconds. */
+export function clockDigits(spelling: string | undefined): number {
+  return /^00:00:00\.(0+)$/.exec(spelling ?? "")?.[1]?.length ?? 0;
 }
 
 /** The shortest text that has all digits of a double, with zeros up to `scale` digits after the point. */

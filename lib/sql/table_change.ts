@@ -167,7 +167,7 @@ export function reportChange(
 
 function respells(from: DataType, to: DataType): boolean {
   return to.kind === "string" &&
-    (isFloat(from) || from.kind === "time" && from.form === "instant");
+    (isFloat(from) || from.kind === "time" && from.form !== "date");
 }
 
 function wideningWarning(from: DataType, to: DataType): string {

@@ -44,6 +44,7 @@ import {
 import {
   refuseMisfits,
   refuseTexts,
+  textBorder,
   type ValuesOf,
   wideningFor,
 } from "./widenings.ts";
@@ -63,6 +64,8 @@ export class TableChanged extends Error {
 }
 
 export class TableKeeper<C extends StoredColumn> {
+  /** False until the first batch has its rows. That batch decides the types as a whole. */
+  hasRows = false;
   readonly #options: TableOptions;
   /** The same for a table that is missing. */
   readonly #forNew: TableOptions;
@@ -132,23 +135,27 @@ export class TableKeeper<C extends StoredColumn> {
 
   /**
    * Reads the table again, changes it for the batch, and gives the rows to `commit`. If that throws
-   * `TableChanged`, the same is done for the rest. Reports the records that are no rows, and returns the
-   * last rows. Undefined if the table is missing, and no record has a field.
+   * `TableChanged`, or at a `textBorder`, the same is done for the rest. Reports the records that are no rows,
+   * and returns the last rows. Undefined if the table is missing, and no record has a field.
    */
   async write(
     batch: BatchView,
     call: Pick<SessionCall, "refuse">,
     commit: (rows: Rows<C>, indexes: readonly number[]) => Promise<void>,
   ): Promise<Rows<C> | undefined> {
-    for (let from = 0, round = 0; round <= tableChangesMax; round++) {
-      const rows = await this.#rows(batch);
+    for (let from = 0, round = 0; round <= tableChangesMax;) {
+      const table = this.hasRows && this.#table;
+      const stop = table &&
+        textBorder(new Rows(batch, table), from, this.#values);
+      const rows = await this.#rows(stop ? batch.slice(0, stop) : batch);
       if (!rows) return void this.#refuseAll(batch, call);
-      let end = batch.count;
+      let end = stop || batch.count;
       try {
         await commit(rows, rows.accepted.filter((i) => i >= from));
       } catch (error) {
         if (!(error instanceof TableChanged)) throw error;
         end = Math.max(from, error.from);
+        round++;
       }
       for (const [i, refusal] of rows.refusals) {
         if (i >= from && i < end) call.refuse(i, refusal);
@@ -205,6 +212,7 @@ export class TableKeeper<C extends StoredColumn> {
 
   /** Only a snapshot gets the casts, because released pipelines have stored their values without them. */
   async #convert(rows: Rows): Promise<void> {
+    this.hasRows = true;
     await this.#binaries.convert(rows);
     if (this.#store.lacksZeroBytes) {
       handleZeroBytes(rows, !!this.#options.remove_zero_bytes);

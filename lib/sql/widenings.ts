@@ -35,6 +35,24 @@ export function wideningFor(
   return widened.length > 0 ? { isTyped, added: [], widened } : undefined;
 }
 
+/**
+ * The first record after `from` that turns a column into text. The records before it are stored in the old
+ * type, so the borders of batches do not decide which values the database spells anew.
+ */
+export function textBorder(
+  rows: Rows,
+  from: number,
+  valuesOf: ValuesOf,
+): number | undefined {
+  const borders = rows.table.columns.flatMap((column) => {
+    const type = column.chosen?.type;
+    if (!type || /^(null|string|json)$/.test(type.kind)) return [];
+    const [first = from] = valuesOf(rows, column).textMakers(type);
+    return first > from ? [first] : [];
+  });
+  return borders.length > 0 ? Math.min(...borders) : undefined;
+}
+
 /** For `keep_types`. `kept` has the names of the columns that have had a type before the sink's first write. */
 export function refuseTexts(
   rows: Rows,

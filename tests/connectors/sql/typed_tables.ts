@@ -34,6 +34,8 @@ const histories: readonly (readonly string[])[] = [
   ["2026-01-31", "01/02/2026"],
   ["2026-01-31", "2026-01-31T13:45:00Z"],
   ["13:45:00.5", "24:00:01"],
+  ["09:05:00.000", "23:59:59.120", "23:59:59.1234", "noon"],
+  ["23:59:59.125", "09:05:00", "noon"],
   ["2026-01-31T13:45:00.100Z", "2026-01-31T13:45:00.123456789Z"],
   ["2026-01-31 13:45:00", "2026-01-31 13:45:00.25", "now"],
   ["2026-01-31 13:45-03:30", "2026-01-31 13:45:01-03:30", "infinity"],
@@ -69,6 +71,39 @@ export async function typedSteps(
       "x",
     ]);
     assertMatch(stage.logged.join(), /now all have one spelling/);
+  });
+
+  await t.step("widens alike wherever a batch ends", async () => {
+    const records = [
+      ["1.5", "True", "09:05:00.5", "2026-01-31T13:45:00Z"],
+      ["1e-7", "TRUE", "09:05:00.500", "2026-01-31T13:45:00+02:00"],
+      ["x", "false", "09:05:00.50", "2026-01-31 13:45Z"],
+      ["1e-7", "x", "x", "2026-01-31T13:45:00.000Z"],
+      ["2.50", "TRUE", "09:05:00.500", "x"],
+    ].map(([a, b, c, d], n) => cells({ n: `${n}`, a, b, c, d }));
+    const results = [];
+    for (let border = 1; border < records.length; border++) {
+      await using sink = await open(`border${border}`);
+      for (const part of [[0, 1], [1, border], [border]]) {
+        const batch = records.slice(...part);
+        assertEquals(await sink.write(batch), batch.map(() => "ok"));
+      }
+      results.push(await rows(`select * from border${border} order by n`));
+    }
+    for (const each of results) assertEquals(each, results[0]);
+    assertEquals(results[0]![4], "4|2.50|TRUE|09:05:00.500|x");
+  });
+
+  await t.step("keeps the spelling of a writer's first batch", async () => {
+    for (const batch of [["1.5"], ["1e-7", "x"]]) {
+      await using sink = await open("appended");
+      await sink.write(batch.map((v) => cells({ v })));
+    }
+    assertEquals(await rows("select v from appended order by v"), [
+      "1.5",
+      "1e-7",
+      "x",
+    ]);
   });
 
   await t.step("keeps keys apart that differ only as texts", async () => {

@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
 import {
   booleanWords,
+  clockDigits,
+  clockSpelling,
   spellingOf,
   timestampSpelling,
 } from "../../../lib/sql/spelling.ts";
@@ -21,6 +23,10 @@ Deno.test("spellingOf() keeps the form of a timestamp, and none of its digits", 
       ["2026-01-31", undefined],
     ]
   ) assertEquals(spellingOf(type, value!), spelling);
+});
+
+Deno.test("clockDigits() reads what clockSpelling() writes", () => {
+  for (const n of [0, 1, 6]) assertEquals(clockDigits(clockSpelling(n)), n);
 });
 
 Deno.test("timestampSpelling() ignores a mark that a user has edited", () => {

@@ -12,6 +12,7 @@ import { primaryKeyOf } from "../../../sql/new_columns.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import {
   booleanWords,
+  clockDigits,
   floatScale,
   timestampSpelling,
 } from "../../../sql/spelling.ts";
@@ -263,8 +264,9 @@ function spelled(value: string, { type, spelling }: ChosenType): string {
     spelling,
     type.form === "instant",
   );
+  const least = type.form === "clock" ? clockDigits(spelling) : digits;
   const rest = `coalesce(concat('.', nullif(${
-    padded(`trim(trailing '0' from ${fraction})`, digits)
+    padded(`trim(trailing '0' from ${fraction})`, least)
   }, '')), '')`;
   const [, hours = "+00", minutes = "00"] = /^(.\d\d):?(\d\d)?$/.exec(zone) ??
     [];

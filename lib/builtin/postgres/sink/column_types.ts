@@ -7,6 +7,7 @@ import { copiedMark } from "../../../sql/definitions/copied_table.ts";
 import type { FormerTypes } from "../../../sql/replace/former_types.ts";
 import {
   booleanWords,
+  clockDigits,
   floatScale,
   floatSpelling,
   type TimestampSpelling,
@@ -121,12 +122,23 @@ export function conversionOf({ name, from, type }: Widening): string {
     const [no, yes] = booleanWords(from.spelling);
     return `case when ${value} then '${yes}' when not ${value} then '${no}' end`;
   }
+  if (was.kind === "time" && was.form === "clock") {
+    const fraction = fractionText(value, clockDigits(from.spelling));
+    return `left(${value}::text, 8) || ${fraction}`;
+  }
   return was.kind === "time" && /^(local|instant)$/.test(was.form)
     ? timestampText(
       value,
       timestampSpelling(from.spelling, was.form === "instant"),
     )
     : `${value}::text`;
+}
+
+/** The point and at least `digits` digits after the seconds. It is empty if there are none. */
+function fractionText(time: string, digits: number): string {
+  const used = `rtrim(to_char(${time}, 'US'), '0')`;
+  const fraction = `rpad(${used}, greatest(length(${used}), ${digits}), '0')`;
+  return `coalesce('.' || nullif(${fraction}, ''), '')`;
 }
 
 function timestampText(
@@ -138,10 +150,7 @@ function timestampText(
   const time = zone
     ? `(${value} at time zone interval '${hours}:${minutes}')`
     : value;
-  const used = `rtrim(to_char(${time}, 'US'), '0')`;
-  const fraction = `rpad(${used}, greatest(length(${used}), ${digits}), '0')`;
-  const seconds =
-    `to_char(${time}, ':SS') || coalesce('.' || nullif(${fraction}, ''), '')`;
+  const seconds = `to_char(${time}, ':SS') || ${fractionText(time, digits)}`;
   // `to_char` would drop the era, and has no text for infinity.
   return `case when ${time} >= '0001-01-01' and isfinite(${value})
     then to_char(${time}, 'YYYY-MM-DD"${separator}"HH24:MI') || ${
