@@ -3,6 +3,7 @@ import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { errorWith } from "../base/problem.ts";
+import type { StoredWait } from "../mirror/copy_report.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import type { Failure } from "../records/flow/failure.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
@@ -20,6 +21,7 @@ import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
 import { isLasting, Stall, type Trouble } from "./stall.ts";
+import { retryWaitingTables } from "./waiting_tables.ts";
 
 export interface OnceCounts {
   readonly read: number;
@@ -50,6 +52,8 @@ export interface OnceOptions {
 type ReadToEnd = SourceToEnd | AddressToEnd;
 
 export class OnceRun {
+  /** The tables that a mirror still skips after `read`. */
+  waits: readonly StoredWait[] = [];
   readonly #router: LocalRouter;
   readonly #pipeline: CompiledPipeline;
   readonly #options: OnceOptions;
@@ -129,14 +133,24 @@ export class OnceRun {
       }
     }
     const isBuffered = this.#sources.keys().some(isBufferReader);
-    const first = [...this.#sources].filter(([id]) => !isBufferReader(id));
-    const reads = first.map(async ([id, source]) => {
-      const read = source.read();
-      const buffer = this.#sources.get(id + readerSuffix);
-      await (buffer ? this.#readBuffer(buffer, read) : read);
+    const first = [...this.#sources.keys()].filter((id) => !isBufferReader(id));
+    const readAll = (stageIds: readonly string[]) =>
+      Promise.all(stageIds.map(async (id) => {
+        const read = this.#sources.get(id)!.read();
+        const buffer = this.#sources.get(id + readerSuffix);
+        await (buffer ? this.#readBuffer(buffer, read) : read);
+      }));
+    const reading = readAll(first).then(async () => {
+      if (signals.draining.aborted) return;
+      this.waits = await retryWaitingTables(
+        records,
+        id,
+        readAll,
+        signals.closing,
+      );
     });
     if (!isBuffered) void this.#endLingering();
-    await this.watch(Promise.all(reads));
+    await this.watch(reading);
     for (const each of own) each.requireWhole();
   }
 

@@ -21,6 +21,7 @@ import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { onDirectory } from "./next_steps.ts";
+import { requireNoWaits } from "../../once/waiting_tables.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
@@ -139,6 +140,7 @@ export async function runJob(
   const failure = await working
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(async () => {
+      requireNoWaits(run.waits);
       if (tables.results.length === 0 || run.counts.refused > 0) return;
       for await (const _ of letters.list()) return;
       if (Object.keys(await gaps()).length > 0) return;

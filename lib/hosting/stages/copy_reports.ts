@@ -94,13 +94,18 @@ export function copyReports(
   }));
 }
 
-/** The tables that the mirrors of a pipeline skip, unless the source no longer has them. */
-export function waitsOf(state: GapState, pipelineId: string): StoredWait[] {
+/** The tables that the mirrors of a pipeline skip. */
+export function storedWaits(state: GapState, pipelineId: string): StoredWait[] {
   const pipeline = state.pipelines.get(pipelineId);
-  const all = (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
+  return (pipeline ? pathsOf(storedPlan(pipeline)) : []).flatMap(
     ({ mirror: { id: stageId } }): StoredWait[] =>
       JSON.parse(noteIn(state, { pipelineId, stageId }, waitsName) ?? "[]"),
   );
+}
+
+/** The stored waits, without the tables that the source no longer reports. */
+export function waitsOf(state: GapState, pipelineId: string): StoredWait[] {
+  const all = storedWaits(state, pipelineId);
   const entries = all.length > 0 ? entriesOf(state, pipelineId) : [];
   return all.filter(({ schema, name }) =>
     entries.length === 0 ||

@@ -19,6 +19,8 @@ testOrSkip(postgresMissing, "once brings a mirror up to date", async (t) => {
   await sql`create database copy`;
   await sql`create table t (n int primary key, text text)`;
   await sql`insert into t select n, 'a' from generate_series(1, 3000) n`;
+  await sql`create table u as select 1 as n`;
+  await sql`alter table u add primary key (n)`;
   const copy = server.clientOf("copy");
   await using _ = { [Symbol.asyncDispose]: () => copy.end() };
   const assertEqual = async (): Promise<void> =>
@@ -30,7 +32,7 @@ testOrSkip(postgresMissing, "once brings a mirror up to date", async (t) => {
     (await sql`select from pg_replication_slots union all select from pg_publication`)
       .length;
   using folder = new OnceFolder();
-  const source = { url, tables: ["public.t"], existing_rows: true };
+  const source = { url, tables: ["public.*"], existing_rows: true };
   const target = { url: url.replace(/\w+$/, "copy"), mirror: true };
   folder.pipeline({
     read: { connector: { postgres: source } },
@@ -55,6 +57,27 @@ testOrSkip(postgresMissing, "once brings a mirror up to date", async (t) => {
       before!.lsn
     }::text::pg_lsn`;
     assertEquals(moved.length, 1);
+  });
+
+  await t.step("it fails until a table that waits is filled", async () => {
+    await copy`alter table t add constraint c check (text <> 'c')`;
+    await sql`update t set text = 'c' where n = 3`;
+    for (const _ of ["begins to wait", "still waits"]) {
+      const { finished, error } = await folder.once("--data-dir d", 78);
+      assertEquals(finished, false);
+      assertMatch(`${error}`, /"public.t" waits for a fix: .*constraint "c"/);
+    }
+    await copy`alter table t drop constraint c`;
+    await folder.once("--data-dir d");
+    await assertEqual();
+  });
+
+  await t.step("it forgets the wait of a dropped table", async () => {
+    await copy`alter table u add check (n < 2)`;
+    await sql`insert into u values (2)`;
+    await folder.once("--data-dir d", 78);
+    await sql`drop table u`;
+    await folder.once("--data-dir d");
   });
 
   await t.step("only `delete` removes the slot of a directory", async () => {
