@@ -21,6 +21,8 @@ export class FieldWarnings {
   readonly #stage: StageContext;
   readonly #warnings: ValueWarnings;
   #version = "";
+  /** The names and types of the columns. It lacks the types that the sink widens, as that repairs no cause of a warning. */
+  #layout = "";
   /** The columns for which a record has had a value. */
   readonly #filled = new Set<string>();
   /** The columns that have got the warning of empty cells. */
@@ -35,7 +37,12 @@ export class FieldWarnings {
   add(rows: Rows): void {
     const { name: table, version, columns, names } = rows.table;
     const warnings = this.#warnings;
-    if (version !== this.#version) warnings.clear();
+    if (version !== this.#version) {
+      const layout = columns.map((it) => [it.name, it.chosen ? "" : it.type])
+        .join();
+      if (layout !== this.#layout) warnings.clear();
+      this.#layout = layout;
+    }
     this.#version = version;
     for (const [name, records] of rows.unknownFields) {
       const warning = names.includes(name) ? computedField : unknownField;

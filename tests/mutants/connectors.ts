@@ -295,6 +295,22 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "!isShorter",
   }],
 }, {
+  name: "sql widens a column to text at the border of a batch",
+  job: "connectors/postgres/created_tables",
+  edits: [{
+    file: "lib/sql/widenings.ts",
+    from: "first > from ? [first] : []",
+    to: "first < 0 ? [first] : []",
+  }],
+}, {
+  name: "once succeeds while a table of a mirror waits",
+  job: "connectors/commands/once",
+  edits: [{
+    file: "lib/command/once/once_job.ts",
+    from: "requireNoWaits(run.waits);",
+    to: "requireNoWaits([]);",
+  }],
+}, {
   name: "sql acknowledges the half of a batch that it had no time for",
   job: "lib/sql/halves",
   edits: [{

@@ -73,6 +73,20 @@ for (const flavor of flavors) {
       );
       assertEquals(await server.count("made"), 4);
 
+      await using clocks = await sinkOf({
+        table: "clocks",
+        create: true,
+        key: ["at"],
+      });
+      const times = ["09:05:00.000", "23:59:59.120", "noon"];
+      for (const batch of [times.slice(0, 1), times.slice(1)]) {
+        await clocks.write(batch.map((at) => JSON.stringify({ at })));
+      }
+      assertEquals(
+        await server.client("select at from clocks order by at"),
+        `${times.join("\n")}\n`,
+      );
+
       const options = optionsOf(mysqlSink, {
         url,
         table: "made",

@@ -106,6 +106,16 @@ export async function typedSteps(
     ]);
   });
 
+  await t.step("repeats no warning after a widening", async () => {
+    const stage = stageOf(), columns = { v: "json.v", w: "json.typo" };
+    await using sink = await open("warned", { columns }, stage);
+    for (const v of ["1", "x"]) await sink.write([cells({ v })]);
+    assertEquals(
+      stage.logged.filter((it) => /No record has/.test(it)).length,
+      1,
+    );
+  });
+
   await t.step("keeps keys apart that differ only as texts", async () => {
     const options = { key: ["id"], on_conflict: "update" };
     for (const [k, other] of ["01", "1.0", "1e0", ""].entries()) {
