@@ -67,6 +67,8 @@ export interface StageRun {
   readonly id: string;
   /** If true, a set of tables gives one record for each table, with its `table` and its `columns`. */
   readonly listsTables?: boolean;
+  /** True if the run only looks at the first records, so the source need not prepare a cursor. */
+  readonly isSample?: boolean;
   /** Says that the reader of standard output has left, as `head` does. Resolves only if the run goes on. */
   outputClosed(): Promise<void>;
   awsKeys(login: UserLogin): Promise<DatedKeys>;

@@ -6,7 +6,7 @@ import { crc32 } from "node:zlib";
 import { systemClock } from "../../base/clock.ts";
 import { nextTurn } from "../../base/pause.ts";
 import { compressionOf } from "../../formats/compression.ts";
-import { readAt } from "./disk.ts";
+import { fill } from "./disk.ts";
 import type { FileNotes, FileTimes } from "./file_cursor.ts";
 import { fileCompareBytesPerMs, fileReadBytes } from "./limits.ts";
 
@@ -78,8 +78,12 @@ async function sumOf(
   end: number,
   { summed, sum }: Sum,
 ): Promise<Sum> {
+  // A new buffer for each read would leave over 100 MiB to the collector.
+  let buffer: Uint8Array | undefined;
   while (summed < end) {
-    const chunk = readAt(file, summed, Math.min(fileReadBytes, end - summed));
+    buffer ??= new Uint8Array(Math.min(fileReadBytes, end - summed));
+    const room = buffer.subarray(0, end - summed);
+    const chunk = room.subarray(0, fill(room, file, summed));
     if (chunk.length === 0) break;
     // The time in a gzip header is no part of the content.
     if (summed === 0 && compressionOf(chunk) === "gzip") chunk.fill(0, 4, 8);

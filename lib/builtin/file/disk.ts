@@ -11,15 +11,24 @@ export function readAt(
   byte: number,
   length: number,
 ): Uint8Array {
-  const bytes = new Uint8Array(length);
+  const bytes = new Uint8Array(length), filled = fill(bytes, file, byte);
+  return filled < length ? bytes.slice(0, filled) : bytes;
+}
+
+/** Reads from the position `byte` into `bytes`, and returns the count. It is less only at the end of the file. */
+export function fill(
+  bytes: Uint8Array,
+  file: Deno.FsFile,
+  byte: number,
+): number {
   file.seekSync(byte, Deno.SeekMode.Start);
   let filled = 0;
-  while (filled < length) {
+  while (filled < bytes.length) {
     const count = file.readSync(bytes.subarray(filled));
-    if (count === null) return bytes.slice(0, filled);
+    if (count === null) break;
     filled += count;
   }
-  return bytes;
+  return filled;
 }
 
 /** Creates the file and its folders if they are missing. */

@@ -157,7 +157,8 @@ class OpenBinaryFile implements SourceFile {
       (!isUnread || times.modifiedMs === before.modifiedMs);
     const checksum = isReported ? before.checksum : await this.#checksum(size);
     // A file without a row may be arriving, and each poll would sum it from its start.
-    const end = isUnread && checksum === 0 ? 0 : size;
+    const isArriving = isUnread && checksum === 0;
+    const end = isArriving || this.#settings.stage.run?.isSample ? 0 : size;
     await this.#sum.extend(end, isUnread && !isReported);
     const { summed, sum } = this.#sum;
     this.bookmark = { ...before, ...times, summed, sum };

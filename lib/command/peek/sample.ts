@@ -68,6 +68,7 @@ export class Sample implements PipelineTypes {
         run: {
           id: "peek",
           listsTables,
+          isSample: true,
           outputClosed: () => Promise.resolve(),
           awsKeys: runKeys(),
           input: new InputShare(),

@@ -1,7 +1,9 @@
 /** A corrected file is read again with new keys, and a file with the same bytes is not. */
 import { Buffer } from "node:buffer";
-import { gzipSync } from "node:zlib";
+import { crc32, gzipSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
+import { ContentSum } from "../../../../lib/builtin/file/content_sum.ts";
+import { Sample } from "../../../../lib/command/peek/sample.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
 import { bytesOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { Follower } from "../../../fixtures/drivers/file_follower.ts";
@@ -219,4 +221,32 @@ Deno.test("file finds a correction that keeps the time of the file", () =>
       follow: false,
     });
     assertEquals((await second.read()).length, length);
+  }));
+
+Deno.test("a look at the columns of a Parquet file reads only its ends, and a sum uses one buffer", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.parquet`, { prototype } = Deno.FsFile;
+    const rows = Array.from({ length: 8 }, () => rowsWith("1")).flat();
+    write(path, await parquetOf(rows.map((v, n) => ({ v: n + v }))), 1);
+    const { readSync } = prototype, { size } = Deno.statSync(path);
+    const buffers = new Set<ArrayBufferLike>();
+    let bytes = 0;
+    using _restore = { [Symbol.dispose]: () => prototype.readSync = readSync };
+    prototype.readSync = function (into) {
+      buffers.add(into.buffer);
+      bytes += into.length;
+      return readSync.call(this, into);
+    };
+    const options = JSON.stringify({ path, follow: false });
+    const source = { name: "file", role: "source", options } as const;
+    const { fields } = await Sample.of(source, 60_000, () => {}, 0);
+    assertEquals(fields, [{ field: "v", type: "text" }]);
+    assert(bytes < size / 2, `${bytes} of ${size} bytes`);
+
+    buffers.clear();
+    using file = Deno.openSync(path);
+    const sum = new ContentSum(file, { summed: 0, sum: 0 });
+    await sum.extend(size);
+    assertEquals(buffers.size, 1);
+    assertEquals(sum.sum, crc32(Deno.readFileSync(path)));
   }));
