@@ -39,6 +39,9 @@ export const heapTrimMs = 60_000;
 export const heapSlackBytes = 12 * 1024 * 1024;
 /** A server that has grown by this much returns the free memory of glibc. */
 export const mallocSlackBytes = 2 * 1024 * 1024;
+/** When `once` or `copy` has so much memory, it trims its heap sooner, and buffers of `mallocDirectBytes` return to the system as they are freed. */
+export const onceFrugalBytes = 232 * 1024 * 1024;
+export const mallocDirectBytes = 900_000;
 /** Above this share of the memory limit, a server checks its memory at each beat, and trims after each growth. */
 export const tightMemoryShare = 0.7;
 /** A trim stops the thread for 2 ms for each MiB that is alive. So a heap that uses more than this is left to V8. */

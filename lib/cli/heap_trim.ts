@@ -1,5 +1,5 @@
 /**
- * Returns the unused heap of a server's main thread to the system. Under the lightest steady load, V8
+ * Returns the unused heap of the main thread to the system. Under the lightest steady load, V8
  * lets the young generation grow to 64 MiB, and only a flag of `deno` itself could limit it. A full
  * collection makes it small again.
  */
@@ -37,11 +37,19 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
 export function keepHeapTrimmed(): Disposable {
   // Loading the modules has made the young generation grow, and the first pipelines will do so again.
   trimHeap();
+  return trimWhenGrown();
+}
+
+/** Costs nothing in the first second, so a short command can use it too. From `frugalRss` on, memory counts as tight. */
+export function trimWhenGrown(frugalRss = Infinity): Disposable {
   let last = { ...heapNow(), atMs: -Infinity };
-  const malloc = openMallocTrim();
+  const malloc = openMallocTrim(frugalRss);
   // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;
-  const tightRss = memoryBounds().limitBytes * tightMemoryShare;
+  const tightRss = Math.min(
+    memoryBounds().limitBytes * tightMemoryShare,
+    frugalRss,
+  );
   let leastRss = Infinity;
   const look = (): void => {
     const memory = Deno.memoryUsage();

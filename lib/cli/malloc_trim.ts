@@ -2,7 +2,7 @@
  * Returns the free memory of glibc to the system. The buffers of batches leave holes between small allocations,
  * and glibc keeps their pages.
  */
-import { mallocSlackBytes } from "../base/limits.ts";
+import { mallocDirectBytes, mallocSlackBytes } from "../base/limits.ts";
 import { processPermits } from "../base/permissions.ts";
 
 export interface MallocTrim extends Disposable {
@@ -10,20 +10,30 @@ export interface MallocTrim extends Disposable {
   look(rss: number): boolean;
 }
 
-/** Undefined if the system has no glibc, or the process lacks `--allow-ffi`. */
-export function openMallocTrim(): MallocTrim | undefined {
+/** The parameter M_MMAP_THRESHOLD of `mallopt`. */
+const mmapThreshold = -3;
+
+/**
+ * Undefined if the system has no glibc, or the process lacks `--allow-ffi`. Once the process has `frugalRss` bytes, each
+ * large buffer gets its own pages. They return when the buffer is freed, which costs a twentieth more time.
+ */
+export function openMallocTrim(frugalRss = Infinity): MallocTrim | undefined {
   if (Deno.build.os !== "linux" || !processPermits.query({ name: "ffi" })) {
     return undefined;
   }
   try {
     const glibc = Deno.dlopen("libc.so.6", {
       malloc_trim: { parameters: ["usize"], result: "i32" },
+      mallopt: { parameters: ["i32", "i32"], result: "i32" },
     });
     let leastRss = 0;
     return {
       look(rss) {
         leastRss = Math.min(leastRss, rss);
         if (rss - leastRss < mallocSlackBytes) return false;
+        if (rss >= frugalRss) {
+          glibc.symbols.mallopt(mmapThreshold, mallocDirectBytes);
+        }
         glibc.symbols.malloc_trim(0n);
         leastRss = Deno.memoryUsage().rss;
         return true;

@@ -34,7 +34,7 @@ export const postgresKeptBytesMax = 2 * 1024 * 1024;
 export const postgresBatchRecords = 50_000;
 export const postgresBatchBytes = 8 * 1024 * 1024;
 /** The same if blocks come. Their lines are about half as large, and several connections share them. */
-export const postgresBlockBatchBytes = 16 * 1024 * 1024;
+export const postgresBlockBatchBytes = 12 * 1024 * 1024;
 /** Bytes of lines for each connection of a sink. Fewer lines use fewer connections. */
 export const postgresPartBytesMin = 512 * 1024;
 /** Time for which one of several connections waits for a lock, which another of them may have. Then one connection writes the next steps. */

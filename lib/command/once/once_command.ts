@@ -1,5 +1,7 @@
 /** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import { onceFrugalBytes } from "../../base/limits.ts";
+import { trimWhenGrown } from "../../cli/heap_trim.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { endSignal, waitOf } from "./local_job.ts";
@@ -25,8 +27,11 @@ export async function onceCommand(
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
   const waitMs = waitOf(flags);
   await using stack = new AsyncDisposableStack();
+  stack.use(trimWhenGrown(onceFrugalBytes));
   const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);
   const line = stack.use(new ProgressLine(prints)), borrowed: string[] = [];
+  const signal = endSignal(call, stack, borrowed);
+  const job = stack.use(new AsyncDisposableStack());
   const outcome = await runJob(pipeline, {
     dataDir: flags.text("data-dir"),
     replay,
@@ -36,17 +41,19 @@ export async function onceCommand(
     borrowed,
     needsServers: manner.needsServers,
     storing: session.patient,
-    signal: endSignal(call, stack, borrowed),
+    signal,
     progress: (now) => line.show(now),
     onWarning: (warning) => {
       clearLine();
       note(`Warning: ${warning}`);
     },
-  }, stack);
+  }, job);
   clearLine();
   const { finished, written, replace = [] } = outcome.result;
   const isWritten = finished && written + replace.length > 0 &&
     replace.every((each) => each.outcome === "replaced");
+  // The look at the target loads a driver, for which the run's threads make room.
+  if (isWritten && manner.columns) await job.disposeAsync();
   const columns = isWritten ? await manner.columns?.(outcome) : undefined;
   reportRun(call, outcome, { ...manner, columns });
 }
