@@ -14,13 +14,15 @@ interface Bar {
   readonly close: string;
   readonly open: string;
   readonly isClosed: boolean;
+  /** Its name in SQL, if the bar is a trigger. */
+  readonly table?: string;
 }
 
 const object = "freeze of the source";
 const prefix = "conveyor_freeze_";
 const refusal =
   "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'This database was frozen by conveyor cutover'";
-const noTable = 1146, needsTrust = 1419, isReadOnly = 3989;
+const noTable = 1146, needsTrust = 1419, isReadOnly = 3989, lacksRight = 1044;
 
 export async function freezingOf(
   db: Connection,
@@ -45,9 +47,25 @@ export async function setFrozen(
   schemas: readonly string[],
   isFrozen: boolean,
 ): Promise<void> {
-  for (const { close, open, isClosed } of await barsOf(db, schemas)) {
-    if (isClosed !== isFrozen) await db.query(isFrozen ? close : open);
-  }
+  const bars = (await barsOf(db, schemas))
+    .filter(({ isClosed }) => isClosed !== isFrozen);
+  if (isFrozen) await lockTables(db, bars);
+  for (const { close, open } of bars) await db.query(isFrozen ? close : open);
+  await db.query("UNLOCK TABLES");
+}
+
+/**
+ * A write that the first trigger refuses leaves its transaction open. Its locks would block the other triggers, and
+ * also the way back. So no session may write until all triggers exist.
+ */
+async function lockTables(db: Connection, bars: readonly Bar[]): Promise<void> {
+  const locks = new Set(
+    bars.flatMap(({ table }) => table ? `${table} WRITE` : []),
+  );
+  if (locks.size === 0) return;
+  await db.query(`LOCK TABLES ${[...locks].join(", ")}`).catch((error) => {
+    if (!isServerError(error) || error.errno !== lacksRight) throw error;
+  });
 }
 
 async function barsOf(
@@ -81,6 +99,7 @@ async function barsOf(
         close: creation(trigger, event, quoted(schema, name)),
         open: `DROP TRIGGER IF EXISTS ${trigger}`,
         isClosed: closed.has(trigger),
+        table: quoted(schema, name),
       };
     })
   );
