@@ -9,6 +9,7 @@ import { base64Text } from "./encoded_text.ts";
 const field =
   /([\w.-]+)"?\s*(?:=|(?<="):)\s*(?:"([^"]*)"|'([^']*)'|([^\s&;,#]+))/g;
 const secretName = /pass|pwd|secret|token|key|sig|auth|cred|session|code/i;
+const databaseScheme = /^(postgres(ql)?|mysql|mariadb)$/i;
 /** A shorter part of a web address is a word such as "api" or "hooks". */
 const webPartCharsMin = 6;
 
@@ -28,10 +29,15 @@ export function partsOf(secret: string): string[] {
   ].filter((part) => part !== "");
 }
 
-/** A user without a password is a token. `URL` cannot parse a URL with several hosts. */
+/**
+ * A user without a password is a token, but not in a database, whose advice names its roles. `URL` cannot parse a URL
+ * with several hosts.
+ */
 function loginsOfUrls(secret: string): string[] {
-  return [...secret.matchAll(/:\/\/([^\s/:]*)(?::([^/]*))?@/g)]
-    .map(([, user, password]) => password || user!);
+  return [...secret.matchAll(/(\w*):\/\/([^\s/:]*)(?::([^/]*))?@/g)]
+    .map(([, scheme, user, password]) =>
+      password || (databaseScheme.test(scheme!) ? "" : user!)
+    );
 }
 
 /** The key of a webhook can be anywhere behind the host. */

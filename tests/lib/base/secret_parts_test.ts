@@ -13,6 +13,8 @@ Deno.test("partsOf() finds what a server gets apart, and leaves servers and plai
     "http://search1.example.com:9200/": [],
     "postgres://u:p@ss@a:1,b:2/shop?sslmode=require": ["p@ss"],
     "postgres://db/shop?password=pw": ["pw"],
+    "postgresql://app@db/shop": [],
+    "mysql://reader@db/shop": [],
     "nats://one@a,nats://me:two@b": ["one", "two"],
     "host=db password='a b'": ["a b"],
     '{"user":"me","api_key":"abc"}': ["abc"],
