@@ -15,6 +15,8 @@ import { RouterChannel } from "./router_channel.ts";
 const { methods } = sourceAdminService;
 /** The first routers with Cutover know only these fields. They would ignore another, but refuse `guardedId`. */
 const firstFields = ["stageId", "check", "prepare", "partial", "noOwner"];
+/** The next routers know these too, and refuse `secondGuardedId`. */
+const secondFields = [...firstFields, "verify", "freeze", "leaveOut"];
 
 export class VerifyClient extends Client {
   /** Connects to the first router that answers. */
@@ -34,11 +36,16 @@ export class VerifyClient extends Client {
   cutover(
     request: MessageInit<CutoverRequest>,
   ): AsyncIterable<CutoverResponse> {
-    const { pipelineId: guardedId, ...rest } = request;
-    const isGuarded = Object.entries(rest).some(([name, value]) =>
-      !firstFields.includes(name) && String(value || "") !== ""
-    );
-    const sent = isGuarded ? { guardedId, ...rest } : request;
+    const { pipelineId: id, ...rest } = request;
+    const exceeds = (known: readonly string[]) =>
+      Object.entries(rest).some(([name, value]) =>
+        !known.includes(name) && String(value || "") !== ""
+      );
+    const sent = exceeds(secondFields)
+      ? { secondGuardedId: id, ...rest }
+      : exceeds(firstFields)
+      ? { guardedId: id, ...rest }
+      : request;
     return this.transport.stream(methods.cutover, onlyItem(sent));
   }
 }

@@ -37,8 +37,9 @@ export async function* cutover(
 ): AsyncGenerator<MessageInit<CutoverResponse>> {
   const freeze = new Freeze(parts.move, request.freeze);
   try {
-    const result = yield* new Cutover(parts, request, freeze).run();
-    yield { result: { ...result, undoFreeze: freeze.undo } };
+    const run = new Cutover(parts, request, freeze);
+    const result = yield* run.run(), { appRoles } = run;
+    yield { result: { ...result, appRoles, undoFreeze: freeze.undo } };
   } catch (error) {
     const warning = await freeze.end();
     if (warning) yield { warning };
@@ -64,6 +65,10 @@ class Cutover {
     this.#schema = new SchemaRounds(parts, request.partial, this.#refusal);
     this.#proofs = new RowProofs(parts, request.pipelineId, this.#refusal);
     this.#watch = new SourceWatch(parts, this.#refusal);
+  }
+
+  get appRoles(): string[] {
+    return [...this.#schema.fitness?.roles ?? []];
   }
 
   async *run(): News<Result> {

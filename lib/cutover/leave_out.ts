@@ -18,6 +18,11 @@ export function isLeftOut(
 
 /** The flags that leave out these objects, for a shell. */
 export function leaveOutFlags(objects: readonly string[]): string {
-  return objects.map((each) => `--leave-out '${each.replaceAll("'", "'\\''")}'`)
+  return shellFlags("leave-out", objects);
+}
+
+/** Repeats a flag for each value. */
+export function shellFlags(flag: string, values: readonly string[]): string {
+  return values.map((each) => `--${flag} '${each.replaceAll("'", "'\\''")}'`)
     .join(" ");
 }

@@ -18,6 +18,10 @@ export interface MoveSettings {
   readonly hasFunctions: boolean;
   /** The patterns of `--leave-out`. */
   readonly leaveOut: readonly string[];
+  /** The values of `--app-role`. */
+  readonly appRoles?: readonly string[];
+  /** The values of `--sequence`. */
+  readonly sequences?: readonly string[];
   /** True for a switch whose downtime must not grow with the rows. */
   readonly skipsRows?: boolean;
 }
@@ -44,6 +48,8 @@ export interface Move {
   mend(index: number): Promise<readonly string[]>;
   /** Tries each step of the switch, and takes it back. The last comparison must have only late differences. */
   rehearse(): Promise<readonly Obstacle[]>;
+  /** What the last rehearsal has found for the application, apart from obstacles. */
+  fitness(): Promise<Fitness>;
   /** Cheap, and it can be some seconds behind the writes. */
   activity(): Promise<Activity>;
   /** Exact. It reads all rows, or `only` those of these `copies`. */
@@ -87,6 +93,14 @@ export interface Move {
 export interface MirroredTable extends SourceTable {
   /** The rows of old partitions that the mirror keeps, although the source has removed them. */
   readonly kept: readonly RowSet[];
+}
+
+export interface Fitness {
+  /** The application's roles, as which the target was checked. */
+  readonly roles: readonly string[];
+  /** What the switch gives these roles. */
+  readonly gifts: readonly Pick<Difference, "object" | "statement">[];
+  readonly warnings: readonly string[];
 }
 
 export interface Note {

@@ -8,6 +8,7 @@ import { Code, type ConveyorError, hasCode } from "../base/errors.ts";
 import type {
   Comparison,
   Difference,
+  Fitness,
   MirroredTable,
   Move,
   Obstacle,
@@ -35,6 +36,8 @@ export type Refusal = (reason: string, code?: Code) => ConveyorError;
 export class SchemaRounds {
   /** The differences that were mended. */
   changes = 0;
+  /** Known after the rehearsal. */
+  fitness: Fitness | undefined;
   readonly #sides: SchemaSides;
   readonly #isPartial: boolean;
   readonly #refusal: Refusal;
@@ -57,6 +60,9 @@ export class SchemaRounds {
     );
     yield* reportedLate(comparison);
     for (const each of comparison.differences) yield reported(each);
+    for (const gift of this.fitness?.gifts ?? []) {
+      yield reported({ ...gift, state: "missing", isLate: true });
+    }
     return comparison;
   }
 
@@ -115,7 +121,10 @@ export class SchemaRounds {
     if (this.#isRehearsed) return comparison;
     this.#isRehearsed = true;
     yield { activity: "rehearsing the switch" };
-    return { ...comparison, obstacles: await this.#sides.move.rehearse() };
+    const obstacles = await this.#sides.move.rehearse();
+    this.fitness = await this.#sides.move.fitness();
+    yield* this.#warn(this.fitness.warnings);
+    return { ...comparison, obstacles };
   }
 
   /** Unless it `waits`, the mirror catches up only after a migration. */

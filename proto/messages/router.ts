@@ -928,6 +928,18 @@ export interface CutoverRequest {
   freeze: boolean;
   /** Patterns for objects of the source that stay behind. */
   leaveOut: string[];
+  /**
+   * The roles as which the application logs in at the target; empty: the router
+   * chooses.
+   */
+  appRoles: string[];
+  /**
+   * Each names a column that gets its numbers from a sequence of the target:
+   * "users_seq=users.id".
+   */
+  sequences: string[];
+  /** Replaces guarded_id in the same way, for the fields from app_roles on. */
+  secondGuardedId: string;
 }
 
 /** News of a cutover. One of the fields is set. */
@@ -986,6 +998,8 @@ export interface CutoverResult {
   downtime: CutoverWork[];
   /** The statement that opens the source. Empty unless it is frozen. */
   undoFreeze: string;
+  /** The application's roles, as which the target was checked. */
+  appRoles: string[];
 }
 
 /** What "prepare" has verified. */

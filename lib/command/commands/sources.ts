@@ -63,6 +63,18 @@ export const sourceCommands: readonly Command[] = [
         repeated: true,
         help: "do not move these objects, such as 'schema audit'",
       },
+      {
+        name: "app-role",
+        value: "NAME",
+        repeated: true,
+        help: "check the target as this role of the application",
+      },
+      {
+        name: "sequence",
+        value: "NAME=TABLE.COLUMN",
+        repeated: true,
+        help: "from MySQL, set this sequence past the column's values",
+      },
       { name: "stage", value: "ID", help: "the mirror, if there are several" },
     ],
     run: late("./mirrors/cutover", "cutover"),

@@ -1,7 +1,7 @@
 /** The command `cutover`. The router does the work, and this command prints it. */
 import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
-import { leaveOutFlags } from "../../cutover/leave_out.ts";
+import { leaveOutFlags, shellFlags } from "../../cutover/leave_out.ts";
 import { msOf } from "../../base/wire_time.ts";
 import { answers } from "../../base/released_texts.ts";
 import type {
@@ -27,6 +27,8 @@ export async function cutover(call: Call): Promise<void> {
     partial: flags.isSet("partial"),
     noOwner: flags.isSet("no-owner"),
     leaveOut: [...flags.texts("leave-out")],
+    appRoles: [...flags.texts("app-role")],
+    sequences: [...flags.texts("sequence")],
   };
   const differences: CutoverDifference[] = [], warnings: string[] = [];
   const progress = progressOf((text) => note(`${pipelineId}: ${text}`));
@@ -49,6 +51,7 @@ export async function cutover(call: Call): Promise<void> {
     proof,
     downtime = [],
     undoFreeze,
+    appRoles = [],
     ...counts
   } = result ?? {};
   const proven = proof && {
@@ -63,6 +66,15 @@ export async function cutover(call: Call): Promise<void> {
     rows: Number(each.rows),
   }));
   const facts = [
+    ...appRoles.length > 0
+      ? [
+        `Checked for the application as: ${appRoles.join(", ")}${
+          request.appRoles.length > 0
+            ? ""
+            : ". Name another role with --app-role"
+        }`,
+      ]
+      : [],
     ...proven
       ? [
         `Proven at ${proven.at}: ${proven.rows} rows of ${proven.tables} tables. Busy rows for the switch: ${proven.busy}`,
@@ -84,6 +96,8 @@ export async function cutover(call: Call): Promise<void> {
       `--${name}`
     ),
     leaveOutFlags(request.leaveOut),
+    shellFlags("app-role", request.appRoles),
+    shellFlags("sequence", request.sequences),
   ].filter(Boolean).join(" ");
   const due = differences.filter(({ atSwitch }) => !atSwitch).length;
   show({
@@ -93,6 +107,7 @@ export async function cutover(call: Call): Promise<void> {
       rows: Number(rows),
       ...proven && { proof: proven },
       ...work.length > 0 && { downtime: work },
+      ...appRoles.length > 0 && { app_roles: appRoles },
       ...undoFreeze && { undo_freeze: undoFreeze },
       differences: differences.map(({ atSwitch, ...rest }) => ({
         ...rest,
@@ -166,7 +181,7 @@ function summaryOf(id: string, next: string, result: CutoverResult): string {
 
 function explained(error: unknown): unknown {
   const { code, message } = asConveyorError(error);
-  // The id was sent as `guardedId`, which this router does not know.
+  // The id was sent in a guarded field, which this router does not know.
   if (code === Code.InvalidArgument && message.includes(answers.unknownId)) {
     return new ConveyorError(
       Code.FailedPrecondition,

@@ -1,5 +1,8 @@
 /** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
 import { isLeftOut, leaveOutFlags } from "../leave_out.ts";
+import type { Look } from "../fitness/application.ts";
+import type { Draw } from "../fitness/sequences.ts";
+import type { Filled } from "../fitness/types.ts";
 import { changedNames } from "../names.ts";
 import { listed } from "../../mirror/name_list.ts";
 import type { TableName } from "../../connector/contract.ts";
@@ -23,7 +26,9 @@ import { sealedSuffix } from "../postgres/target_side.ts";
 import { disconnect } from "../../builtin/postgres/database.ts";
 import type { SinkOptions } from "../../builtin/postgres/definition.ts";
 import { liftedKeys } from "../../builtin/postgres/mirror/lifted_keys.ts";
+import { folded } from "../../builtin/postgres/mirror/fitting.ts";
 import {
+  isShortened,
   sqlNameOf,
   targetOf,
 } from "../../builtin/postgres/mirror/sql_names.ts";
@@ -46,13 +51,15 @@ class MySqlMove extends TargetMove implements Move {
   readonly #schema: SchemaComparer;
   /** Those of the last comparison. */
   #steps: readonly Step[] = [];
+  #filled: readonly Filled[] = [];
+  #draws: readonly Draw[] = [];
 
   constructor(
     source: MoveEnd<SourceOptions>,
     target: MoveEnd<SinkOptions>,
     settings: MoveSettings,
   ) {
-    super(target);
+    super(target, settings);
     this.#settings = settings;
     this.#source = new SourceSide(source);
     this.#schema = new SchemaComparer(this.#source, this.target, settings);
@@ -76,18 +83,30 @@ class MySqlMove extends TargetMove implements Move {
     }
     const found = await this.#source.tables();
     const coverage = coverageOf(found, tables, this.#settings.hasFunctions);
-    const plan = await this.#schema.plan(tables);
+    const { options } = this.target;
+    this.#filled = tables.map((it) => ({
+      ...targetOf(options, it),
+      fullName: isShortened(targetOf(options, it).name)
+        ? folded(it.name, options)
+        : targetOf(options, it).name,
+      columns: it.columns.map(([name]) => usableName(name, options)),
+      key: it.key.map((name) => usableName(name, options)),
+    }));
+    const { draws, drawn, obstacles } = await this.application
+      .draws(this.#filled);
+    this.#draws = draws;
+    const plan = await this.#schema.plan(tables, drawn);
     if (!plan) return undefined;
     this.#steps = plan.steps;
     return {
       differences: this.#steps.map(differenceOf),
-      obstacles: coverage.obstacles,
+      obstacles: [...coverage.obstacles, ...obstacles],
       lateObstacles: plan.lateObstacles,
       omissions: coverage.omissions
         .filter(({ object }) => !isLeftOut(this.#settings.leaveOut, object)),
       copies: [],
       views: [],
-      warnings: [...plan.warnings, ...await this.#warnings(tables)],
+      warnings: [...plan.warnings, ...await this.#warnings()],
     };
   }
 
@@ -98,7 +117,8 @@ class MySqlMove extends TargetMove implements Move {
   async rehearse(): Promise<readonly Obstacle[]> {
     const steps = [...this.#steps, ...await this.#unnumbering()];
     const sequences = await this.#sequences();
-    const failed = await this.switch.rehearse({ steps, sequences });
+    const look = await this.#look();
+    const failed = await this.switch.rehearse({ steps, sequences, look });
     // A migration can have renamed what a lifted key names.
     return failed.map((it) => {
       const step = this.#steps.find(({ key }) => key === it.object);
@@ -163,7 +183,12 @@ class MySqlMove extends TargetMove implements Move {
     const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
     const more = this.#schema.returnOf(lifted).back
       .filter(({ key }) => !this.#steps.some((it) => it.key === key));
-    await this.switch.seal([...this.#steps, ...more], values, snapshot);
+    await this.switch.seal(
+      [...this.#steps, ...more],
+      values,
+      snapshot,
+      await this.#look(),
+    );
     return values.length;
   }
 
@@ -198,23 +223,16 @@ class MySqlMove extends TargetMove implements Move {
     await disconnect(this.target.sql);
   }
 
-  async #warnings(tables: readonly MirroredTable[]): Promise<string[]> {
-    const source = this.#source, { target } = this;
-    const path = await target.answer(
-      target.sql`select unnest(current_schemas(false))::text as name`,
-    );
-    const isFound = tables.some((it) =>
-      path.some(({ name }) => name === targetOf(target.options, it).schema)
-    );
-    return [
-      ...isFound ? [] : [
-        'No table is in the search path of the target. Unless the application names their schema, give the mirror table: "public.{{table}}"',
-      ],
-      ...await source.sessions() ? [] : [
-        "The switch cannot see a transaction that is still open. Run at the source: " +
-        await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
-      ],
+  async #warnings(): Promise<string[]> {
+    const source = this.#source;
+    return await source.sessions() ? [] : [
+      "The switch cannot see a transaction that is still open. Run at the source: " +
+      await source.ask((db) => grantOf(db, "PROCESS ON *.*")),
     ];
+  }
+
+  #look(): Promise<Look> {
+    return this.application.lookFor({ filled: this.#filled });
   }
 
   async #sequences(): Promise<readonly Sequence[]> {
@@ -227,7 +245,13 @@ class MySqlMove extends TargetMove implements Move {
     }));
     const own = (await this.#source.sequences())
       .map((it) => ({ target: nameOf(it), next: it.next }));
-    return await target.answer(sequencesOf(target.sql, [...tables, ...own]));
+    const named = this.#draws.map(({ sequence, table, column }) => ({
+      ...{ target: sqlNameOf(table), column, next: undefined },
+      sequence: sqlNameOf(sequence),
+    }));
+    return await target.answer(
+      sequencesOf(target.sql, [...tables, ...own, ...named]),
+    );
   }
 
   /** The application does not know the column that numbers the rows of a table without a key. */

@@ -11,6 +11,8 @@ export interface Catalog {
   readonly isSuperuser: boolean;
   /** For "pg_database_owner", the owner of the database. */
   readonly publicOwner: string;
+  /** True if PUBLIC has a right on a table or view of the application. */
+  readonly isOpen: boolean;
   readonly roles: ReadonlyMap<string, Role>;
   readonly memberships: readonly Membership[];
   /** The extensions that are installed or available. */
@@ -25,6 +27,7 @@ export interface Role {
   readonly isUsable: boolean;
   readonly isSuperuser: boolean;
   readonly canLogin: boolean;
+  readonly mayConnect: boolean;
   readonly inherits: boolean;
   readonly bypassesRls: boolean;
   /** "name=value", for all databases. */
@@ -58,9 +61,15 @@ const catalogSql = `
       to_jsonb(d) ->> 'daticulocale', to_jsonb(d) ->> 'datlocale') as locale,
     (select pg_get_userbyid(case nspowner when to_regrole('pg_database_owner') then datdba else nspowner end)
       from pg_namespace where nspname = 'public') as "publicOwner",
+    exists(select from pg_class c join pg_namespace n on n.oid = relnamespace
+      where relkind in ('r', 'p', 'v', 'm') and nspname !~ '^(pg_|(information_schema|conveyor)$)'
+        and (has_any_column_privilege('public', c.oid, 'select, insert, update') or has_table_privilege('public', c.oid, 'delete'))
+        and not exists(select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')
+    ) as "isOpen",
   ${
   rows(`select rolname as name, pg_has_role(oid, 'usage') as "isUsable",
     rolsuper as "isSuperuser", rolcanlogin as "canLogin", rolinherit as inherits,
+    has_database_privilege(oid, current_database(), 'connect') as "mayConnect",
     rolbypassrls as "bypassesRls", coalesce(rolconfig, '{}') as settings, array(
       select it from unnest('{USAGE,CREATE}'::text[]) it
       where has_schema_privilege(oid, to_regnamespace('public'), it)) as rights

@@ -7,7 +7,7 @@ import { DatabaseObjects } from "./database_objects.ts";
 import { extensionWarnings, mayCreateExtension } from "./extensions.ts";
 import { obstaclesOf } from "./obstacles.ts";
 import { dumpSchema, requireDumper } from "./pg_dump.ts";
-import { compareRoles, settingWarnings } from "./roles.ts";
+import { compareRoles, publicWarnings, settingWarnings } from "./roles.ts";
 import { schemaObjects } from "./schema/objects.ts";
 import { databaseOwner } from "./schema/types.ts";
 import {
@@ -105,6 +105,7 @@ export class Dumps {
       warnings: [
         ...selection.warnings,
         ...access.warnings,
+        ...hasOwners ? publicWarnings(selection) : [],
         ...extensionWarnings(extensions, source, target),
       ],
     };

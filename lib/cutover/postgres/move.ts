@@ -26,6 +26,8 @@ import {
 } from "../../builtin/postgres/definition.ts";
 import { defaultTemplate } from "../../builtin/postgres/mirror/sql_names.ts";
 import { hasSlot } from "../../builtin/postgres/changes/slot.ts";
+import type { Look } from "../fitness/application.ts";
+import { sourceSight } from "../fitness/source_sight.ts";
 import { copyLargeObjects, copyTable, largeObjectTrials } from "./copies.ts";
 import { type Coverage, coverageOf, hidesData, without } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
@@ -34,6 +36,7 @@ import { freezing, setFrozen } from "./freeze.ts";
 import { withLateSteps } from "./late_objects.ts";
 import { oldRows } from "./old_rows.ts";
 import { rehearseSource } from "./rehearsal.ts";
+import { loginsOf } from "./roles.ts";
 import { keptName } from "./schema/plan.ts";
 import { quotedName } from "./schema/sql_text.ts";
 import type { SchemaPair, Side } from "./schema_pair.ts";
@@ -66,6 +69,8 @@ class PostgresMove extends TargetMove implements Move {
   /** The results of the last comparison. */
   #pair!: SchemaPair;
   #copies: readonly SourceRelation[] = [];
+  #filled: readonly Pick<SourceTable, "schema" | "name">[] = [];
+  #logins: readonly string[] = [];
   #views: readonly string[] = [];
   /** The tables that have no rows, and that nothing would bring a row of. */
   #empty: string[] = [];
@@ -78,7 +83,12 @@ class PostgresMove extends TargetMove implements Move {
     target: MoveEnd<SinkOptions>,
     settings: MoveSettings,
   ) {
-    super(target);
+    super(target, settings);
+    if (settings.sequences?.length) {
+      throw misfit(
+        "Cannot cut over with --sequence: from PostgreSQL, each sequence gets the source's value. Remove the flag",
+      );
+    }
     if ((target.options.table || defaultTemplate) !== defaultTemplate) {
       throw misfit(
         'Cannot cut over: the option "table" gives the tables other names than the application knows',
@@ -146,6 +156,8 @@ class PostgresMove extends TargetMove implements Move {
     const steps = [...old.steps, ...withLateSteps(pair.steps, pair.wanted)];
     this.#pair = { ...pair, steps };
     this.#copies = coverage.copies;
+    this.#filled = [...tables, ...coverage.copies];
+    this.#logins = loginsOf(selection);
     this.#fresh = new Map();
     const filled = await source.answer(source.filledViews());
     this.#views = pair.wanted.filter(({ kind, name }) =>
@@ -190,6 +202,7 @@ class PostgresMove extends TargetMove implements Move {
     return denied.concat(
       await this.switch.rehearse({
         steps: this.#pair.steps,
+        look: await this.#look(),
         sequences: await source.answer(sequenceValues(source.sql)),
         copies: [...this.#copies.map(copyTrial), ...large],
         views: this.#views,
@@ -287,7 +300,12 @@ class PostgresMove extends TargetMove implements Move {
       name: leftOutNote,
       text: JSON.stringify(this.#leftOut),
     });
-    await this.switch.seal(this.#pair.steps, values, snapshot);
+    await this.switch.seal(
+      this.#pair.steps,
+      values,
+      snapshot,
+      await this.#look(),
+    );
     return values.length;
   }
 
@@ -303,6 +321,17 @@ class PostgresMove extends TargetMove implements Move {
   async close(): Promise<void> {
     this.#dumps.close();
     await Promise.all([this.#source.sql, this.target.sql].map(disconnect));
+  }
+
+  async #look(): Promise<Look> {
+    const { appRoles = [] } = this.#settings;
+    const roles = appRoles.length > 0 ? appRoles : this.#logins;
+    return await this.application.lookFor({
+      source: await sourceSight(this.#from.options, roles, this.#pair.wanted),
+      filled: this.#filled.map(({ schema, name }) => (
+        { schema, name, fullName: name, columns: [], key: [] }
+      )),
+    });
   }
 
   #skip(names: readonly string[]): Promise<void> {

@@ -135,6 +135,51 @@ export function compareRoles(
   };
 }
 
+/** The logins that the target must have. One that the user moves without a membership or a setting may differ. */
+export function loginsOf({ choices, roles }: Selection): string[] {
+  const { source, target, hasOwners, leaveOut } = choices;
+  return [...hasOwners ? roles : []].filter((name) => {
+    const role = source.catalog.roles.get(name);
+    return role?.canLogin && !role.isSuperuser &&
+      target.catalog.roles.has(name) &&
+      !leaveOut.some((it) =>
+        / of /.test(it) && !/^(rights|login|writes|search|row) /.test(it) &&
+        it.endsWith(` ${name}`)
+      );
+  });
+}
+
+/** No dump names a login that has only the rights of PUBLIC. It may be another database's, so it is only listed. */
+export function publicWarnings({ choices, roles }: Selection): string[] {
+  const { source: { catalog }, target, leaveOut } = choices;
+  const statements = catalog.roles.values().filter((
+    { name, canLogin, mayConnect, isSuperuser },
+  ) =>
+    catalog.isOpen && canLogin && mayConnect && !isSuperuser &&
+    name !== catalog.user && !roles.has(name) &&
+    !isLeftOut(leaveOut, `role ${name}`)
+  ).flatMap(({ name, settings }) => {
+    const found = target.catalog.roles.get(name), role = quotedName(name);
+    return [
+      ...found ? [] : [`CREATE ROLE ${role} LOGIN;`],
+      ...settings.filter((it) => !found?.settings.includes(it)).map((it) => {
+        const [key = "", value = ""] = it.split(/=(.*)/s);
+        return shown(
+          `setting ${key}`,
+          `ALTER ROLE ${role} SET ${quotedName(key)} TO ${
+            valueOf(key, value)
+          };`,
+        );
+      }),
+    ];
+  }).toArray();
+  return statements.length === 0 ? [] : [
+    `These logins can use tables with the rights of PUBLIC. If the application has one, give it a password at the target, after: ${
+      statements.join(" ")
+    }`,
+  ];
+}
+
 /** The warning for `--no-owner`, which compares no roles. */
 export function settingWarnings({ choices, roles }: Selection): string[] {
   const { source, target } = choices;

@@ -1,6 +1,14 @@
 /** The calls of a `Move` that only ask the target, and so are the same for each source. */
 import { rowNumberName } from "../../data/table_change.ts";
-import type { MirrorLedger, MoveEnd, Note, Obstacle } from "../move.ts";
+import { Application } from "../fitness/application.ts";
+import type {
+  Fitness,
+  MirrorLedger,
+  MoveEnd,
+  MoveSettings,
+  Note,
+  Obstacle,
+} from "../move.ts";
 import type { SinkOptions } from "../../builtin/postgres/definition.ts";
 import { TargetSide } from "./target_side.ts";
 import { TargetSwitch } from "./target_switch.ts";
@@ -14,10 +22,19 @@ const notesSql = `
 export abstract class TargetMove {
   protected readonly target: TargetSide;
   protected readonly switch: TargetSwitch;
+  protected readonly application: Application;
 
-  constructor({ options, stage }: MoveEnd<SinkOptions>) {
+  constructor(
+    { options, stage }: MoveEnd<SinkOptions>,
+    settings: MoveSettings,
+  ) {
     this.target = new TargetSide(options, stage);
     this.switch = new TargetSwitch(this.target);
+    this.application = new Application(this.target, settings);
+  }
+
+  fitness(): Promise<Fitness> {
+    return Promise.resolve(this.application.fitness);
   }
 
   async lock(): Promise<string | undefined> {

@@ -2,6 +2,7 @@
 import postgres from "postgres";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { listed } from "../../mirror/name_list.ts";
+import type { Look } from "../fitness/application.ts";
 import type { Obstacle, Snapshot } from "../move.ts";
 import { misfit, wordsOf } from "../../builtin/postgres/database.ts";
 import { postgresLockTimeoutMs } from "../../builtin/postgres/limits.ts";
@@ -15,6 +16,7 @@ import { failures, takenBack, type Trial, viewTrial } from "./trials.ts";
 export interface Rehearsal {
   readonly steps: readonly Step[];
   readonly sequences: readonly SequenceValue[];
+  readonly look: Look;
   /** They stand for the copies of the switch. */
   readonly copies?: readonly Trial[];
   /** The names in SQL of the materialized views that the switch fills. */
@@ -48,7 +50,7 @@ export class TargetSwitch {
 
   /** No rollback takes `setval` back, so the catalog must tell about the sequences. */
   rehearse(
-    { steps, sequences, copies = [], views = [] }: Rehearsal,
+    { steps, sequences, look, copies = [], views = [] }: Rehearsal,
   ): Promise<readonly Obstacle[]> {
     const target = this.#target;
     const trials = [...copies, ...views.map(viewTrial), ...steps.map(trialOf)];
@@ -62,11 +64,15 @@ export class TargetSwitch {
           when seqrelid is null then 'The target lacks it'
           when not has_sequence_privilege(seqrelid, 'update') then format('The switch must set it, so %s needs UPDATE on it', user)
           when value not between seqmin and seqmax then format('It cannot take the value %s of the source', value)
-        end as reason from ${givenSql} left join pg_sequence on seqrelid = to_regclass(name)) s where reason is not null`,
+        end as reason, case when not has_sequence_privilege(seqrelid, 'update')
+          then format('GRANT UPDATE ON SEQUENCE %s TO %I;', name, user) else '' end as statement
+        from ${givenSql} left join pg_sequence on seqrelid = to_regclass(name)) s where reason is not null`,
           [JSON.stringify(sequences)],
         );
         // A step that has failed can bring a sequence.
-        return failed.length > 0 ? failed : [...unfit];
+        return failed.length > 0
+          ? failed
+          : [...unfit, ...await look(sql, sequences)];
       }),
     );
   }
@@ -75,6 +81,7 @@ export class TargetSwitch {
     steps: readonly Step[],
     sequences: readonly SequenceValue[],
     snapshot: Snapshot,
+    look: Look,
   ): Promise<void> {
     const target = this.#target, { mirror } = target;
     const rows = steps.map(({ key, undo, validation }, place) => ({
@@ -88,6 +95,13 @@ export class TargetSwitch {
       if (failed) {
         throw misfit(
           `Cannot create the ${failed.object}. ${failed.reason}. The mirror goes on. ` +
+            "To list what must be mended, run this command with --check",
+        );
+      }
+      const [unfit] = await look(sql, sequences);
+      if (unfit) {
+        throw misfit(
+          `The target no longer fits the application: ${unfit.object}. The mirror goes on. ` +
             "To list what must be mended, run this command with --check",
         );
       }

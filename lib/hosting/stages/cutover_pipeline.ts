@@ -164,7 +164,11 @@ async function moveOf(
   const hasFunctions = path.some(({ kind }) => kind === "transform");
   const { noOwner, leaveOut = [], verify, check, prepare } = request;
   const skipsRows = verify === "before" && !check && !prepare;
-  const settings = { hasOwners: !noOwner, hasFunctions, leaveOut, skipsRows };
+  const { appRoles = [], sequences = [] } = request;
+  const settings = {
+    ...{ hasOwners: !noOwner, hasFunctions, leaveOut, skipsRows },
+    ...{ appRoles, sequences },
+  };
   const stage = { ...source.stage, folder: connectorNamed(from.name)!.name };
   await driver.call("openMove", { source: stage, settings }, signal);
   // The source must be opened again, also if the caller has left.

@@ -64,7 +64,8 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     given: CutoverRequest,
     context: CallContext,
   ): AsyncGenerator<MessageInit<CutoverResponse>> {
-    const pipelineId = given.guardedId || given.pipelineId;
+    const pipelineId = given.secondGuardedId || given.guardedId ||
+      given.pipelineId;
     const request = { ...given, pipelineId };
     const { check, verify } = request, { signal } = context;
     if (!["", "during", "before"].includes(verify)) {

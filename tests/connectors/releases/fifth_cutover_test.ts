@@ -2,7 +2,14 @@
  * Goal: this version finishes each `cutover` that the fifth release has begun, and respects those that it has
  * finished. Method: the release comes from the Git history. No user may set `session_replication_role`.
  */
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { VerifyClient } from "../../../clients/verify_client.ts";
+import { answers } from "../../../lib/base/released_texts.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   fifthRelease,
@@ -81,6 +88,16 @@ testOrSkip(
       await using moved = await MySqlMoving.create("moved", old, from, server);
       await moved.source("create table items (id int primary key)");
       await moved.mirror();
+      await using client = await VerifyClient.connect(old.url);
+      // This router would ignore the role, and switch.
+      await assertRejects(
+        () =>
+          Array.fromAsync(
+            client.cutover({ pipelineId: "moved", appRoles: ["app"] }),
+          ),
+        Error,
+        answers.unknownId,
+      );
       await moved.cutover(0);
       old.process.signal("SIGTERM");
       await old.process.ended();

@@ -45,6 +45,7 @@ class Databases {
       sealed: () => Promise.resolve(this.seal),
       survey: nothing,
       rehearse: none,
+      fitness: () => Promise.resolve({ roles: [], gifts: [], warnings: [] }),
       unvalidated: none,
       compare: () =>
         Promise.resolve({

@@ -1,5 +1,6 @@
 /** Creates the tables of the schema "conveyor", which all mirrors of a database share. */
 import { mirrorStop } from "../../../mirror/stops.ts";
+import { drawsSql } from "../counters.ts";
 import { type Queries, type Sql, textParameter } from "../database.ts";
 
 /** The stored form. Later versions must read it. */
@@ -21,16 +22,8 @@ const tablesSql = `
     for used in
       select distinct target, attname, seqrelid, seqincrement > 0 as rises
       from conveyor.mirror_tables
-      join pg_attribute on attrelid = to_regclass(target) and not attisdropped
-        and atttypid::regtype in ('int2', 'int4', 'int8', 'numeric')
-      join lateral (
-        select objid from pg_depend
-        where classid = 'pg_class'::regclass and refobjid = attrelid and refobjsubid = attnum
-        union select refobjid from pg_attrdef d
-        join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
-        where adrelid = attrelid and adnum = attnum
-      ) related(id) on true
-      join pg_sequence on seqrelid = related.id
+      join (${drawsSql}) draws on attrelid = to_regclass(target) and is_number
+      join pg_sequence using (seqrelid)
       order by 1, 2
     loop
       sequence := used.seqrelid;

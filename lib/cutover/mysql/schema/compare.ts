@@ -46,6 +46,7 @@ export class SchemaComparer {
   /** Undefined if a migration has come since `survey`. The lifted keys count as present, and come back at the switch. */
   async plan(
     mirrored: readonly MirroredTable[],
+    drawn: ReadonlySet<string>,
   ): Promise<SchemaPlan | undefined> {
     const schema = await this.read();
     if (schema.sum !== this.#surveyed) return undefined;
@@ -70,7 +71,7 @@ export class SchemaComparer {
       const from = definitions.get(nameKey(table)),
         to = targets.get(nameKey(names[n]!));
       return from && to
-        ? [[nameKey(table), this.#pair(table, from, to)] as const]
+        ? [[nameKey(table), this.#pair(table, from, to, drawn)] as const]
         : [];
     }));
     this.#broken ??= skipsRows
@@ -116,14 +117,18 @@ export class SchemaComparer {
     { columns, key }: MirroredTable,
     source: Definition,
     target: TargetTable,
+    drawn: ReadonlySet<string>,
   ): TablePair {
     const pairs = source.columns.flatMap((column) => {
       const name = usableName(column.name, this.target.options);
       const found = target.columns.find((it) => it.name === name);
+      // The application's table can get its numbers in another way than by a plain default.
+      const isDrawn = target.isAdopted &&
+        drawn.has(`${target.schema}.${target.name}.${name}`);
       return found && columns.some(([it]) => it === column.name)
         ? [
           [column.name.toLowerCase(), {
-            source: column,
+            source: isDrawn ? { ...column, isCounter: false } : column,
             target: found,
           }] as const,
         ]

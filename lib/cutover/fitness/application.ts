@@ -1,0 +1,145 @@
+/** Looks at the target as the application will, inside the transaction of the switch or of its rehearsal. */
+import {
+  drawsSql,
+  type SequenceValue,
+} from "../../builtin/postgres/counters.ts";
+import { identifier } from "../../sql/clauses.ts";
+import type { Fitness, MoveSettings, Obstacle } from "../move.ts";
+import type { TargetSide, Transaction } from "../postgres/target_side.ts";
+import { failures } from "../postgres/trials.ts";
+import { nameFindings } from "./names.ts";
+import { accessOf } from "./rights.ts";
+import {
+  type Draw,
+  type Named,
+  namedDraws,
+  unsetSequences,
+} from "./sequences.ts";
+import { readSight, serverPathSql } from "./sight.ts";
+import type { Filled, Scene, Sight } from "./types.ts";
+
+/** What a move knows about its application. */
+export interface Known {
+  readonly filled: readonly Filled[];
+  /** Only from PostgreSQL. Its logins are the default roles. */
+  readonly source?: Sight;
+}
+
+/** Gives the roles what the switch may give, and returns what an operator must mend. */
+export type Look = (
+  sql: Transaction,
+  sequences: readonly SequenceValue[],
+) => Promise<readonly Obstacle[]>;
+
+interface Ledger {
+  readonly path: string;
+  readonly owner: string | null;
+  readonly user: string;
+  readonly adopted: readonly string[];
+  readonly others: readonly string[];
+}
+
+/** A provider's administrator may create roles. The tables of other mirrors, and those set aside, are not the application's. */
+const ledgerSql = `
+  with claims as (
+    select target, mirror, state ->> 'isAdopted' = 'true' as adopted
+    from conveyor.mirror_tables left join conveyor.table_states using (id)
+    union all select name, '', false from conveyor.set_aside where kind = 'table'
+  ), keys as (
+    select format('table %s.%s', nspname, relname) as key, mirror = $1 as own, adopted
+    from claims join pg_class c on c.oid = to_regclass(target) join pg_namespace n on n.oid = relnamespace
+  )
+  select (${serverPathSql}), current_user as user,
+    (select rolname from pg_database join pg_roles r on r.oid = datdba
+      where datname = current_database() and rolcanlogin and not rolsuper and not rolcreaterole) as owner,
+    to_json(array(select key from keys where own and adopted)) as adopted,
+    to_json(array(select key from keys where not own)) as others`;
+
+const drawnSql = `
+  with own as (
+    select c.oid, relkind, nspname as schema, relname as name from pg_class c join pg_namespace n on n.oid = relnamespace
+    where relkind = 'S' or (nspname, relname) in (select * from json_to_recordset($1::text::json) as given (schema name, name name))
+  )
+  select schema, name, attname as column, (own.oid, attname) in (select attrelid, attname from (${drawsSql}) draws) as "isDrawn"
+  from own left join (pg_attribute join pg_type t on t.oid = atttypid and typcategory = 'N')
+    on attrelid = own.oid and attnum > 0 and relkind <> 'S'
+  where relkind = 'S' or attname is not null`;
+
+export class Application {
+  /** The result of the last look. */
+  fitness: Fitness = { roles: [], gifts: [], warnings: [] };
+
+  constructor(readonly target: TargetSide, readonly settings: MoveSettings) {}
+
+  /** Reads `--sequence`. `drawn` has each column that gets its numbers from a sequence, as "public.users.id". */
+  async draws(
+    filled: readonly Filled[],
+  ): Promise<{ draws: Draw[]; drawn: Set<string>; obstacles: Obstacle[] }> {
+    const { target, settings: { sequences = [] } } = this;
+    const all = await target.answer(
+      target.sql.unsafe<(Named & { isDrawn: boolean })[]>(drawnSql, [
+        JSON.stringify(filled),
+      ]),
+    );
+    const { draws, obstacles } = namedDraws(sequences, all);
+    const drawn = [
+      ...all.filter(({ isDrawn }) => isDrawn),
+      ...draws.map(({ table, column }) => ({ ...table, column })),
+    ].map(({ schema, name, column }) => `${schema}.${name}.${column}`);
+    return { draws, drawn: new Set(drawn), obstacles };
+  }
+
+  async lookFor({ filled, source }: Known): Promise<Look> {
+    const { target, settings: { appRoles = [], hasOwners, leaveOut } } = this;
+    const [ledger] = await target.answer(
+      target.sql.unsafe<Ledger[]>(ledgerSql, [target.mirror]),
+    );
+    const { path, owner, user, adopted } = ledger!;
+    const others = new Set(ledger!.others), isNamed = appRoles.length > 0;
+    const usual = source?.logins.map(({ name }) => name) ??
+      (hasOwners && owner ? [owner] : []);
+    const roles = isNamed ? appRoles : usual.length > 0 ? usual : [user];
+    return async (sql, sequences) => {
+      const sight = await readSight(sql, roles, path);
+      const things = sight.things.filter(({ key }) => !others.has(key));
+      const scene: Scene = {
+        ...{ source, isNamed, hasOwners, leaveOut },
+        target: { ...sight, things },
+        filled: new Map(
+          filled.map((it) => [`table ${it.schema}.${it.name}`, it]),
+        ),
+        adopted: new Set(adopted),
+        set: new Set(sequences.map(({ name }) => name)),
+      };
+      const logins = roles.flatMap((role) =>
+        sight.logins.filter(({ name }) => name === role)
+      );
+      // A move from PostgreSQL brings the source's owners.
+      const heir = source ? undefined : logins.find(({ isHeir }) => isHeir);
+      const access = logins.map((login) => accessOf(scene, login, heir));
+      const gifts = access.flatMap((it) => it.gifts);
+      const findings = [nameFindings(scene), ...access];
+      this.fitness = {
+        roles: logins.map(({ name }) => name),
+        gifts,
+        warnings: findings.flatMap(({ warnings }) => warnings),
+      };
+      return [
+        ...appRoles.filter((it) => !this.fitness.roles.includes(it)).map(
+          (name) => ({
+            object: `role ${name}`,
+            reason:
+              "--app-role names it, and the target lacks it. Give it a password",
+            statement: `CREATE ROLE ${identifier(name)} LOGIN;`,
+          }),
+        ),
+        ...unsetSequences(scene),
+        ...findings.flatMap(({ obstacles }) => obstacles),
+        ...await failures(
+          sql,
+          gifts.map((it) => ({ ...it, script: it.statement })),
+        ),
+      ];
+    };
+  }
+}
