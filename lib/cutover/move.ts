@@ -48,6 +48,8 @@ export interface Move {
   mend(index: number): Promise<readonly string[]>;
   /** Tries each step of the switch, and takes it back. The last comparison must have only late differences. */
   rehearse(): Promise<readonly Obstacle[]>;
+  /** In place of a rehearsal, while the schemas still differ: what is sure to stop the application. */
+  foresee(): Promise<readonly Obstacle[]>;
   /** What the last rehearsal has found for the application, apart from obstacles. */
   fitness(): Promise<Fitness>;
   /** Cheap, and it can be some seconds behind the writes. */

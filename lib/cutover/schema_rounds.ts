@@ -58,6 +58,10 @@ export class SchemaRounds {
     yield* this.#obstacles(
       isReady ? yield* this.#rehearsed(comparison) : comparison,
     );
+    if (!isReady) {
+      const obstacles = await this.#sides.move.foresee();
+      yield* this.#obstacles({ ...comparison, obstacles, omissions: [] });
+    }
     yield* reportedLate(comparison);
     for (const each of comparison.differences) yield reported(each);
     for (const gift of this.fitness?.gifts ?? []) {

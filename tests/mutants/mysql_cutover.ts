@@ -29,7 +29,7 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     ],
   ];
 
-export const mysqlCutoverMutants: readonly Mutant[] = bugs.map((
+const sourceMutants: readonly Mutant[] = bugs.map((
   [name, file, from, to],
 ) => ({
   name: `cutover from MySQL ${name}`,
@@ -37,3 +37,22 @@ export const mysqlCutoverMutants: readonly Mutant[] = bugs.map((
   filter: name.includes("MariaDB") ? "mariadb" : "mysql",
   edits: [{ file: `lib/cutover/mysql/${file}.ts`, from, to }],
 }));
+
+export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
+  name: "cutover from MySQL misses a sequence that a default names as a text",
+  job: "connectors/cutover/counters",
+  edits: [{
+    file: "lib/builtin/postgres/counters.ts",
+    from: "nextval[(]{2,}",
+    to: "nextval[(]{3,}",
+  }],
+}, {
+  name: "cutover from MySQL leaves the application's table empty beside a twin",
+  job: "connectors/cutover/fitness",
+  filter: "own names",
+  edits: [{
+    file: "lib/cutover/postgres/fitness/names.ts",
+    from: "scene.source ? [] : twinsOf(scene)",
+    to: "twinsOf(scene).slice(0, 0)",
+  }],
+}];

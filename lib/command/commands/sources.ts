@@ -73,7 +73,7 @@ export const sourceCommands: readonly Command[] = [
         name: "sequence",
         value: "NAME=TABLE.COLUMN",
         repeated: true,
-        help: "from MySQL, set this sequence past the column's values",
+        help: "set this sequence past the column's values",
       },
       { name: "stage", value: "ID", help: "the mirror, if there are several" },
     ],

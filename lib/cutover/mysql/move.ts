@@ -1,8 +1,8 @@
 /** Moves an application from MySQL or MariaDB to the PostgreSQL of its mirror, for `cutover`. */
 import { isLeftOut, leaveOutFlags } from "../leave_out.ts";
-import type { Look } from "../fitness/application.ts";
-import type { Draw } from "../fitness/sequences.ts";
-import type { Filled } from "../fitness/types.ts";
+import type { Look } from "../postgres/fitness/application.ts";
+import type { Draw } from "../postgres/fitness/sequences.ts";
+import type { Filled } from "../postgres/fitness/types.ts";
 import { changedNames } from "../names.ts";
 import { listed } from "../../mirror/name_list.ts";
 import type { TableName } from "../../connector/contract.ts";
@@ -129,6 +129,11 @@ class MySqlMove extends TargetMove implements Move {
         }`;
       return { ...it, reason };
     });
+  }
+
+  async foresee(): Promise<readonly Obstacle[]> {
+    const sequences = await this.#sequences(), look = await this.#look();
+    return await this.switch.rehearse({ steps: [], sequences, look });
   }
 
   async activity(): Promise<Activity> {

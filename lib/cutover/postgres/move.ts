@@ -26,8 +26,8 @@ import {
 } from "../../builtin/postgres/definition.ts";
 import { defaultTemplate } from "../../builtin/postgres/mirror/sql_names.ts";
 import { hasSlot } from "../../builtin/postgres/changes/slot.ts";
-import type { Look } from "../fitness/application.ts";
-import { sourceSight } from "../fitness/source_sight.ts";
+import type { Look } from "./fitness/application.ts";
+import { sourceSight } from "./fitness/source_sight.ts";
 import { copyLargeObjects, copyTable, largeObjectTrials } from "./copies.ts";
 import { type Coverage, coverageOf, hidesData, without } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
@@ -210,6 +210,11 @@ class PostgresMove extends TargetMove implements Move {
     );
   }
 
+  /** The differences can still bring each right and each sequence. */
+  foresee(): Promise<readonly Obstacle[]> {
+    return Promise.resolve([]);
+  }
+
   activity(): Promise<Activity> {
     return this.#source.answer(this.#source.activity());
   }
@@ -325,9 +330,15 @@ class PostgresMove extends TargetMove implements Move {
 
   async #look(): Promise<Look> {
     const { appRoles = [] } = this.#settings;
-    const roles = appRoles.length > 0 ? appRoles : this.#logins;
+    const isNamed = appRoles.length > 0,
+      roles = isNamed ? appRoles : this.#logins;
     return await this.application.lookFor({
-      source: await sourceSight(this.#from.options, roles, this.#pair.wanted),
+      source: await sourceSight(
+        this.#from.options,
+        roles,
+        this.#pair.wanted,
+        isNamed,
+      ),
       filled: this.#filled.map(({ schema, name }) => (
         { schema, name, fullName: name, columns: [], key: [] }
       )),

@@ -23,6 +23,7 @@ export interface RoleParts {
 
 /** Each item of these is a text of its own. */
 const listSettings = /^(search_path|temp_tablespaces|\w+_preload_libraries)$/;
+const partOfRole = /^(role|setting|bypassrls) /;
 
 /** A superuser needs no membership. The members of a role that does not inherit get nothing through it. */
 export function withMembers(
@@ -142,10 +143,7 @@ export function loginsOf({ choices, roles }: Selection): string[] {
     const role = source.catalog.roles.get(name);
     return role?.canLogin && !role.isSuperuser &&
       target.catalog.roles.has(name) &&
-      !leaveOut.some((it) =>
-        / of /.test(it) && !/^(rights|login|writes|search|row) /.test(it) &&
-        it.endsWith(` ${name}`)
-      );
+      !leaveOut.some((it) => partOfRole.test(it) && it.endsWith(` ${name}`));
   });
 }
 

@@ -1,6 +1,6 @@
 /** The calls of a `Move` that only ask the target, and so are the same for each source. */
 import { rowNumberName } from "../../data/table_change.ts";
-import { Application } from "../fitness/application.ts";
+import { Application } from "./fitness/application.ts";
 import type {
   Fitness,
   MirrorLedger,

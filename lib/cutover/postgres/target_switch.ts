@@ -2,7 +2,7 @@
 import postgres from "postgres";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { listed } from "../../mirror/name_list.ts";
-import type { Look } from "../fitness/application.ts";
+import type { Look } from "./fitness/application.ts";
 import type { Obstacle, Snapshot } from "../move.ts";
 import { misfit, wordsOf } from "../../builtin/postgres/database.ts";
 import { postgresLockTimeoutMs } from "../../builtin/postgres/limits.ts";

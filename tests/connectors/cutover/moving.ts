@@ -16,6 +16,7 @@ export interface Report {
     readonly tables: number;
     readonly busy: number;
   };
+  readonly app_roles?: readonly string[];
   readonly undo_freeze?: string;
   readonly warnings: readonly string[];
   readonly differences: readonly {

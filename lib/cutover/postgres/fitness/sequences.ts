@@ -1,8 +1,8 @@
 // Pure
 /** Finds the sequences that the switch would not set, and reads the user's `--sequence` for them. */
-import type { TableName } from "../../connector/contract.ts";
-import { isLeftOut, shellFlags } from "../leave_out.ts";
-import type { Obstacle } from "../move.ts";
+import type { TableName } from "../../../connector/contract.ts";
+import { isLeftOut, shellFlags } from "../../leave_out.ts";
+import type { Obstacle } from "../../move.ts";
 import { pathOf } from "./names.ts";
 import { type Filled, type Scene, type Thing, unwaived } from "./types.ts";
 
@@ -55,15 +55,16 @@ export function unsetSequences(scene: Scene): Obstacle[] {
   const tables = target.things.filter(({ key }) => filled.has(key));
   const names = new Set(tables.map(({ sql }) => sql));
   const owners = [target.user, ...target.logins.map(({ actsAs }) => actsAs)];
-  const schemas = new Set([
-    ...tables.map(({ schema }) => schema),
-    ...target.logins.flatMap(pathOf),
-  ]);
+  const schemas = new Set(tables.map(({ schema }) => schema));
+  const isCallable = ({ schema, rights }: Thing) =>
+    target.logins.some((it) =>
+      pathOf(it).includes(schema) && rights[it.name]!.includes("USAGE")
+    );
   const obstacles = target.things.flatMap((it) => {
     if (it.kind !== "sequence" || set.has(it.sql)) return [];
     const table = it.tables!.find((name) => names.has(name));
     const isLoose = it.tables!.length === 0 &&
-      (schemas.has(it.schema) || owners.includes(it.owner));
+      (schemas.has(it.schema) || owners.includes(it.owner) || isCallable(it));
     if (!table && !isLoose) return [];
     const flag = `${it.schema}.${it.name}=${guess(it, [...filled.values()])}`;
     const why = table

@@ -1,13 +1,14 @@
 // Pure
 /** What the decisions about an application at the target share. All names are without quotes, apart from `sql`. */
-import type { TableName } from "../../connector/contract.ts";
-import { isLeftOut, leaveOutFlags } from "../leave_out.ts";
-import type { Obstacle } from "../move.ts";
+import type { TableName } from "../../../connector/contract.ts";
+import { isLeftOut, leaveOutFlags } from "../../leave_out.ts";
+import type { Obstacle } from "../../move.ts";
 
 /** A database as some roles see it. It has no objects of the server, of extensions, or of the schema "conveyor". */
 export interface Sight {
   readonly database: string;
   readonly user: string;
+  readonly isSuperuser: boolean;
   readonly logins: readonly Login[];
   readonly things: readonly Thing[];
 }
@@ -67,6 +68,8 @@ export interface Scene {
   readonly target: Sight;
   /** Only from PostgreSQL. It has only the things that move, and the logins that use them. */
   readonly source?: Sight | undefined;
+  /** Its name in the ledger, as a literal of SQL. */
+  readonly mirror: string;
   /** By the keys of their things. */
   readonly filled: ReadonlyMap<string, Filled>;
   /** The keys of the filled tables that the application has made. */
@@ -77,6 +80,11 @@ export interface Scene {
   readonly isNamed: boolean;
   readonly hasOwners: boolean;
   readonly leaveOut: readonly string[];
+}
+
+/** From PostgreSQL, nothing says that the mirror's user is the application's role. */
+export function judged({ source, target, isNamed }: Scene): readonly Login[] {
+  return source?.logins.length === 0 && !isNamed ? [] : target.logins;
 }
 
 /** Drops the obstacles that the user leaves out. Each other one names its flag. */

@@ -1,15 +1,19 @@
 /** What the application's roles can do at a source in PostgreSQL. They need no more at the target. */
-import { withDatabase } from "../../builtin/postgres/database.ts";
-import type { SourceOptions } from "../../builtin/postgres/definition.ts";
-import type { SchemaObject } from "../postgres/schema/types.ts";
+import { withDatabase } from "../../../builtin/postgres/database.ts";
+import type { SourceOptions } from "../../../builtin/postgres/definition.ts";
+import type { SchemaObject } from "../schema/types.ts";
 import { readSight, serverPathSql } from "./sight.ts";
 import type { Sight } from "./types.ts";
 
-/** Keeps the relations that move with their schemas, and those of the `roles` that can connect and use one. */
+/**
+ * Keeps the relations that move with their schemas, and those of the `roles` that can connect and use one. Unless
+ * the user has named it, the pipeline's user counts only if it writes.
+ */
 export async function sourceSight(
   options: SourceOptions,
   roles: readonly string[],
   wanted: readonly SchemaObject[],
+  isNamed: boolean,
 ): Promise<Sight> {
   // The move's own connection hides the server's search path.
   const sight = await withDatabase(options, async (sql) => {
@@ -23,7 +27,9 @@ export async function sourceSight(
   const uses = (name: string) =>
     sight.things[0]!.rights[name]!.includes("CONNECT") &&
     relations.some(({ rights }) =>
-      rights[name]!.some((it) => it === "SELECT" || it === "INSERT")
+      rights[name]!.some((it) =>
+        it === "INSERT" || it === "SELECT" && (isNamed || name !== sight.user)
+      )
     );
   return {
     ...sight,

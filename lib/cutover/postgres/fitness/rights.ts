@@ -8,10 +8,10 @@
  * - "admin" owns the table: that GRANT is an obstacle.
  * From PostgreSQL, a role needs only the rights that it has at the source.
  */
-import { listed } from "../../mirror/name_list.ts";
-import { identifier } from "../../sql/clauses.ts";
-import { isLeftOut } from "../leave_out.ts";
-import type { Obstacle } from "../move.ts";
+import { listed } from "../../../mirror/name_list.ts";
+import { isLeftOut } from "../../leave_out.ts";
+import type { Obstacle } from "../../move.ts";
+import { quotedName } from "../schema/sql_text.ts";
 import { type Login, type Scene, type Thing, unwaived } from "./types.ts";
 
 export interface Access {
@@ -35,7 +35,7 @@ const usual: Record<Thing["kind"], readonly string[]> = {
 /** Only one login of a scene can be the `heir`, which gets the objects of the mirror's user. */
 export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
   const { target, source, hasOwners, isNamed, leaveOut } = scene;
-  const { name } = login, role = identifier(login.actsAs);
+  const { name } = login, role = quotedName(login.actsAs);
   const needs = needsOf(scene, login);
   const gives = hasOwners && (isNamed || !source);
   const gifts: Access["gifts"][number][] = [], obstacles: Obstacle[] = [];
@@ -51,7 +51,7 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
     if (!need || isWaived) continue;
     const lacks = need.rights.filter((it) => !has.includes(it));
     const on = /view/.test(kind) ? "TABLE" : kind.toUpperCase();
-    const grantee = kind === "database" ? identifier(name) : role;
+    const grantee = kind === "database" ? quotedName(name) : role;
     const grant = `GRANT ${lacks.join(", ")} ON ${on} ${sql} TO ${grantee};`;
     // An owner would pass by the policies of row security.
     const inherits = gives && login === heir && thing.owner === target.user &&
@@ -64,7 +64,9 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
         : [],
       ...lacks.length > 0 ? [grant] : [],
     ];
-    if (statements.length > 0 && gives && thing.mayGrant) {
+    // A superuser also owns what is not the application's.
+    const mayGive = thing.mayGrant && (need.isVital || !target.isSuperuser);
+    if (statements.length > 0 && gives && mayGive) {
       gifts.push({ object, statement: statements.join("\n") });
       if (!inherits && kind === "table") granted.push(sql);
     } else if (lacks.length > 0 && need.isVital) {
@@ -106,8 +108,8 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
 
 /** The start of a statement that sets something for the login. The switch would reset what a source lacks in its database. */
 export function alterLogin({ source, target }: Scene, { name }: Login): string {
-  return `ALTER ROLE ${identifier(name)}${
-    source ? "" : ` IN DATABASE ${identifier(target.database)}`
+  return `ALTER ROLE ${quotedName(name)}${
+    source ? "" : ` IN DATABASE ${quotedName(target.database)}`
   }`;
 }
 
@@ -120,10 +122,8 @@ interface Need {
 
 /** By the keys of the target's things. */
 function needsOf(scene: Scene, { name }: Login): Map<string, Need> {
-  const { target, source, filled, set, isNamed } = scene;
+  const { target, source, filled, set } = scene;
   const known = source?.logins.some((it) => it.name === name);
-  // Nothing says that the mirror's user is the application's role.
-  if (source && !known && !isNamed) return new Map();
   const old = new Map(source?.things.map((it) => [it.key, it.rights[name]]));
   const schemas = new Set([
     ...filled.values(),
@@ -162,7 +162,7 @@ function sessionObstacles(
     isLocked && {
       object: `login of ${name}`,
       reason: "The application's role cannot log in",
-      statement: `ALTER ROLE ${identifier(name)} ${locks.join(" ")};`,
+      statement: `ALTER ROLE ${quotedName(name)} ${locks.join(" ")};`,
     },
     // The setting of the source's database is a freeze.
     writes && readOnlyBy !== null && old?.readOnlyBy !== "role" && {

@@ -2,11 +2,12 @@
 import {
   drawsSql,
   type SequenceValue,
-} from "../../builtin/postgres/counters.ts";
-import { identifier } from "../../sql/clauses.ts";
-import type { Fitness, MoveSettings, Obstacle } from "../move.ts";
-import type { TargetSide, Transaction } from "../postgres/target_side.ts";
-import { failures } from "../postgres/trials.ts";
+} from "../../../builtin/postgres/counters.ts";
+import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import type { Fitness, MoveSettings, Obstacle } from "../../move.ts";
+import type { TargetSide, Transaction } from "../target_side.ts";
+import { failures } from "../trials.ts";
 import { nameFindings } from "./names.ts";
 import { accessOf } from "./rights.ts";
 import {
@@ -16,7 +17,7 @@ import {
   unsetSequences,
 } from "./sequences.ts";
 import { readSight, serverPathSql } from "./sight.ts";
-import type { Filled, Scene, Sight } from "./types.ts";
+import { type Filled, judged, type Scene, type Sight } from "./types.ts";
 
 /** What a move knows about its application. */
 export interface Known {
@@ -104,6 +105,7 @@ export class Application {
       const things = sight.things.filter(({ key }) => !others.has(key));
       const scene: Scene = {
         ...{ source, isNamed, hasOwners, leaveOut },
+        mirror: literal(target.mirror),
         target: { ...sight, things },
         filled: new Map(
           filled.map((it) => [`table ${it.schema}.${it.name}`, it]),
@@ -116,7 +118,7 @@ export class Application {
       );
       // A move from PostgreSQL brings the source's owners.
       const heir = source ? undefined : logins.find(({ isHeir }) => isHeir);
-      const access = logins.map((login) => accessOf(scene, login, heir));
+      const access = judged(scene).map((login) => accessOf(scene, login, heir));
       const gifts = access.flatMap((it) => it.gifts);
       const findings = [nameFindings(scene), ...access];
       this.fitness = {

@@ -1,6 +1,6 @@
 /** Reads a database as the application's roles see it, in one query. */
-import { drawsSql } from "../../builtin/postgres/counters.ts";
-import type { Queries } from "../../builtin/postgres/database.ts";
+import { drawsSql } from "../../../builtin/postgres/counters.ts";
+import type { Queries } from "../../../builtin/postgres/database.ts";
 import type { Sight } from "./types.ts";
 
 /** The search path of a role without settings. If the session's own hides it, that of a new server. */
@@ -31,6 +31,7 @@ const rowsSql = `union all select 'ROWS' where not relrowsecurity or l.bypasses
   or (select bool_or(polcmd in ('*', 'r')) and bool_or(polcmd in ('*', 'a')) from pg_policy, unnest(polroles) member
     where polrelid = c.oid and polpermissive and case member when 0 then true else pg_has_role(l.id, member, 'usage') end)`;
 
+/** A routine with its owner's rights is skipped, because a new owner or grant would change what it may do. */
 const sightSql = `
   with d as (select * from pg_database where datname = current_database()),
   logins as (
@@ -86,7 +87,7 @@ const sightSql = `
           else 'table' end as kind,
         nspname as schema, relname as name, format('%I.%I', nspname, relname) as sql, coalesce(tables, '{}') as tables,
         relispartition as "isPartition", relrowsecurity as "hasRowSecurity",
-        case relkind when 'r' then pg_stat_get_live_tuples(c.oid) = 0 and reltuples <= 0 else true end as "isEmpty",
+        case relkind when 'r' then pg_relation_size(c.oid) = 0 else true end as "isEmpty",
         array(select attname from pg_attribute
           where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '') as columns,
         (select min(case deptype when 'i' then 'identity' else 'serial' end) from pg_depend
@@ -108,7 +109,7 @@ const sightSql = `
         ${
   rights("proowner", "'{EXECUTE}'", "has_function_privilege(l.id, p.oid, it)")
 }
-      from pg_proc p join n on n.oid = pronamespace where ${
+      from pg_proc p join n on n.oid = pronamespace where not prosecdef and ${
   isOwn("pg_proc", "p.oid")
 }) t
     union all select 6, to_jsonb(t) from (
@@ -120,7 +121,7 @@ const sightSql = `
   isOwn("pg_type", "y.oid")
 }) t
   )
-  select current_database() as database, current_user as user,
+  select current_database() as database, current_user as user, current_setting('is_superuser')::boolean as "isSuperuser",
     (select coalesce(json_agg(l order by name), '[]') from logins l) as logins,
     (select json_agg(thing || jsonb_build_object('key', concat(thing ->> 'kind', ' ',
       case when place > 2 then thing ->> 'schema' || '.' end, thing ->> 'name')) order by place, thing ->> 'sql')

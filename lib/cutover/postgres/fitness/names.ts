@@ -7,17 +7,13 @@
  * - app.user comes first on the path, so it hides the filled table.
  * - auth.user belongs to a provider, and is no obstacle.
  */
-import {
-  isShortened,
-  literal,
-} from "../../builtin/postgres/mirror/sql_names.ts";
-import { listed } from "../../mirror/name_list.ts";
-import { identifier } from "../../sql/clauses.ts";
-import type { Obstacle } from "../move.ts";
-import { plainName } from "../postgres/schema/sql_text.ts";
+import { listed } from "../../../mirror/name_list.ts";
+import type { Obstacle } from "../../move.ts";
+import { plainName, quotedName } from "../schema/sql_text.ts";
 import { alterLogin } from "./rights.ts";
 import {
   type Filled,
+  judged,
   type Login,
   type Scene,
   type Sight,
@@ -40,7 +36,7 @@ export function nameFindings(
   // An application from PostgreSQL knows the exact names.
   const twins = scene.source ? [] : twinsOf(scene);
   const named = new Set(twins.map(({ object }) => object));
-  const paths = scene.target.logins.map((it) => pathFindings(scene, it, named));
+  const paths = judged(scene).map((it) => pathFindings(scene, it, named));
   return {
     obstacles: unwaived(scene, [
       ...twins,
@@ -92,11 +88,9 @@ function pathFindings(
   const path = old ? pathOf(old) : [...new Set([...schemas, ...pathOf(login)])];
   const isPathRight = old && `${path}` === `${pathOf(login)}`;
   const statement = isPathRight
-    ? hiding.map(({ sql, name }) =>
-      `ALTER TABLE ${sql} RENAME TO ${identifier(`unused_${name}`)};`
-    ).join("\n")
+    ? hiding.map(({ sql, name }) => renaming(sql, `unused_${name}`)).join("\n")
     : `${alterLogin(scene, login)} SET search_path TO ${
-      path.map(literal).join(", ")
+      path.map(quotedName).join(", ")
     };`;
   const obstacle = (reason: string) => ({
     obstacles: [{ object: `search path of ${login.name}`, reason, statement }],
@@ -126,21 +120,20 @@ function pathFindings(
     : { obstacles: [], warnings: [`${text}: ${statement}`] };
 }
 
-/** Equal for names that differ in case, quotes or underscores. The mirror and the server cut long names differently. */
-function likeness(name: string): string {
+/** Equal for names that differ in case, quotes or underscores, and for long names with the same start. */
+function likeness(name: string, isCut = true): string {
   const bytes = new TextEncoder().encode(name);
-  const start = bytes.length >= 60 ? bytes.subarray(0, 51) : bytes;
+  const start = isCut && bytes.length >= 60 ? bytes.subarray(0, 51) : bytes;
   return new TextDecoder().decode(start).toLowerCase().replace(/["`_]/g, "");
 }
 
+/** The server cuts a long name, and the mirror also ends it with a digest. */
 function areAlike(filled: string, other: string): boolean {
-  const plain = (it: string) => it.toLowerCase().replace(/["`_]/g, "");
-  return isShortened(filled)
-    ? likeness(filled) === likeness(other)
-    : plain(filled) === plain(other);
+  const isCut = /_[\da-f]{8}$/.test(filled);
+  return likeness(filled, isCut) === likeness(other, isCut);
 }
 
-function twinsOf({ target, filled, adopted }: Scene): Obstacle[] {
+function twinsOf({ target, filled, adopted, mirror }: Scene): Obstacle[] {
   const owners = [target.user, ...target.logins.map(({ actsAs }) => actsAs)];
   const path = target.logins.flatMap(pathOf);
   const tables = target.things.filter(({ kind }) => kind === "table");
@@ -158,58 +151,68 @@ function twinsOf({ target, filled, adopted }: Scene): Obstacle[] {
           path.includes(it.schema) && it.name !== name;
     const twins = (unfilled.get(likeness(name)) ?? [])
       .filter((it) => areAlike(name, it.name) && isTwin(it));
-    const rename = `ALTER TABLE ${sql} RENAME TO ${identifier(own.fullName)};`;
-    const isCut = own.fullName !== name && twins.length === 0;
+    const obstacles = twins.map((it) => ({
+      object: it.key,
+      reason: `${
+        unfilledReason(sql, remedy(table, it, mirror))
+      }\nIf it is a leftover, drop it`,
+    }));
+    if (own.fullName !== name && twins.length === 0) {
+      obstacles.push({
+        object: `name of ${key}`,
+        reason:
+          `The mirror has cut it, so the application will not find the table. Run after the switch: ${
+            renaming(sql, own.fullName)
+          }`,
+      });
+    }
     return [
-      ...twins.map((it) => ({
-        object: it.key,
-        reason: `The mirror does not fill it, but ${sql}. ${
-          remedy(table, it) ??
-            `If the application uses it, run after the switch: DROP TABLE ${it.sql}; ${
-              rename.replace(identifier(own.fullName), identifier(it.name))
-            }`
-        }`,
-      })),
-      ...isCut
-        ? [{
-          object: `name of ${key}`,
-          reason:
-            `The mirror has cut it, so the application will not find the table. Run after the switch: ${rename}`,
-        }]
-        : [],
-      ...columnTwins(table, own),
+      ...obstacles,
+      ...columnTwins(table, own, mirror),
     ];
   });
 }
 
-function columnTwins(table: Thing, { columns }: Filled): Obstacle[] {
+function columnTwins(
+  table: Thing,
+  { columns }: Filled,
+  mirror: string,
+): Obstacle[] {
   const { schema, name, sql } = table;
   return table.columns!.filter((it) => !columns.includes(it)).flatMap((it) => {
     const filled = columns.find((column) => areAlike(column, it));
     if (filled === undefined) return [];
-    const [from, to] = [filled, it].map(identifier);
+    const [from, to] = [filled, it].map(quotedName);
+    const drop = `ALTER TABLE ${sql} DROP ${from};`;
+    const option = caseOption(filled, it);
     return {
       object: `column ${schema}.${name}.${it}`,
-      reason:
-        `The mirror does not fill it, but ${from}. If the application uses it, ` +
-        (caseOption(filled, it)
-          ? again(`ALTER TABLE ${sql} DROP ${from}`, caseOption(filled, it)!)
-          : `run after the switch: UPDATE ${sql} SET ${to} = ${from}; ALTER TABLE ${sql} DROP ${from};`),
+      reason: unfilledReason(
+        from!,
+        option
+          ? again(drop, `with ${option}`, mirror)
+          : `run after the switch: UPDATE ${sql} SET ${to} = ${from}; ${drop}`,
+      ),
     };
   });
 }
 
-/** Undefined if no option gives the filled table the name of its twin. */
-function remedy(table: Thing, twin: Thing): string | undefined {
+/** If no option gives the mirror the twin's name, the twin takes the mirror's name for a while. */
+function remedy(table: Thing, twin: Thing, mirror: string): string {
   const byCase = caseOption(table.name, twin.name);
-  if (!byCase && table.name !== twin.name) return undefined;
+  const isRenamed = !byCase && table.name !== twin.name;
   const options = [
     byCase,
     twin.schema !== table.schema && `table: "${twin.schema}.{{table}}"`,
   ].filter(Boolean).join(" and ");
-  return `If the application uses it, ${
-    again(`DROP TABLE ${table.sql}`, options)
-  }`;
+  const drop = `DROP TABLE ${table.sql};`;
+  const how = options ? `with ${options}` : "again";
+  if (!isRenamed) return again(drop, how, mirror);
+  const renamed = [twin.schema, table.name].map(quotedName).join(".");
+  return `${
+    again(`${drop} ${renaming(twin.sql, table.name)}`, how, mirror)
+  }. ` +
+    `Run after the switch: ${renaming(renamed, twin.name)}`;
 }
 
 function caseOption(filled: string, twin: string): string | undefined {
@@ -218,6 +221,14 @@ function caseOption(filled: string, twin: string): string | undefined {
   return twin === filled.toLowerCase() ? "lower_case: true" : undefined;
 }
 
-function again(statement: string, options: string): string {
-  return `delete the pipeline, run ${statement}; and apply the pipeline with ${options}`;
+function unfilledReason(filled: string, remedy: string): string {
+  return `The mirror does not fill it, but ${filled}. If the application uses it, ${remedy}`;
+}
+
+function again(statements: string, how: string, mirror: string): string {
+  return `delete the pipeline, run ${statements} DELETE FROM conveyor.mirror_tables WHERE mirror = ${mirror}; and apply the pipeline ${how}`;
+}
+
+function renaming(table: string, name: string): string {
+  return `ALTER TABLE ${table} RENAME TO ${quotedName(name)};`;
 }
