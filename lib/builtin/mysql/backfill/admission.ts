@@ -15,6 +15,7 @@ import {
   hasWildcard,
   matcherOf,
 } from "../../../connector/names/table_patterns.ts";
+import { oldTimeMark, oldTimesWords } from "../old_times.ts";
 import {
   type CopyState,
   idOf,
@@ -108,7 +109,7 @@ export function follow<T extends Shape>(
     const isTooLarge = table.keyless ? seen.isTooLarge : undefined;
     const reason = doubts.get(id) ?? withheldReason(before, table, rules) ??
       obstacleOf(sent) ?? (seen.hasZeroKey && zeroKeyReason) ??
-      (isTooLarge && table.keyless);
+      oldTimesReason(seen, table) ?? (isTooLarge && table.keyless);
     // All columns decide the numbers of rows. Only a copy sees all texts of a column.
     const keyNames = table.keyless
       ? sent.columns.map(({ name }) => name)
@@ -245,6 +246,15 @@ function admitted<T extends Shape>(
     columns: sent,
     excluded: excluded.map(({ name }) => name),
   };
+}
+
+/** A table that a release has copied stays until its first change. */
+function oldTimesReason(seen: Seen, table: Shape): string | undefined {
+  const isMirrored = seen.key !== undefined && !seen.isLeftOut;
+  return !isMirrored &&
+      table.columns.some((it) => it.definition?.includes(oldTimeMark))
+    ? oldTimesWords([table])
+    : undefined;
 }
 
 function withheldReason(

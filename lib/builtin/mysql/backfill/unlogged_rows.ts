@@ -18,7 +18,7 @@ import { admit, shapeSum } from "./admission.ts";
 import { isLoop, type Path, pathsFrom } from "./cascade_paths.ts";
 import type { CatalogColumn } from "./columns.ts";
 import type { KnownTable, MySqlCopier } from "./copier.ts";
-import { idOf, type Rules } from "./copy_state.ts";
+import { idOf, type Rules, withSeen } from "./copy_state.ts";
 import { describeTable } from "./described_table.ts";
 import { afterCascade, isExact, withStale } from "./stale_tables.ts";
 import { ignoresCase, isComparable, isPlain } from "./text_keys.ts";
@@ -49,6 +49,7 @@ export class UnloggedRows {
     const isKeyless = this.rules.takesKeyless && map.key.length === 0;
     const texts = tables.get(nameKey(map))?.textKeys ?? [];
     const edges = rule ? graph.edgesOf(map) : [];
+    if (map.hasOldTimes) return () => this.#lose(map, edges);
     if (!isKeyless && texts.length + edges.length === 0) return undefined;
     const textsAt = texts.map((it) => 2 * indexOf(map, it));
     const referenced = [...new Set(edges.flatMap((it) => it.referenced))];
@@ -75,6 +76,19 @@ export class UnloggedRows {
       }
       return copier.state !== state;
     };
+  }
+
+  /** For rows that cannot be read. Their table is left out, and the tables of their cascades are copied again. */
+  #lose(table: TableName, edges: readonly Edge[]): boolean {
+    const { copier } = this, { state, catalog: { graph } } = copier;
+    const id = idOf(state, table);
+    copier.state = withStale(
+      id && !state.tables[id]!.isLeftOut
+        ? withSeen(state, id, { isLeftOut: true })
+        : state,
+      graph.below(edges).values(),
+    );
+    return copier.state !== state;
   }
 
   #follow(

@@ -3,6 +3,7 @@
  * signs, collations, labels and the key, so a source needs no history of schemas.
  */
 import type { TableName } from "../../../connector/contract.ts";
+import { oldTimesWords } from "../old_times.ts";
 import { type Bytes, DamagedBinlog } from "./bytes.ts";
 
 /** The numbers of the types in the binlog. */
@@ -54,6 +55,8 @@ export interface TableMap extends TableName {
   readonly key: readonly number[];
   /** Says why the values of the table cannot be read. */
   readonly fault: string | undefined;
+  /** True if the fault is a time in MariaDB's old format. */
+  readonly hasOldTimes?: boolean;
 }
 
 const oldTypes: Record<number, string> = {
@@ -102,7 +105,10 @@ export function readTableMap(input: Bytes, isMariaDb: boolean): TableMap {
   for (const type of types) {
     const column = readColumn(type, sizes);
     if (column) columns.push(column);
-    else {
+    else if (isMariaDb && type > 0 && type in oldTypes) {
+      const fault = oldTimesWords([{ schema, name }]);
+      return { schema, name, columns: [], key, fault, hasOldTimes: true };
+    } else {
       const fault = `column ${columns.length + 1} has the unknown type ${
         oldTypes[type] ?? type
       }`;

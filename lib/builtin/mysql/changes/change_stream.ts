@@ -301,6 +301,10 @@ export class ChangeStream implements Disposable {
       }
       if (records.isFull) return { kind: "full" };
     }
+    // These rows cannot be counted, so the watcher gets their event once.
+    if (map.hasOldTimes && watcher?.(rows, this.#before, this.#after)) {
+      open.lastRecord = open.rows + 1;
+    }
     this.#rows.pop();
     if (readable || table === null) return undefined;
     const reason = typeof table === "string"
@@ -337,6 +341,10 @@ export class ChangeStream implements Disposable {
   }
 
   async #describe(map: TableMap): Promise<void> {
+    // A mirror leaves the table out, and copies it when it has the new format.
+    if (map.hasOldTimes && this.#observer) {
+      return void this.#tables.set(map, null);
+    }
     try {
       const whole = await this.#describer.describe(map);
       const table = this.#observer ? this.#observer.describe(whole) : whole;

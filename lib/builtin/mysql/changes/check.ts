@@ -2,9 +2,13 @@
 import { listed } from "../../../mirror/name_list.ts";
 import { tableLabel } from "../../../mirror/stops.ts";
 import type { TableName } from "../../../connector/contract.ts";
-import { hasWildcard } from "../../../connector/names/table_patterns.ts";
+import {
+  hasWildcard,
+  nameKey,
+} from "../../../connector/names/table_patterns.ts";
 import type { Connection } from "../connection.ts";
 import { isServerError, isTemporary, misfit } from "../faults.ts";
+import { oldTimeMark, oldTimesWords } from "../old_times.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { cascadeRule, cascadesOf, cascadeWords } from "./cascades.ts";
 import { grantsOf } from "./grants.ts";
@@ -20,10 +24,11 @@ import {
 
 const accessDenied = [1045, 1227];
 
-/** Returns the warnings, or throws FailedPrecondition. Changes nothing. */
+/** Returns the warnings, or throws FailedPrecondition. Changes nothing. `hasRun` is true for an edit of a running pipeline. */
 export async function checkSource(
   db: Connection,
   options: SourceOptions,
+  hasRun = false,
 ): Promise<string[]> {
   const server = await checkServer(db);
   const tables = await tablesOf(db);
@@ -38,6 +43,9 @@ export async function checkSource(
   }
   const selected = tables.filter(await selectionOf(db, options));
   await requireLogged(db, selected);
+  const oldTimes = await oldTimesFault(db, selected);
+  if (oldTimes && !hasRun) throw misfit(oldTimes);
+  if (oldTimes) warnings.push(oldTimes);
   const versioned = selected.filter(({ type }) => type !== "BASE TABLE");
   if (versioned.length > 0) {
     throw misfit(
@@ -79,6 +87,21 @@ function tablesOf(db: Connection): Promise<(TableName & { type: string })[]> {
   return db.query(
     "select table_schema `schema`, table_name name, table_type type from information_schema.tables where table_type in ('BASE TABLE', 'SYSTEM VERSIONED')",
   );
+}
+
+async function oldTimesFault(
+  db: Connection,
+  selected: readonly TableName[],
+): Promise<string | undefined> {
+  if (!db.isMariaDb || selected.length === 0) return undefined;
+  const names = new Set(selected.map(nameKey));
+  const tables = (await db.query<TableName>(
+    `select distinct table_schema \`schema\`, table_name name from information_schema.columns
+    where table_schema in (?) and locate(?, column_type) order by 1, 2`,
+    [[...new Set(selected.map(({ schema }) => schema))], oldTimeMark],
+  )).filter((it) => names.has(nameKey(it)));
+  return tables[0] &&
+    `Cannot read the changes of ${namesOf(tables)}: ${oldTimesWords(tables)}`;
 }
 
 /** A server can be started with filters that keep databases out of its binlog. */

@@ -20,7 +20,7 @@ import {
   requestCopy,
 } from "../backfill/lifecycle.ts";
 import { MirrorReader } from "../backfill/reader.ts";
-import { mirrorsRule } from "../backfill/rules.ts";
+import { mirrorsRule, pipelineName } from "../backfill/rules.ts";
 import { serverFault } from "../faults.ts";
 import { mysqlKeptLookMs, mysqlProgressMs } from "../limits.ts";
 import type { SourceOptions } from "../source_definition.ts";
@@ -29,10 +29,15 @@ export const driver: SourceDriver<SourceOptions> = {
   async check(options, stage) {
     const isFollowed = options.existing_rows && await mirrorsRule(stage);
     const { cascades = isFollowed ? "copy" : undefined } = options;
+    const hasRun = Boolean(
+      await stage.memory?.load(
+        options.existing_rows ? pipelineName : startName,
+      ),
+    );
     return [
       ...await withConnection(
         options,
-        (db) => checkSource(db, { ...options, cascades }),
+        (db) => checkSource(db, { ...options, cascades }, hasRun),
       ),
       ...options.existing_rows ? await checkCopy(options, stage) : [],
     ];
