@@ -198,8 +198,8 @@ export const mirrorMutants: readonly Mutant[] = [{
   job: "lib/builtin/postgres/mirror/conversions",
   edits: [{
     file: "lib/builtin/postgres/mirror/conversions.ts",
-    from: '!(from.kind === "time" && from.form === "instant")',
-    to: "true",
+    from: 'zone !== "UTC" && !isInstant',
+    to: 'zone !== "UTC"',
   }],
 }, {
   name: "mirror makes each column of a table a boolean",

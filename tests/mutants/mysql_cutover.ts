@@ -55,4 +55,22 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
     from: "scene.source ? [] : twinsOf(scene)",
     to: "twinsOf(scene).slice(0, 0)",
   }],
+}, {
+  name: "a mirror writes UTC into a column without a zone",
+  job: "connectors/cutover/mysql_types",
+  filter: "mariadb",
+  edits: [{
+    file: "lib/builtin/postgres/mirror/conversions.ts",
+    from: 'isInstant && form === "local"',
+    to: 'isInstant && form === "date"',
+  }],
+}, {
+  name: "a mirror skips the rows with old times of MariaDB in silence",
+  job: "connectors/cutover/mysql_types",
+  filter: "mariadb",
+  edits: [{
+    file: "lib/builtin/mysql/backfill/unlogged_rows.ts",
+    from: "withSeen(state, id, { isLeftOut: true })",
+    to: "state",
+  }],
 }];

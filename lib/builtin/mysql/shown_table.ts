@@ -15,6 +15,8 @@ export interface Definition extends TableName {
   readonly checks: readonly Check[];
   /** The next number of AUTO_INCREMENT. */
   readonly next: string;
+  /** Empty without one, as for a column. */
+  readonly comment: string;
 }
 
 export interface Column {
@@ -28,7 +30,10 @@ export interface Column {
   readonly isGenerated: boolean;
   readonly hasUpdateTime: boolean;
   readonly ignoresCase: boolean;
+  readonly isZeroFilled: boolean;
+  readonly isInvisible: boolean;
   readonly default: Default | undefined;
+  readonly comment: string;
 }
 
 /** "unknown" is an expression, or a value that the server does not show exactly. */
@@ -84,7 +89,7 @@ export function definitionOf(
 ): Definition {
   const lines = text.split("\n").map((line) => new Words(line, schema));
   const starting = (start: RegExp) => lines.filter((it) => start.test(it.text));
-  const options = starting(/^\)/)[0]!.text;
+  const end = starting(/^\)/)[0]!, options = end.text;
   return {
     schema,
     name,
@@ -93,6 +98,7 @@ export function definitionOf(
     keys: starting(keyLine).map(keyOf),
     checks: starting(/ CHECK \((?!.* NOT ENFORCED )/).map(checkOf),
     next: / AUTO_INCREMENT = (\d+)/.exec(options)?.[1] ?? "1",
+    comment: commentOf(end),
   };
 }
 
@@ -113,8 +119,21 @@ function columnOf(words: Words, options: string, isMariaDb: boolean): Column {
     isGenerated: text.includes(" GENERATED ALWAYS "),
     hasUpdateTime: text.includes(" ON UPDATE "),
     ignoresCase: isText && !/\w_(bin|cs|ks) |= binary /.test(collation),
+    isZeroFilled: text.includes(" zerofill "),
+    isInvisible: text.includes(" INVISIBLE "),
     default: defaultOf(words, given, isMariaDb),
+    comment: commentOf(words),
   };
+}
+
+function commentOf(words: Words): string {
+  const [, word] = / COMMENT (?:= )?(#\d+)/.exec(words.text) ?? [];
+  return word ? textOf(words, word) : "";
+}
+
+function textOf(words: Words, word: string): string {
+  return words.token(word).slice(1, -1)
+    .replace(/''|\\(.)/gs, (_, char = "'") => escapes[char] ?? char);
 }
 
 function defaultOf(
@@ -131,8 +150,7 @@ function defaultOf(
   if (/^0x(\w\w)+$/.test(given)) return Uint8Array.fromHex(given.slice(2));
   const [, form, word] = /^([bx]?)(#\d+)$/.exec(joined) ?? [];
   if (!word || words.token(word)[0] !== "'") return "unknown";
-  const text = words.token(word).slice(1, -1)
-    .replace(/''|\\(.)/gs, (_, char = "'") => escapes[char] ?? char);
+  const text = textOf(words, word);
   if (form === "b") return { text: `${BigInt(`0b${text}`)}` };
   if (form === "x") return Uint8Array.fromHex(text);
   // MariaDB prints a question mark for an emoji, and MySQL encodes the text of an expression twice.

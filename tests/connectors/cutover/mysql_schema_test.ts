@@ -67,7 +67,7 @@ async function schemaArrives(create: Create): Promise<void> {
     "CREATE INDEX by_mail ON users (mail)",
     "CREATE INDEX of_boss ON users (boss)",
     "CREATE INDEX of_team ON users (team)",
-    "CREATE UNIQUE INDEX start ON users (substr(mail, 1, 3))",
+    "CREATE UNIQUE INDEX start ON users (substr((mail)::text, 1, 3))",
     "CREATE INDEX teams_by_time ON teams (changed DESC)",
     "CREATE UNIQUE INDEX teams_name ON teams (name)",
     "CREATE INDEX users_by_time ON users (changed)",

@@ -85,6 +85,22 @@ testOrSkip(
         lifted.cutover(0, "--prepare"),
       ]);
       assertEquals(await lifted.texts(validKeys), []);
+      await using typed = await MySqlMoving.create("typed", old, from, server);
+      await typed.source(
+        "create table users (id int primary key, enabled bit(1) default 1, name varchar(9) comment 'x')",
+        "create table posts (id int primary key, at timestamp)",
+        "set time_zone = '+00:00'",
+        "insert into users values (1, 1, 'a')",
+        "insert into posts values (1, '2026-01-04 23:30')",
+      );
+      await typed.texts(
+        "create table posts (id int primary key, at timestamp(0))",
+      );
+      await typed.mirror({}, {
+        tinyint1: "boolean",
+        time_zone: "Europe/Berlin",
+      });
+      await typed.cutover(0, "--prepare");
       await using moved = await MySqlMoving.create("moved", old, from, server);
       await moved.source("create table items (id int primary key)");
       await moved.mirror();
@@ -103,7 +119,7 @@ testOrSkip(
       await old.process.ended();
 
       await using router = await HostedRouter.start(present);
-      for (const it of [proven, sealed, made, lifted, moved]) {
+      for (const it of [proven, sealed, made, lifted, typed, moved]) {
         it.router = router;
       }
 
@@ -143,6 +159,30 @@ testOrSkip(
               "select concat_ws(' ', id, active, seen at time zone 'UTC', mail) from users order by id",
             ),
             ["1 t 2026-01-31 12:45:00 a", "2 f 2026-07-01 10:00:00 a", "3 t"],
+          );
+        },
+      );
+
+      await t.step(
+        "keep a bit as a number, and repair shifted times",
+        async () => {
+          await typed.source("insert into users values (2, 0, 'b')");
+          const { warnings } = await typed.cutover(0, "--check");
+          assertMatch(
+            `${warnings}`,
+            /stored UTC.*typed.posts.at.*bit\(1\).*typed.users.enabled/,
+          );
+          assertEquals((await router.ctl("verify", "typed")).code, 1);
+          assertEquals(
+            (await router.ctl("verify", "typed", "--repair")).code,
+            0,
+          );
+          await typed.cutover(0);
+          assertEquals(
+            await typed.texts(
+              "select concat_ws(' ', enabled, pg_typeof(name), at) from users, posts order by 1",
+            ),
+            ["0 text 2026-01-05 00:30:00", "1 text 2026-01-05 00:30:00"],
           );
         },
       );

@@ -16,7 +16,7 @@ import {
 import { withoutZeros } from "../../../table/number_text.ts";
 import { otherForms, typeNamed } from "../../../table/postgres_types.ts";
 import { floatKeeps, significand } from "../../../sql/precision.ts";
-import { isSkipped } from "./skipped_times.ts";
+import { isRepeatedLater, isSkipped } from "./skipped_times.ts";
 import type { TargetColumn } from "./target_table.ts";
 
 export interface Conversion {
@@ -184,18 +184,26 @@ function timeRule(
   { from, isKey, zone }: Pair,
   { form, digits }: DataType & { kind: "time" },
 ): Rule {
-  if (from.kind !== "time" && (isKey || !isString(from))) return undefined;
+  if (from.kind !== "time" && !isString(from)) return undefined;
+  const isTextKey = isKey && from.kind !== "time";
   if (form === "clock") {
-    return matching(new RegExp(`^${clock}${fraction(digits)}$`));
+    // Whole seconds have only one spelling.
+    return matching(
+      new RegExp(`^${clock}${isTextKey ? "" : fraction(digits)}$`),
+    );
   }
+  if (isTextKey) return undefined;
   const time = (form === "date" ? "00:00:00" : clock) + fraction(digits);
+  const isInstant = from.kind === "time" && from.form === "instant";
   const isDay = from.kind === "time" && from.form === "date";
-  const isLocal = form === "instant" && zone !== "UTC" &&
-    !(from.kind === "time" && from.form === "instant");
+  const isLocal = form === "instant" && zone !== "UTC" && !isInstant;
   const suffix = isLocal ? "" : String.raw`(Z|\+00)?`;
   const pattern = new RegExp(
     `^(${day}([T ]${time}${suffix})?( BC)?|-?infinity)$`,
   );
+  if (isInstant && form === "local" && zone !== "UTC") {
+    return wallTimeRule(pattern, zone, isKey);
+  }
   const at = `at time zone '${isLocal ? zone : "UTC"}'`;
   return {
     takes: (text) => pattern.test(text) && !(isLocal && isSkipped(text, zone)),
@@ -207,6 +215,18 @@ function timeRule(
         ? it.replace(/ 00:00:00(\+00)?/, "")
         : it.replace(/^[\d-]+(?= BC|$)/, "$& 00:00:00"),
     ],
+  };
+}
+
+/** An instant becomes the time that the clocks of `zone` show. Of two keys with one such time, only the later passes. */
+function wallTimeRule(form: RegExp, zone: string, isKey: boolean): Conversion {
+  const at = `at time zone '${zone}'`;
+  return {
+    takes: (text) =>
+      form.test(text) &&
+      (!isKey || text.endsWith("Z") && !isRepeatedLater(text, zone)),
+    cast: (text) => `${text}::timestamp at time zone 'UTC' ${at}`,
+    back: isKey ? (value) => `(${value} ${at})` : undefined,
   };
 }
 

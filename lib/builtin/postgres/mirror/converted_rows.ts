@@ -1,4 +1,5 @@
-/** Lets a table wait at the first value that a type of its owner's choice would change. */
+/** Lets a table wait at the first value that a type of its owner's choice would change. A cutover's type gives way. */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { SourceColumn } from "../../../data/table_change.ts";
 import {
   type Cells,
@@ -6,11 +7,15 @@ import {
   RowReader,
 } from "../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../mirror/cursor.ts";
-import { mirrorStop } from "../../../mirror/stops.ts";
+import { mirrorStop, tableLabel } from "../../../mirror/stops.ts";
+import { columnHolds } from "../../../table/column_changes.ts";
 import { isNumeric } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { widenColumn } from "./columns.ts";
 import { type Conversion, conversionOf, needsUnit } from "./conversions.ts";
+import { isOfCutover } from "./cutover_rules.ts";
+import { fittedType } from "./fitting.ts";
 import type { Place } from "./place.ts";
 import { isSkipped } from "./skipped_times.ts";
 import { literal, shortName } from "./sql_names.ts";
@@ -22,6 +27,14 @@ import {
   type TargetTable,
 } from "./target_table.ts";
 import { usableName } from "./usable_names.ts";
+
+/** A reader has met a value that its column would change. */
+export class Misfit extends ConveyorError {
+  /** `makeWay` changes the target so that the record can be read again, or throws. */
+  constructor(message: string, readonly makeWay: () => Promise<void>) {
+    super(Code.FailedPrecondition, message);
+  }
+}
 
 /** `fields` are the columns that a function fills. */
 export function convertingReader(
@@ -57,16 +70,44 @@ export function convertingReader(
       },
       target.session.stage.pipelineId,
     );
-    if (target.stopsAtMisfit) return mirrorStop(wait.message);
-    target.refusals.set(claim!.id, {
-      wait,
-      holds: (_, now) => conversionAt(n, now.table)?.takes(text) === false,
+    return new Misfit(wait.message, async () => {
+      if (await isOfCutover(target.sql, table!.id, "type", name)) {
+        return await giveBack(
+          target,
+          changes,
+          column,
+          fittedType(type, options),
+        );
+      }
+      if (target.stopsAtMisfit) throw mirrorStop(wait.message);
+      target.refusals.set(claim!.id, {
+        wait,
+        holds: (_, now) => conversionAt(n, now.table)?.takes(text) === false,
+      });
+      throw wait;
     });
-    return wait;
   };
   const conversions = columns.map((_, n) => conversionAt(n, table, next));
   const reader = new CheckedReader(changes, fields, conversions, refuse);
   return { reader, conversions };
+}
+
+/** Gives a column the mirror's own `type` again. The next `cutover` chooses one for the source's new definition. */
+async function giveBack(
+  target: PostgresTarget,
+  changes: ChangeCursor,
+  { name, type: found }: TargetColumn,
+  type: string,
+): Promise<void> {
+  const place = await target.placeOf(changes.table);
+  const isWidened = !place.next && columnHolds(type, found) &&
+    await target.session.takeTime(
+      `migrating table ${tableLabel(changes.table)}`,
+      target.alter(place, "", (it) => widenColumn(it, name, type)),
+    );
+  if (isWidened) return target.forgetTables();
+  const reason = `column ${identifier(name)} needs the type ${type} again`;
+  await target.skipUntilCopy(changes, reason, name);
 }
 
 /** Makes the error for the value of column `n` in this record. */

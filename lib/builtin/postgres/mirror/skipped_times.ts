@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** Knows the local times that do not exist, because the clocks of a zone were put forward. */
+/** Knows the local times that the clocks of a zone skip or repeat. */
 
 type Gap = readonly [from: string, below: string];
 
@@ -15,6 +15,13 @@ export function isSkipped(text: string, zone: string): boolean {
   return gaps.get(zone + year)!.some(([from, below]) =>
     from <= time && time < below
   );
+}
+
+/** True if the clocks show the local time of this instant again, after they were put back. */
+export function isRepeatedLater(instant: string, zone: string): boolean {
+  const time = Temporal.Instant.from(instant).toZonedDateTimeISO(zone);
+  return !time.toPlainDateTime()
+    .toZonedDateTime(zone, { disambiguation: "later" }).equals(time);
 }
 
 function gapsOf(year: number, zone: string): Gap[] {

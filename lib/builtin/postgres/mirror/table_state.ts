@@ -17,6 +17,8 @@ export interface TableState {
   readonly isInherited: boolean;
   /** True if the table was there before the mirror. */
   readonly isAdopted: boolean;
+  /** True if the mirror took the table after the release 7948727. In other tables a cutover changes no type. */
+  readonly isRecent?: boolean;
   /** The columns that a function fills. */
   readonly fields: readonly string[];
   /** The earlier names of columns, each with the present one. */
@@ -37,6 +39,7 @@ export interface TableState {
 }
 
 export const newState: TableState = {
+  isRecent: true,
   constraints: [],
   required: [],
   domains: [],
@@ -66,7 +69,8 @@ export function stateFrom(
   { since }: Claim,
 ): TableState {
   const isInherited = since !== null, types = isInherited ? null : [];
-  return { ...newState, types, ...stored ?? { isInherited } };
+  const isRecent = !stored && !isInherited;
+  return { ...newState, types, isRecent, ...stored ?? { isInherited } };
 }
 
 export async function saveState(

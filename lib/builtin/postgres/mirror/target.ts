@@ -37,7 +37,12 @@ import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { runStep } from "./steps.ts";
 import { PostgresCopy } from "./table_copy.ts";
 import { renameTable } from "./table_rename.ts";
-import { saveState, stateOf, type TableState } from "./table_state.ts";
+import {
+  including,
+  saveState,
+  stateOf,
+  type TableState,
+} from "./table_state.ts";
 import type { TargetTable } from "./target_table.ts";
 import { provideTypes } from "./target_types.ts";
 import {
@@ -253,12 +258,23 @@ export class PostgresTarget implements MirrorTarget {
     }
   }
 
-  /** Asks for a copy that builds the table again. Until then the table keeps its rows as they are. */
-  async skipUntilCopy({ table }: ChangeCursor, reason: string): Promise<void> {
+  /** Asks for a copy that builds the table again. Until then the table keeps its rows as they are. The `retyped` columns get the source's types. */
+  async skipUntilCopy(
+    { table }: ChangeCursor,
+    reason: string,
+    ...retyped: string[]
+  ): Promise<void> {
     const { session } = this;
     await this.transactions!.commit();
     await session.requestCopy(table);
-    await this.alter(await this.placeOf(table), "", awaitRebuild);
+    await this.alter(await this.placeOf(table), "", (alteration) => {
+      const { state } = alteration;
+      alteration.state = {
+        ...state,
+        retyped: including(state.retyped, ...retyped),
+      };
+      return awaitRebuild(alteration);
+    });
     this.forgetTables();
     session.stage.log.warn(
       `Copying table ${tableLabel(table)} again: the target ${reason}`,

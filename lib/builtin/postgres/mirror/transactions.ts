@@ -24,6 +24,7 @@ import {
 import { reasonOf } from "./advice.ts";
 import { isRefusal } from "./alteration.ts";
 import { canCopy } from "./conversions.ts";
+import { Misfit } from "./converted_rows.ts";
 import { makeWay } from "./refusals.ts";
 import {
   muting,
@@ -69,7 +70,9 @@ export class Transactions {
       await apply().catch(async (error) => {
         // The changes before a record that stops the mirror are written.
         if (error instanceof ConveyorError) await this.commit();
-        throw error;
+        if (!(error instanceof Misfit)) throw error;
+        await error.makeWay();
+        throw new Refused();
       });
       await this.commit();
       return true;
@@ -313,7 +316,9 @@ function isWholeInsert({ reader }: TablePair, i: number): boolean {
     return reader.read(i) === "insert" && !reader.hasOmitted &&
       reader.unknownField === undefined;
   } catch (error) {
-    if (error instanceof MalformedChange) return false;
+    if (error instanceof MalformedChange || error instanceof Misfit) {
+      return false;
+    }
     throw error;
   }
 }

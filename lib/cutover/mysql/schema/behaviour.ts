@@ -50,7 +50,7 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
     tables.some((it) => it.columns.values().some(losesCase)) &&
     "=, LIKE and ORDER BY tell letter case and accents apart",
     made.length > 0 &&
-    "the tables that the mirror has made check no length, no UNSIGNED, and no JSON of MariaDB",
+    "the tables that the mirror has made check no UNSIGNED, and only the lengths that their types show",
     columns(({ source }) => source.isCounter).length > 0 &&
     "an id of NULL or 0 draws no number",
     columns(({ source }) => source.hasUpdateTime).length > 0 &&

@@ -8,12 +8,17 @@ import {
   type LiftedKey,
   liftedKeys,
 } from "../../../builtin/postgres/mirror/lifted_keys.ts";
+import { fittedType } from "../../../builtin/postgres/mirror/fitting.ts";
 import { targetOf } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { usableName } from "../../../builtin/postgres/mirror/usable_names.ts";
 import { numberColumn } from "../../../builtin/mysql/backfill/keyless.ts";
 import type { SourceSide } from "../source_side.ts";
 import { behaviourWarnings, listings } from "./behaviour.ts";
 import { brokenRows } from "./broken_rows.ts";
+import { withTypes } from "./column_types.ts";
+import { readZones } from "./zones.ts";
+import { typeObstacles, typeWarnings, type Zones } from "./type_notes.ts";
+import { isRefusal } from "../../../builtin/postgres/mirror/alteration.ts";
 import type { Definition } from "../../../builtin/mysql/shown_table.ts";
 import { planSchema, type SchemaPlan } from "./plan.ts";
 import { readSchema, type SourceSchema } from "./source_schema.ts";
@@ -25,6 +30,7 @@ export class SchemaComparer {
   #surveyed = "";
   /** One look at the rows is enough for a run. */
   #broken: readonly Obstacle[] | undefined;
+  #zones: Zones | undefined;
   /** Those of the last plan. */
   #pairs: readonly TablePair[] = [];
 
@@ -77,11 +83,19 @@ export class SchemaComparer {
     this.#broken ??= skipsRows
       ? []
       : await source.ask((db) => brokenRows(db, tables, leaveOut));
-    const created = await target.answer(target.created());
+    const created = new Set(
+      (await target.answer(target.created())).map(({ key }) => key),
+    );
+    const hasFlags = options.tinyint1 !== undefined;
+    const rules = { hasFlags, created, leaveOut, allRows: this.#allRows };
+    // A function can write values that the source's types would refuse.
+    for (const [key, table] of this.settings.hasFunctions ? [] : tables) {
+      tables.set(key, await withTypes(table, rules));
+    }
     const plan = planSchema({
       ...schema,
       ...{ tables, names: found.names, broken: this.#broken, leaveOut },
-      created: new Set(created.map(({ key }) => key)),
+      created,
       zone: options.time_zone ?? "UTC",
       spell: (name) => usableName(name, options),
     });
@@ -90,10 +104,19 @@ export class SchemaComparer {
     return {
       ...plan,
       steps: [...plan.steps, ...back],
+      lateObstacles: [
+        ...plan.lateObstacles,
+        ...typeObstacles(this.#pairs, leaveOut),
+      ],
       warnings: [
         ...plan.warnings,
         ...listings({ "These do not come back": left.map(({ key }) => key) }),
         ...behaviourWarnings(this.#pairs),
+        ...typeWarnings(
+          this.#pairs,
+          this.#zones ??= await readZones(source, target),
+          hasFlags,
+        ),
       ],
     };
   }
@@ -113,6 +136,16 @@ export class SchemaComparer {
     return { back: steps.filter((it) => !left.includes(it)), left };
   }
 
+  readonly #allRows = (table: TablePair, condition: string) =>
+    this.target.answer(
+      this.target.sql.unsafe(
+        `select from ${table.target.sql} where not (${condition}) limit 1`,
+      ).then(({ length }) => length === 0, (error) => {
+        if (!isRefusal(error) || !error.code.startsWith("22")) throw error;
+        return false;
+      }),
+    );
+
   #pair(
     { columns, key }: MirroredTable,
     source: Definition,
@@ -125,11 +158,13 @@ export class SchemaComparer {
       // The application's table can get its numbers in another way than by a plain default.
       const isDrawn = target.isAdopted &&
         drawn.has(`${target.schema}.${target.name}.${name}`);
-      return found && columns.some(([it]) => it === column.name)
+      const [, type] = columns.find(([it]) => it === column.name) ?? [];
+      return found && type
         ? [
           [column.name.toLowerCase(), {
             source: isDrawn ? { ...column, isCounter: false } : column,
             target: found,
+            plainType: fittedType(type, this.target.options),
           }] as const,
         ]
         : [];

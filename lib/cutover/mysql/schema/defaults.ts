@@ -49,6 +49,6 @@ export function valueIn(sql: string, { type }: ColumnPair["target"]): string {
   const text = quoted?.replace(escaped ? /(['\\])\1/g : /(')'/g, "$1") ?? sql;
   const named = typeNamed(type);
   if (isNumeric(named)) return `${Number(text)}`;
-  if (named.kind !== "time") return text;
+  if (named.kind !== "time" && !type.startsWith("interval")) return text;
   return text.replace(/(\.\d*?)0*$/, "$1").replace(/\.$/, "");
 }

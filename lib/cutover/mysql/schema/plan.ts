@@ -8,11 +8,15 @@ import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Step } from "../../postgres/schema/types.ts";
 import { differenceOf, removal } from "../../postgres/steps.ts";
-import { ruleId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
+import {
+  ruleId,
+  typeId,
+} from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { allowNullSql } from "../../../builtin/postgres/mirror/columns.ts";
 import { shortName } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { listings } from "./behaviour.ts";
 import { columnParts, defaultId } from "./column_parts.ts";
+import { commentSteps } from "./comments.ts";
 import type { Index } from "../../../connector/table_definition.ts";
 import { checkPart, indexPart, keyPart } from "./key_parts.ts";
 import type { Program, SourceSchema } from "./source_schema.ts";
@@ -73,7 +77,13 @@ export function planSchema(schemas: Schemas): SchemaPlan {
         });}
     }
     if (table.target.isAdopted) continue;
-    steps.push(...removals(schemas, table, parts), ...additions(table, due));
+    const comments = commentSteps(table, schemas.created);
+    steps.push(
+      ...removals(schemas, table, parts),
+      ...additions(table, typeParts(table), "types"),
+      ...additions(table, due),
+      ...comments.filter(({ key }) => !leaveOut.includes(key)),
+    );
   }
   const left = behind.filter(({ object }) => isLeftOut(leaveOut, object));
   const advice = (words: string) => ({ object, reason }: Obstacle) => ({
@@ -124,8 +134,23 @@ function partsOf(
   ];
 }
 
+function typeParts({ columns, target: { id }, label }: TablePair): Part[] {
+  return Array.from(columns.values(), ({ source, target, ...column }) => ({
+    object: `type ${label}.${source.name}`,
+    // The mirror's own type has nothing to give back.
+    id: target.type === column.plainType
+      ? undefined
+      : typeId(id, target.number, target.type),
+    clause: column.retyping,
+  }));
+}
+
 /** One statement changes all columns, so the server reads the table once. */
-function additions(table: TablePair, parts: readonly Part[]): Step[] {
+function additions(
+  table: TablePair,
+  parts: readonly Part[],
+  kind = "columns",
+): Step[] {
   const altered = parts.filter(({ clause }) => clause);
   const alter = `ALTER TABLE ${table.target.sql}\n  ${
     altered.map((it) => it.clause).join(",\n  ")
@@ -140,7 +165,7 @@ function additions(table: TablePair, parts: readonly Part[]): Step[] {
     creates: made.flatMap(({ id }) => id ?? []),
   });
   return [
-    ...altered[0] ? [step(`columns of ${table.label}`, [alter], altered)] : [],
+    ...altered[0] ? [step(`${kind} of ${table.label}`, [alter], altered)] : [],
     ...parts.flatMap((it) =>
       it.statements ? step(it.object, it.statements, [it]) : it.late ?? []
     ),

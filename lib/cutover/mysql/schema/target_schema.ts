@@ -9,6 +9,9 @@ export interface TargetTable extends TableName {
   readonly sql: string;
   /** True if the application has made the table. */
   readonly isAdopted: boolean;
+  /** False if a release up to 7948727 has begun the table's copy. */
+  readonly isRecent: boolean;
+  readonly comment: string | null;
   readonly columns: readonly TargetColumn[];
   /** `parts` has the server's SQL for each. */
   readonly indexes: readonly {
@@ -31,7 +34,10 @@ export interface TargetColumn {
   readonly isRequired: boolean;
   readonly isIdentity: boolean;
   readonly isGenerated: boolean;
+  /** True if a view, a trigger or the like keeps the server from changing its type. */
+  readonly isUsed: boolean;
   readonly default: string | null;
+  readonly comment: string | null;
 }
 
 /** A relation, or with the kind "f" a function or procedure. */
@@ -44,11 +50,15 @@ const schemaSql = `
   select (select json_agg(t) from (
     select schema, name, c.oid::text as id, c.oid::regclass as sql,
       coalesce(state->>'isAdopted' = 'true', false) as "isAdopted",
+      coalesce(state->>'isRecent' = 'true', false) as "isRecent", obj_description(c.oid, 'pg_class') as comment,
       array(select json_build_object(
           'name', attname, 'sql', quote_ident(attname), 'number', attnum, 'type', format_type(atttypid, atttypmod),
           'isRequired', attnotnull, 'isIdentity', attidentity <> '', 'isGenerated', attgenerated <> '',
-          'default', pg_get_expr(adbin, adrelid))
-        from pg_attribute left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
+          'default', pg_get_expr(adbin, adrelid), 'comment', col_description(attrelid, attnum),
+          'isUsed', exists(select from pg_depend
+            where (refclassid, refobjid, refobjsubid) = ('pg_class'::regclass, attrelid, attnum)
+            and objid is distinct from d.oid and (objsubid > 0 or classid::regclass::text !~ '_(class|constraint|statistic_ext)$')))
+        from pg_attribute left join pg_attrdef d on (adrelid, adnum) = (attrelid, attnum)
         where attrelid = c.oid and attnum > 0 and not attisdropped) as columns,
       array(select json_build_object('name', relname, 'isUnique', indisunique and indpred is null,
           'isConstraint', exists(select from pg_constraint where conrelid = c.oid and conindid = i.oid and contype = 'u'),

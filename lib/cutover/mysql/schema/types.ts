@@ -17,7 +17,12 @@ export interface TablePair {
 
 export interface ColumnPair {
   readonly source: Column;
+  /** Has the type that the column will have, after `retyping`. */
   readonly target: TargetColumn;
+  /** The type that the mirror gives such a column. */
+  readonly plainType: string;
+  /** The clauses of ALTER TABLE that give the column its type. */
+  readonly retyping?: string;
 }
 
 /** One thing that the source's schema has. With only `object` and `id`, the target has it too. */

@@ -30,6 +30,16 @@ Deno.test("a zone holds only for a time that has none", () => {
   );
 });
 
+Deno.test("two instants with one local time never share a key", () => {
+  const passes = ["2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z"];
+  const taken = (isKey: boolean) =>
+    passes.map(
+      conversion("timestamp with time zone", local, isKey, "Europe/Berlin")!
+        .takes,
+    );
+  assertEquals([taken(false), taken(true)], [[true, true], [false, true]]);
+});
+
 Deno.test("conversionOf() takes only the values that stay", () => {
   const pairs: [
     from: string,

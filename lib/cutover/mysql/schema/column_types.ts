@@ -1,0 +1,112 @@
+/**
+ * Chooses the types of an application for a table that the mirror has made. The mirror's own types take every value.
+ * These take only what the source declares, so the mirror takes one back if a value needs that.
+ *
+ *   at the source   in the mirror   after --prepare
+ *   char(2)         text            character varying(2), because `character` would add the spaces that MySQL removes
+ *   bit(1)          bigint          boolean
+ *   time(3)         text            time(3), or interval(3) if a row has 25:00:00
+ */
+import { typeNamed, withSize } from "../../../table/postgres_types.ts";
+import { typeId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
+import { typeNames } from "../../../builtin/mysql/type_names.ts";
+import { defaultId } from "./column_parts.ts";
+import type { ColumnPair, TablePair } from "./types.ts";
+
+export interface TypeRules {
+  /** True if the mirror makes a boolean of a `tinyint(1)`. */
+  readonly hasFlags: boolean;
+  /** The ids of the parts that a cutover has made. */
+  readonly created: ReadonlySet<string>;
+  readonly leaveOut: readonly string[];
+  /** True if the rows of the target's table meet this condition, and the server can compute it. */
+  allRows(table: TablePair, condition: string): Promise<boolean>;
+}
+
+const clock = "time without time zone";
+const clockForm = "^([01][0-9]|2[0-3]):";
+
+/** The table as it will be. A type that a user has chosen stays. */
+export async function withTypes(
+  table: TablePair,
+  rules: TypeRules,
+): Promise<TablePair> {
+  const { id, isAdopted, isRecent, checks } = table.target;
+  if (isAdopted || !isRecent) return table;
+  const columns = new Map(table.columns);
+  for (const [key, column] of columns) {
+    const { source, target, plainType } = column, { sql } = target;
+    const isGiven = rules.created.has(typeId(id, target.number, target.type));
+    const isFree = target.type === plainType && !target.isUsed;
+    const object = `type ${table.label}.${source.name}`;
+    if (!isGiven && !isFree || rules.leaveOut.includes(object)) continue;
+    const type = await typeOf(table, column, rules);
+    if (type === target.type) continue;
+    const value = valueSql(column, type);
+    // A user's own rule can need the old kind of type.
+    const hasOwnRule = checks.some((it) => it.columns.includes(target.name)) ||
+      target.default &&
+        !rules.created.has(defaultId(table.target, target, target.default));
+    if (value && hasOwnRule && !isGiven) continue;
+    columns.set(key, {
+      ...column,
+      target: { ...target, type, ...value && { default: null } },
+      retyping: value
+        ? `ALTER ${sql} DROP DEFAULT, ALTER ${sql} TYPE ${type} USING ${value}`
+        : `ALTER ${sql} TYPE ${type}`,
+    });
+  }
+  return { ...table, columns };
+}
+
+export function isFlag({ source }: ColumnPair): boolean {
+  return source.type === "bit" && source.size === 1;
+}
+
+export function isJson({ source }: TablePair, column: ColumnPair): boolean {
+  return source.checks.some((it) =>
+    it.isJson && it.name === column.source.name
+  );
+}
+
+async function typeOf(
+  table: TablePair,
+  column: ColumnPair,
+  { hasFlags, allRows }: TypeRules,
+): Promise<string> {
+  const { source: { name, type, size, default: given }, target, plainType } =
+    column;
+  const sized = (type: string) => size === 6 ? type : withSize(type, size);
+  if (isFlag(column) && hasFlags) return "boolean";
+  if (/^(datetime|timestamp)$/.test(type)) return sized(plainType);
+  if (type === "time") {
+    const isClock = !(typeof given === "object" && "text" in given) ||
+      new RegExp(clockForm).test(given.text);
+    const isKey = table.key.includes(name);
+    // The mirror finds a row by its key only if that has one spelling.
+    if (isKey && size > 0) return plainType;
+    const fits = isClock && (typeNamed(target.type).kind === "time" ||
+      await allRows(table, `${target.sql}::text ~ '${clockForm}'`));
+    const span = size === 6 ? "interval" : `interval(${size})`;
+    return fits ? sized(clock) : isKey ? plainType : span;
+  }
+  // `json` keeps the text as MariaDB does, but has no index.
+  const isIndexed = table.source.indexes.some(({ parts }) =>
+    parts.some((it) => it.column === name)
+  );
+  if (
+    isJson(table, column) && !isIndexed && (target.type === "json" ||
+      await allRows(table, `length(${target.sql}::json::text) > 0`))
+  ) return "json";
+  return /char$/.test(type) && size > 0 && plainType === typeNames.text
+    ? withSize(plainType, size)
+    : plainType;
+}
+
+/** Undefined if only the size changes. A cast to a length would cut a text without an error. */
+function valueSql({ target }: ColumnPair, type: string): string | undefined {
+  const [from, to] = [target.type, type].map((it) => typeNamed(it).kind);
+  if (from === to) return undefined;
+  if (from === "boolean") return `${target.sql}::int`;
+  return `${target.sql}::text${to === "string" ? "" : `::${type}`}`;
+}

@@ -1,0 +1,164 @@
+/** Names the columns that an application will not read as it did at the source. */
+import { leaveOutFlags } from "../../leave_out.ts";
+import type { Obstacle } from "../../move.ts";
+import { columnHolds } from "../../../table/column_changes.ts";
+import { typeNamed, withSize } from "../../../table/postgres_types.ts";
+import { typeNames } from "../../../builtin/mysql/type_names.ts";
+import { listings } from "./behaviour.ts";
+import { isFlag, isJson } from "./column_types.ts";
+import type { ColumnPair, TablePair } from "./types.ts";
+
+/** Each zone has its name, and the times that its clocks show at some instants of the year. */
+export interface Zones extends Record<"source" | "mirror" | "target", Zone> {
+  /** The target's, as SQL. */
+  readonly database: string;
+}
+export type Zone = readonly [name: string, times: string];
+
+interface Column extends ColumnPair {
+  readonly table: TablePair;
+  readonly label: string;
+}
+
+const spatial = /^(geom|(multi)?(point|linestring|polygon))/;
+
+export function typeWarnings(
+  tables: readonly TablePair[],
+  zones: Zones,
+  hasFlags: boolean,
+): string[] {
+  const all = columnsOf(tables), [zone] = zones.mirror;
+  const made = all.filter(({ table }) => !table.target.isAdopted);
+  const names = (among: readonly Column[], test: (it: Column) => unknown) =>
+    among.filter(test).map(({ label }) => label);
+  const isBytes = (it: Column) => it.target.type === typeNames.bytes;
+  const isPlain = (it: Column) => it.target.type === it.plainType;
+  const differs = (other: Zone) => other[1] !== zones.mirror[1];
+  const wallTimes = all.filter((it) => becomes(it, /^timestamp$/, "local"));
+  const instants = all.filter((it) =>
+    becomes(it, /^(datetime|timestamp)$/, "instant")
+  );
+  const flags = made.filter((it) => isFlag(it) && isPlain(it));
+  const toBoolean = flags.map(({ table, target: { sql } }) =>
+    `ALTER TABLE ${table.target.sql} ALTER ${sql} DROP DEFAULT, ALTER ${sql} TYPE boolean USING ${sql} <> 0;`
+  );
+  return [
+    ...listings({
+      [
+        `The mirror's "time_zone" is ${zone}, but the source's server has ${
+          zones.source[0]
+        }. If the application has that zone, set the option, or it will read other times in`
+      ]: names([...wallTimes, ...instants], () => differs(zones.source)),
+      [
+        `Sessions at the target have the zone ${
+          zones.target[0]
+        }. Unless the application sets its own, run there "ALTER DATABASE ${zones.database} SET timezone = '${zone}'", or it will read other times in`
+      ]: names(instants, () => differs(zones.target)),
+      [`An earlier version has stored UTC in these, and not the time of ${zone}. Run "conveyor verify --repair" once`]:
+        names(wallTimes, (it) => zone !== "UTC" && !it.table.target.isRecent),
+      "These take shorter texts or fewer digits than at the source": names(
+        all,
+        isNarrower,
+      ),
+      "These are texts, which have the source's times as 2026-01-31T12:00:00":
+        names(
+          all,
+          (it) =>
+            /^(datetime|timestamp)$/.test(it.source.type) &&
+            typeNamed(it.target.type).kind === "string",
+        ),
+      "These add spaces to a shorter text, which MySQL did not": names(
+        all,
+        (it) => it.target.type.startsWith("character("),
+      ),
+      "These are times of day now, and refuse a negative time or 25:00:00. For a duration, change the type to interval":
+        names(made, (it) => becomes(it, /^time$/, "clock")),
+      "These stay texts, although the source has times or JSON": names(
+        made,
+        (it) =>
+          isPlain(it) && (it.source.type === "time" || isJson(it.table, it)),
+      ),
+      "These are bytea. For a UUID, change the type with USING encode(…, 'hex')::uuid":
+        names(
+          made,
+          (it) =>
+            isBytes(it) && it.source.type === "binary" && it.source.size === 16,
+        ),
+      "These are bytea with the bytes of MySQL: an SRID and WKB, or the floats of a vector":
+        names(
+          all,
+          (it) =>
+            isBytes(it) &&
+            (spatial.test(it.source.type) || it.source.type === "vector"),
+        ),
+      "These lose the leading zeros of ZEROFILL": names(
+        all,
+        ({ source }) => source.isZeroFilled,
+      ),
+      "These were invisible, and count now in SELECT * and in an INSERT without names":
+        names(made, ({ source }) => source.isInvisible),
+    }),
+    ...flags.length === 0 ? [] : [
+      `These were bit(1), and are numbers${
+        hasFlags ? "" : ' without the option "tinyint1"'
+      }: ${flags.map((it) => it.label).join(", ")}. ` +
+      `For booleans, run at the target, and then this command again: ${
+        toBoolean.join(" ")
+      }`,
+    ],
+  ];
+}
+
+/** A column of `text` takes any value, but bytes only as hex digits. */
+export function typeObstacles(
+  tables: readonly TablePair[],
+  leaveOut: readonly string[],
+): Obstacle[] {
+  return columnsOf(tables).flatMap(({ table, label, target, plainType }) => {
+    const object = `type ${label}`, { sql } = target;
+    const isHex = plainType === typeNames.bytes &&
+      target.type === typeNames.text;
+    if (!isHex || leaveOut.includes(object)) return [];
+    const reason =
+      `The source has bytes, and this text has their hex digits. For bytes, run at the target:\n` +
+      `ALTER TABLE ${table.target.sql} ALTER ${sql} DROP DEFAULT, ALTER ${sql} TYPE bytea USING ${sql}::bytea;\n` +
+      `For texts, give ${
+        leaveOutFlags([object])
+      }, and run once after the switch:\n` +
+      `UPDATE ${table.target.sql} SET ${sql} = convert_from(${sql}::bytea, 'UTF8');`;
+    return { object, reason };
+  });
+}
+
+function columnsOf(tables: readonly TablePair[]): Column[] {
+  return tables.flatMap((table) =>
+    Array.from(table.columns.values(), (it) => (
+      { ...it, table, label: `${table.label}.${it.source.name}` }
+    ))
+  );
+}
+
+function becomes(
+  { source, target }: Column,
+  from: RegExp,
+  to: string,
+): boolean {
+  const type = typeNamed(target.type);
+  return from.test(source.type) && type.kind === "time" && type.form === to;
+}
+
+/** The mirror has refused no row so far. Later, the target would refuse or round such a value. */
+function isNarrower({ source, target, plainType }: Column): boolean {
+  const type = typeNamed(target.type);
+  if (type.kind === "time") {
+    return /time/.test(source.type) && type.digits < source.size;
+  }
+  if (type.kind === "string") {
+    return /char$/.test(source.type) &&
+      columnHolds(withSize(plainType, source.size), target.type) &&
+      type.length !== source.size;
+  }
+  return /^(decimal|double)$/.test(source.type) &&
+    /^(real|numeric\()/.test(target.type) &&
+    !columnHolds(target.type, plainType);
+}
