@@ -240,6 +240,33 @@ async function flagsWork(create: Create): Promise<void> {
   }
 }
 
+async function adviceWorks(create: Create): Promise<void> {
+  await using moving = await create("advised");
+  await moving.source(
+    "create table jobs (id binary(16) primary key, lasts time, plain json, twice json)",
+    String
+      .raw`insert into jobs values (unhex(md5('a')), '1:00', '{"b":"\\":","a":1}', '{"a":1,"a":2}')`,
+  );
+  await moving.mirror({}, recipe);
+  const { warnings } = await moving.cutover(0, "--prepare");
+  const isMariaDb = moving.from.flavor === "mariadb";
+  assertEquals(/stay texts.*jobs.twice/.test(`${warnings}`), isMariaDb);
+  const [using] = /USING .*?::uuid/.exec(`${warnings}`)!;
+  await moving.texts(
+    `alter table jobs alter lasts type interval, alter id type uuid ${
+      using.replace("…", "id")
+    }`,
+  );
+  await moving.source("update jobs set lasts = '-1:00'");
+  await moving.cutover(0);
+  assertEquals(
+    await moving.texts(
+      `select concat_ws(' ', lasts, pg_typeof(twice)) from jobs where id = md5('a')::uuid and plain @> '{"a":1}'`,
+    ),
+    [`-01:00:00 ${isMariaDb ? "text" : "jsonb"}`],
+  );
+}
+
 async function ownColumnsAreNamed(create: Create): Promise<void> {
   await using moving = await create("named");
   await moving.source(
@@ -375,6 +402,7 @@ for (const flavor of flavors) {
         "sizes and comments arrive, and follow the source": sourceGrows,
         "a bit is a boolean, or is named": flagsWork,
         "columns of the application that differ are named": ownColumnsAreNamed,
+        "the advice for UUIDs and durations works": adviceWorks,
         "another zone of the target is named": zoneIsNamed,
         ...flavor === "mariadb" &&
           { "old times are refused, with a way out": oldTimes },

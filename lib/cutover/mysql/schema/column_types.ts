@@ -9,6 +9,7 @@
  */
 import { typeNamed, withSize } from "../../../table/postgres_types.ts";
 import { typeId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
+import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { typeNames } from "../../../builtin/mysql/type_names.ts";
 import { defaultId } from "./column_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
@@ -90,17 +91,25 @@ async function typeOf(
     const span = size === 6 ? "interval" : `interval(${size})`;
     return fits ? sized(clock) : isKey ? plainType : span;
   }
-  // `json` keeps the text as MariaDB does, but has no index.
+  // An index of the first characters needs a text.
   const isIndexed = table.source.indexes.some(({ parts }) =>
     parts.some((it) => it.column === name)
   );
   if (
-    isJson(table, column) && !isIndexed && (target.type === "json" ||
-      await allRows(table, `length(${target.sql}::json::text) > 0`))
-  ) return "json";
+    isJson(table, column) && !isIndexed &&
+    (target.type === typeNames.json ||
+      await allRows(table, keepsMembersSql(target.sql)))
+  ) return typeNames.json;
   return /char$/.test(type) && size > 0 && plainType === typeNames.text
     ? withSize(plainType, size)
     : plainType;
+}
+
+/** `jsonb` keeps only one of two members with the same name. Each member has one colon outside of strings. */
+function keepsMembersSql(text: string): string {
+  const rest = literal(String.raw`"([^"\\]|\\.)*"|[^:"]+`);
+  return [text, `${text}::jsonb::text`]
+    .map((it) => `regexp_replace(${it}, ${rest}, '', 'g')`).join(" = ");
 }
 
 /** Undefined if only the size changes. A cast to a length would cut a text without an error. */

@@ -73,6 +73,11 @@ export function typeWarnings(
       ),
       "These are times of day now, and refuse a negative time or 25:00:00. For a duration, change the type to interval":
         names(made, (it) => becomes(it, /^time$/, "clock")),
+      "These are jsonb now, which keeps neither spaces nor the order of members":
+        names(
+          made,
+          (it) => isJson(it.table, it) && it.target.type === typeNames.json,
+        ),
       "These stay texts, although the source has times or JSON": names(
         made,
         (it) =>
