@@ -8,6 +8,8 @@ export interface CopyReport {
   readonly tables: readonly TableReport[];
   /** The log that the server keeps for this source. */
   readonly heldBytes: number;
+  /** What a reader of the copies must know. */
+  readonly warnings?: readonly string[];
 }
 
 export interface TableReport {

@@ -802,6 +802,8 @@ export interface MirrorStatus {
    * old rows.
    */
   unfollowed: string[];
+  /** What a reader of the copies must know, with the step that mends it. */
+  warnings: string[];
 }
 
 /** One table of a mirror. */
@@ -1000,6 +1002,22 @@ export interface CutoverResult {
   undoFreeze: string;
   /** The application's roles, as which the target was checked. */
   appRoles: string[];
+  /** Set with "proof", unless an earlier version has stored that. */
+  sinceProof?: CutoverSinceProof | undefined;
+}
+
+/** What has happened to the proven tables since the proof began. */
+export interface CutoverSinceProof {
+  /**
+   * Rows that the mirror has inserted, updated or deleted. A row can count
+   * several times.
+   */
+  changedRows: bigint;
+  /**
+   * Tables that others may have written at the target, and that the switch
+   * verifies whole.
+   */
+  doubted: string[];
 }
 
 /** What "prepare" has verified. */

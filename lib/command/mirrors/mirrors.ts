@@ -27,9 +27,10 @@ export async function recopy({ session, words, say }: Call): Promise<void> {
 /** `stage` is `pipeline/stage`. Without `listsAll`, tables that only follow changes are counted. */
 export function mirrorText(
   stage: string,
-  { tables, tableCount, heldBytes, reportedAt, unfollowed }: MirrorStatus,
+  status: MirrorStatus,
   listsAll: boolean,
 ): string {
+  const { tables, tableCount, heldBytes, reportedAt, unfollowed } = status;
   const ageMs = systemClock.nowMs() - Number(reportedAt?.seconds) * 1_000;
   const open = tables.filter(({ phase }) => phase !== "following");
   const shown = listsAll ? tables : open;
@@ -58,5 +59,6 @@ export function mirrorText(
     printable(summary),
     ...rows.length > 0 ? [tableOf([head, ...rows]).trimEnd()] : [],
     ...reminders.map(printable),
+    ...status.warnings.map((it) => printable(`Warning: ${it}`)),
   ].join("\n");
 }

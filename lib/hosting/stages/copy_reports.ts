@@ -167,6 +167,7 @@ export function mirrorStatuses(
       heldBytes: BigInt(report.heldBytes),
       reportedAt: timestampOf(report.atMs),
       unfollowed: unfollowedOf(state, pipelineId, report),
+      warnings: [...report.warnings ?? []],
     }]),
   );
 }

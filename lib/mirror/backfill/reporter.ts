@@ -23,6 +23,7 @@ export interface ReportParts {
   /** Why tables cannot be copied, by their names. */
   leftOut(): Iterable<readonly [string, string]>;
   waitsFor(): Wait | undefined;
+  warnings?(): readonly string[];
 }
 
 /** `rows` is the server's estimate. */
@@ -97,6 +98,7 @@ export class CopyReporter {
         ...Array.from(parts.leftOut(), leftOutReport),
       ],
       heldBytes: distance.heldBytes,
+      ...parts.warnings && { warnings: parts.warnings() },
     };
   }
 }

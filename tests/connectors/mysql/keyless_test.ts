@@ -62,6 +62,30 @@ testTwoMirrors("tables without a key", async (mirrors, t) => {
     await mirrors.agree("big");
   });
 
+  await t.step(
+    "a small table is named as not in step, with its key",
+    async () => {
+      const advice =
+        /not in step with the other tables: (.*?)\. A reader.*?(ALTER TABLE \S+loose` .*?;)/;
+      assertMatch(warnings, /not in step with the other tables: .*shop\.pairs/);
+      await source.query(
+        "create table loose (n int)",
+        "insert loose values (1)",
+      );
+      await until(async () => advice.test(await mirrors.status()));
+      const [, names, statement] = advice.exec(await mirrors.status())!;
+      assertEquals(names!.split(", ").sort(), [
+        "shop.counter",
+        "shop.kinds",
+        "shop.loose",
+        "shop.pairs",
+      ]);
+      await source.query(statement!, "insert loose values (2)");
+      await until(async () => !advice.test(await mirrors.status()));
+      await mirrors.agree("loose");
+    },
+  );
+
   await t.step("verify ends under writes, and finds a wrong row", async () => {
     let isOver = false;
     await source.query("insert counter values (0)");

@@ -3,7 +3,8 @@
  * copied whole after changes, by one query.
  */
 import { rowNumberName } from "../../../data/table_change.ts";
-import { chunkBytesMax } from "../../../mirror/limits.ts";
+import { chunkBytesMax, listedNamesMax } from "../../../mirror/limits.ts";
+import { listed } from "../../../mirror/name_list.ts";
 import type { TableName } from "../../../connector/contract.ts";
 import { quoted } from "../connection.ts";
 import { mysqlKeylessRowsMax } from "../limits.ts";
@@ -27,10 +28,26 @@ export function withRowNumbers(table: CatalogTable): CatalogTable {
   };
 }
 
-/** An invisible column does not disturb the statements of an application. */
-function tooLargeReason({ schema, name }: TableName): string {
+/** What `apply` and `status` say about the mirrored tables that have no key. */
+export function keylessWarnings(tables: readonly CatalogTable[]): string[] {
+  const keyless = tables.filter((it) => it.keyless);
+  return keyless.length === 0 ? [] : [
+    `These tables have no key, so their copies are not in step with the other tables: ${
+      listed(keyless.map(({ schema, name }) => `${schema}.${name}`))
+    }. A reader can see a part of a transaction. Run: ${
+      keyless.slice(0, listedNamesMax).map(keyStatement).join(" ")
+    }`,
+  ];
+}
+
+function tooLargeReason(table: TableName): string {
   const size = `${mysqlKeylessRowsMax} rows or ${chunkBytesMax >> 20} MiB`;
-  return `it has no key, and more than ${size}. Run: ALTER TABLE ${
+  return `it has no key, and more than ${size}. Run: ${keyStatement(table)}`;
+}
+
+/** An invisible column does not disturb the statements of an application. */
+function keyStatement({ schema, name }: TableName): string {
+  return `ALTER TABLE ${
     quoted(schema, name)
   } ADD my_row_id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT INVISIBLE PRIMARY KEY;`;
 }

@@ -16,6 +16,7 @@ import { placeOf } from "../server_options.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import { obstacleOf } from "./admission.ts";
 import { type CatalogTable, readCatalog } from "./catalog.ts";
+import { keylessWarnings } from "./keyless.ts";
 import { request } from "./requests.ts";
 import { pipelineName, rulesOf } from "./rules.ts";
 
@@ -35,6 +36,7 @@ export function checkCopy(
       "exact",
     );
     const isExcluded = matcherOf(options.exclude_columns, "any");
+    const mirrored: CatalogTable[] = [];
     for (const table of tables) {
       const { schema, name } = table;
       const columns = table.columns.filter((it) =>
@@ -47,7 +49,7 @@ export function checkCopy(
       }
       if (reason) {
         warnings.push(`Table ${schema}.${name} is left out: ${reason}`);
-      }
+      } else mirrored.push(table);
       // The catalog hides the columns that the user may not read, and the binlog has them.
       await db.query(`select * from ${quoted(schema, name)} limit 0`).catch(
         (error) => {
@@ -60,7 +62,7 @@ export function checkCopy(
         },
       );
     }
-    return warnings;
+    return [...warnings, ...keylessWarnings(mirrored)];
   });
 }
 

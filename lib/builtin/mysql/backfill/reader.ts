@@ -18,6 +18,7 @@ import { serverFault } from "../faults.ts";
 import type { SourceOptions } from "../source_definition.ts";
 import type { CopyState } from "./copy_state.ts";
 import { MySqlRead } from "./mirror_read.ts";
+import { keylessWarnings } from "./keyless.ts";
 import { keylessName, pipelineName, rulesOf } from "./rules.ts";
 
 export class MirrorReader implements Reader {
@@ -79,6 +80,11 @@ export class MirrorReader implements Reader {
           ),
         leftOut: () => copier.leftOut,
         waitsFor: () => copier.waitsFor,
+        warnings: () =>
+          keylessWarnings(
+            [...copier.known.values()]
+              .filter(({ id }) => !copier.state.tables[id]?.isLeftOut),
+          ),
       });
       reporter.cursor = cursor ?? "";
       const events = mirror.events(stream, { ...start, cursor });
