@@ -14,9 +14,10 @@ import { pause } from "../base/pause.ts";
 import { timestampOf } from "../base/wire_time.ts";
 import type { Comparison, Seal } from "./move.ts";
 import { verifyPollMs } from "../mirror/limits.ts";
+import { listed } from "../mirror/name_list.ts";
 import { cutoverLockMs } from "./limits.ts";
 import { Freeze } from "./freeze.ts";
-import type { Proof } from "./proof.ts";
+import type { Standing } from "./proof.ts";
 import { type ProofSides, RowProofs } from "./row_proofs.ts";
 import { type News, SchemaRounds, type SchemaSides } from "./schema_rounds.ts";
 import { SourceWatch, type WatchSides, writtenAfter } from "./source_watch.ts";
@@ -90,14 +91,16 @@ class Cutover {
     }
     if (prepare && !check) {
       const comparison = yield* schema.mend(true), { changes } = schema;
+      yield* schema.analyze();
       const proof = verify === "before"
         ? yield* this.#proofs.prove()
         : undefined;
+      yield* doubts(proof);
       const ahead = await this.#ahead(comparison, proof);
       return { phase: "prepared", changes, ...ahead };
     }
     // A void proof is refused before the wait for a long copy.
-    await this.#proof();
+    yield* doubts(await this.#proof());
     if (!check) return yield* this.#switch();
     const comparison = yield* schema.list();
     const ahead = await this.#ahead(comparison, await this.#proof());
@@ -153,6 +156,11 @@ class Cutover {
     if (wrong.length > 0) throw this.#proofs.wrongRows(wrong);
     yield { activity: "setting the sequences" };
     const sequences = await move.seal(before);
+    const disturbance = proof && await this.#proofs.disturbance(proof);
+    if (disturbance) {
+      await move.unseal();
+      throw disturbance;
+    }
     yield* this.#release();
     yield* schema.validate();
     const changes = schema.changes + differences.length;
@@ -161,13 +169,16 @@ class Cutover {
   }
 
   /** Undefined unless the rows are verified before the switch. */
-  async #proof(): Promise<Proof | undefined> {
+  async #proof(): Promise<Standing | undefined> {
     if (this.#request.verify !== "before") return undefined;
     return await this.#proofs.required();
   }
 
   /** What is proven, and the work that is left for the downtime. */
-  async #ahead({ copies, views }: Comparison, proof?: Proof): Promise<Result> {
+  async #ahead(
+    { copies, views }: Comparison,
+    proof?: Standing,
+  ): Promise<Result> {
     const names = [...copies, ...views];
     const sizes = await this.#parts.move.sizes(names);
     const work = names.map((name, n) => ({
@@ -197,6 +208,7 @@ class Cutover {
     this.#freeze.keep();
     for (const warning of await this.#parts.release()) yield { warning };
     await this.#parts.move.finish();
+    for (const warning of await this.#parts.move.unguard()) yield { warning };
   }
 
   readonly #refusal = (
@@ -209,10 +221,32 @@ class Cutover {
     );
 }
 
-function proven(proof: Proof | undefined): Result {
+function doubts(proof: Standing | undefined): MessageInit<CutoverResponse>[] {
+  if (!proof?.doubted.length) return [];
+  const why = proof.guard
+    ? "others may have written them at the target since the proof"
+    : "the proof is of an earlier version, which notices no write to the target";
+  return [{
+    warning:
+      `The switch verifies these tables whole, because ${why}: ${
+        listed(proof.doubted)
+      }. ` +
+      "For a shorter downtime, run --prepare --verify before again",
+  }];
+}
+
+function proven(proof: Standing | undefined): Result {
   if (!proof) return {};
-  const { atMs, tables } = proof;
+  const { atMs, tables, guard, guardNow, doubted } = proof;
   return {
+    ...guard && {
+      sinceProof: {
+        changedRows: BigInt(
+          Math.max(0, guardNow.changedRows - guard.changedRows),
+        ),
+        doubted: [...doubted],
+      },
+    },
     proof: {
       provenAt: timestampOf(atMs),
       tables: tables.length,

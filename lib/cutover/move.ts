@@ -22,6 +22,8 @@ export interface MoveSettings {
   readonly appRoles?: readonly string[];
   /** The values of `--sequence`. */
   readonly sequences?: readonly string[];
+  /** True if the rehearsal can be in the downtime, so it fills no view. */
+  readonly isSwitch?: boolean;
   /** True for a switch whose downtime must not grow with the rows. */
   readonly skipsRows?: boolean;
 }
@@ -70,6 +72,15 @@ export interface Move {
   note(name: string): Promise<string | undefined>;
   keepNote(note: Note): Promise<void>;
   ledger(): Promise<MirrorLedger>;
+  /** Lets the target note each write to the tables of the ledger, until `unguard`. It can be repeated. */
+  guard(): Promise<void>;
+  guarded(): Promise<Guard>;
+  /** Returns a warning if the guard stays. */
+  unguard(): Promise<readonly string[]>;
+  /** The mirrored tables that lack statistics, or have got an index since `analyze`. */
+  unanalyzed(): Promise<readonly string[]>;
+  /** Gathers the statistics of these tables, or of all mirrored ones. Returns warnings. */
+  analyze(tables?: readonly string[]): Promise<readonly string[]>;
   /** Replaces the rows of one of the comparison's `copies`. Returns warnings. */
   copy(name: string): Promise<readonly string[]>;
   /** Fills one of the comparison's `views`. */
@@ -118,6 +129,23 @@ export interface MirrorLedger {
   readonly copies: Snapshot;
   /** For each table, a text that changes with each migration of its columns. */
   readonly shapes: Snapshot;
+}
+
+/** What the guard has seen. A proof stores it, so later versions must read this form. */
+export interface Guard {
+  /** The rows that the mirror has written. */
+  readonly changedRows: number;
+  /** By their names at the source. */
+  readonly tables: Readonly<Record<string, GuardedTable>>;
+}
+
+export interface GuardedTable {
+  /** For the table and each partition, a text that changes if someone touches its triggers. Empty without them. */
+  readonly triggers: Snapshot;
+  /** Changes with each statement of another writer, each rewrite, and each new or removed partition. */
+  readonly writes: string;
+  /** True if an open transaction of another writer has the table. */
+  readonly isHeld: boolean;
 }
 
 export interface Freezing {

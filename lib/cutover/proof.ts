@@ -1,7 +1,7 @@
 // Pure
 /** What `--prepare --verify before` has proven, and whether that still holds at the switch. */
 import type { RowKey } from "../connector/inspection.ts";
-import type { MirrorLedger, Snapshot } from "./move.ts";
+import type { Guard, MirrorLedger, Snapshot } from "./move.ts";
 import { listed } from "../mirror/name_list.ts";
 
 /** What a proof depends on. */
@@ -14,6 +14,15 @@ export interface Basis extends Omit<MirrorLedger, "position"> {
 export interface Proof extends Basis {
   readonly atMs: number;
   readonly tables: readonly ProvenTable[];
+  /** As it was before the first row was read. The proof of an earlier version lacks it. */
+  readonly guard?: Guard;
+}
+
+/** A proof that is not void, as it stands now. */
+export interface Standing extends Proof {
+  readonly guardNow: Guard;
+  /** The proven tables that others may have written. */
+  readonly doubted: readonly string[];
 }
 
 export interface ProvenTable {
@@ -32,4 +41,43 @@ export function voidingOf(proof: Basis, now: Basis): string | undefined {
   if (migrated) return `a migration has changed ${migrated}`;
   const copied = changed(proof.copies, now.copies);
   return copied ? `a gap or a new copy has touched ${copied}` : undefined;
+}
+
+/** Says where someone has dropped or disabled the guard. A partition that has come or gone is only a doubt. */
+export function breachOf(
+  before: Guard | undefined,
+  now: Guard,
+): string | undefined {
+  const broken = Object.entries(before?.tables ?? {}).filter((
+    [name, { triggers }],
+  ) =>
+    Object.entries(now.tables[name]?.triggers ?? {}).some(([id, text]) =>
+      triggers[id] && triggers[id] !== text
+    )
+  );
+  return broken.length === 0
+    ? undefined
+    : `its triggers at the target were dropped or disabled on ${
+      listed(broken.map(([name]) => name))
+    }`;
+}
+
+/** The tables of which the guard cannot say that only the mirror has written them. */
+export function doubtedTables(
+  names: readonly string[],
+  before: Guard | undefined,
+  now: Guard,
+): string[] {
+  return names.filter((name) => {
+    const [was, is] = [before?.tables[name], now.tables[name]];
+    return !was || was.writes !== is?.writes ||
+      Object.values(was.triggers).includes("");
+  });
+}
+
+/** The tables that others have written between two looks, or are writing. */
+export function writtenTables(before: Guard, now: Guard): string[] {
+  return Object.entries(now.tables).filter(([name, { writes, isHeld }]) =>
+    isHeld || writes !== before.tables[name]?.writes
+  ).map(([name]) => name);
 }

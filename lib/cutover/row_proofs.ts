@@ -2,7 +2,8 @@
 import type { MessageInit } from "../../proto/codec.ts";
 import type { CutoverWork } from "../../proto/messages/router.ts";
 import { systemClock } from "../base/clock.ts";
-import type { ConveyorError } from "../base/errors.ts";
+import { Code, type ConveyorError } from "../base/errors.ts";
+import type { RowKey } from "../connector/inspection.ts";
 import type { Move } from "./move.ts";
 import { rowNumberName } from "../data/table_change.ts";
 import {
@@ -11,11 +12,22 @@ import {
   nameOf,
 } from "../mirror/verify/mirror_check.ts";
 import { listed } from "../mirror/name_list.ts";
-import { type Basis, type Proof, voidingOf } from "./proof.ts";
+import {
+  type Basis,
+  breachOf,
+  doubtedTables,
+  type Proof,
+  type Standing,
+  voidingOf,
+  writtenTables,
+} from "./proof.ts";
 import type { News, Refusal } from "./schema_rounds.ts";
 
 export interface ProofSides {
-  readonly move: Pick<Move, "note" | "keepNote" | "ledger">;
+  readonly move: Pick<
+    Move,
+    "note" | "keepNote" | "ledger" | "guard" | "guarded"
+  >;
   readonly mirror: MirrorParts;
   /** Changes with each version of the pipeline. */
   readonly pipeline: string;
@@ -44,7 +56,7 @@ export class RowProofs {
   }
 
   /** Verifies all rows while they are written. The mirror must have caught up. */
-  async *prove(): News<Proof> {
+  async *prove(): News<Standing> {
     const { move, mirror } = this.#sides;
     // The basis leaves out later tables. It also leaves out keyless tables, because each change copies them again.
     const names = new Set(
@@ -52,6 +64,8 @@ export class RowProofs {
         nameOf,
       ),
     );
+    await move.guard();
+    const guard = await move.guarded();
     const basis = await this.#basis(), atMs = systemClock.nowMs();
     yield { activity: "verifying the rows" };
     const found = [...yield* checkRows(mirror)];
@@ -65,32 +79,52 @@ export class RowProofs {
         ? { name: nameOf(table), rows: counts.rows - counts.busy, busy }
         : []
     );
-    const text = JSON.stringify({ ...basis, atMs, tables } satisfies Proof);
+    const text = JSON.stringify(
+      { ...basis, atMs, tables, guard } satisfies Proof,
+    );
     await move.keepNote({ name, text });
     return await this.required();
   }
 
   /** The stored proof. Throws if there is none, or if it is void. */
-  async required(): Promise<Proof> {
+  async required(): Promise<Standing> {
     const { move, gap } = this.#sides, text = await move.note(name);
     const wayOut =
       `While the application runs, run: conveyor cutover ${this.#pipelineId} --prepare --verify before`;
     if (!text) throw this.#refusal(`its rows have no proof. ${wayOut}`);
-    const proof: Proof = JSON.parse(text);
+    const proof: Proof = JSON.parse(text), guardNow = await move.guarded();
     const reason = gap
       ? `the mirror waits. ${gap}`
-      : voidingOf(proof, await this.#basis());
-    if (!reason) return proof;
+      : voidingOf(proof, await this.#basis()) ??
+        breachOf(proof.guard, guardNow);
+    const names = proof.tables.map(({ name }) => name);
+    const doubted = doubtedTables(names, proof.guard, guardNow);
+    if (!reason) return { ...proof, guardNow, doubted };
     const at = new Date(proof.atMs).toISOString();
     throw this.#refusal(
-      `the proof of ${at} is void, because ${reason}. ${wayOut}`,
+      `the proof of ${at} is void, because ${reason}. ` +
+        (proof.guard ? "Its triggers stay until a switch or a delete. " : "") +
+        wayOut,
+    );
+  }
+
+  /** The error if others have written to the target since `proof` was read. */
+  async disturbance(proof: Standing): Promise<ConveyorError | undefined> {
+    const now = await this.#sides.move.guarded();
+    const written = listed(writtenTables(proof.guardNow, now));
+    const reason = written
+      ? `others write to the target: ${written}`
+      : breachOf(proof.guardNow, now);
+    return reason === undefined ? reason : this.#refusal(
+      `${reason}. The mirror goes on. Stop these writers, and run this command again`,
+      Code.Unavailable,
     );
   }
 
   /** Verifies the rows that the proof lacks. Without a proof, these are all. */
-  async *verify(proof: Proof | undefined): News<Verified> {
+  async *verify(proof: Standing | undefined): News<Verified> {
     yield { activity: "verifying the rows" };
-    const busy = new Map(proof?.tables.map(({ name, busy }) => [name, busy]));
+    const busy = busyRows(proof);
     const found = [...yield* checkRows(this.#sides.mirror, busy)];
     const rows = found.map(([table, { counts }]) =>
       busy.get(nameOf(table))?.length ?? counts.rows
@@ -104,8 +138,8 @@ export class RowProofs {
   }
 
   /** The tables that the switch must verify whole. */
-  async unproven({ tables }: Proof): Promise<MessageInit<CutoverWork>[]> {
-    const proven = new Set(tables.map(({ name }) => name));
+  async unproven(proof: Standing): Promise<MessageInit<CutoverWork>[]> {
+    const proven = busyRows(proof);
     return (await this.#sides.mirror.tables())
       .filter((table) => !proven.has(nameOf(table)))
       .map((table) => ({
@@ -126,4 +160,11 @@ export class RowProofs {
     const { copies, shapes } = await this.#sides.move.ledger();
     return { pipeline: this.#sides.pipeline, copies, shapes };
   }
+}
+
+/** It has each table whose proof still holds. */
+function busyRows(proof: Standing | undefined): Map<string, readonly RowKey[]> {
+  const busy = new Map(proof?.tables.map(({ name, busy }) => [name, busy]));
+  for (const name of proof?.doubted ?? []) busy.delete(name);
+  return busy;
 }

@@ -105,11 +105,19 @@ export class SchemaRounds {
     }
   }
 
-  /** Follows the switch. A key that fails stays for the next run. */
+  /** Without `tables`, it takes all. */
+  async *analyze(tables?: readonly string[]): News {
+    yield { activity: "gathering statistics" };
+    yield* this.#warn(await this.#sides.move.analyze(tables));
+  }
+
+  /** Follows the switch, and begins with missing statistics. A key that fails stays for the next run. */
   async *validate(): News {
     const { move } = this.#sides, keys = await move.unvalidated();
-    if (keys.length === 0) return;
+    const tables = await move.unanalyzed();
+    if (keys.length + tables.length === 0) return;
     yield { activity: "the application can start at the target now" };
+    if (tables.length > 0) yield* this.analyze(tables);
     for (const [index, key] of keys.entries()) {
       yield { activity: `validating ${index + 1} of ${keys.length}: ${key}` };
       const failed = await move.validate(key);

@@ -9,6 +9,7 @@ import { leakMutants } from "./leaks.ts";
 import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
+import { cutoverMutants } from "./cutover.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
 import { raftMutants } from "./raft.ts";
 import { recordMutants } from "./records.ts";
@@ -28,5 +29,6 @@ export const mutants: readonly Mutant[] = [
   ...connectorMutants,
   ...mirrorMutants,
   ...wholeMutants,
+  ...cutoverMutants,
   ...mysqlCutoverMutants,
 ];

@@ -49,6 +49,7 @@ export async function cutover(call: Call): Promise<void> {
     phase = "failed",
     rows = 0n,
     proof,
+    sinceProof,
     downtime = [],
     undoFreeze,
     appRoles = [],
@@ -60,6 +61,11 @@ export async function cutover(call: Call): Promise<void> {
     rows: Number(proof.rows),
     busy: proof.busy,
   };
+  const since = sinceProof &&
+    {
+      changed_rows: Number(sinceProof.changedRows),
+      doubted: sinceProof.doubted,
+    };
   const work = downtime.map((each) => ({
     ...each,
     bytes: Number(each.bytes),
@@ -80,6 +86,7 @@ export async function cutover(call: Call): Promise<void> {
         `Proven at ${proven.at}: ${proven.rows} rows of ${proven.tables} tables. Busy rows for the switch: ${proven.busy}`,
       ]
       : [],
+    ...since ? [`Rows changed since the proof: ${since.changed_rows}`] : [],
     ...work.map(({ action, name, bytes, rows }) =>
       `In the downtime: ${action} ${name} (${
         action === "verify" ? `about ${rows} rows` : sizeText(bytes)
@@ -106,6 +113,7 @@ export async function cutover(call: Call): Promise<void> {
       ...counts,
       rows: Number(rows),
       ...proven && { proof: proven },
+      ...since && { since_proof: since },
       ...work.length > 0 && { downtime: work },
       ...appRoles.length > 0 && { app_roles: appRoles },
       ...undoFreeze && { undo_freeze: undoFreeze },
@@ -160,7 +168,7 @@ function summaryOf(id: string, next: string, result: CutoverResult): string {
   if (phase === "checked") return "-- The target is ready for the switch";
   if (phase === "prepared") {
     return `The target has the source's schema. Changes: ${changes}\n` +
-      (result.proof
+      (result.proof && !result.sinceProof
         ? "Write nothing to the target: the switch would not notice it\n"
         : "") +
       `Stop the application, and run: conveyor cutover ${next}`;

@@ -35,7 +35,7 @@ import { hasFollowed, tableObstacles, warningsOf } from "./findings.ts";
 import { freezing, setFrozen } from "./freeze.ts";
 import { withLateSteps } from "./late_objects.ts";
 import { oldRows } from "./old_rows.ts";
-import { rehearseSource } from "./rehearsal.ts";
+import { rehearseSource, rehearseViews } from "./rehearsal.ts";
 import { loginsOf } from "./roles.ts";
 import { keptName } from "./schema/plan.ts";
 import { quotedName } from "./schema/sql_text.ts";
@@ -46,9 +46,10 @@ import {
   type SourceRelation,
   SourceSide,
 } from "./source_side.ts";
+import { type SourceSettings, sourceSettings } from "./source_settings.ts";
 import { differenceOf, keptWarning } from "./steps.ts";
 import { TargetMove } from "./target_move.ts";
-import { copyTrial } from "./trials.ts";
+import { copyTrial, refreshSql } from "./trials.ts";
 import { writeMark, writtenSince } from "./write_marks.ts";
 
 const largeObjects = "large objects";
@@ -66,6 +67,7 @@ class PostgresMove extends TargetMove implements Move {
   readonly #hidesData: boolean;
   /** The sum of the source's schema at the last survey. */
   #surveyed = "";
+  #application: SourceSettings | undefined;
   /** The results of the last comparison. */
   #pair!: SchemaPair;
   #copies: readonly SourceRelation[] = [];
@@ -111,6 +113,13 @@ class PostgresMove extends TargetMove implements Move {
   }
 
   async survey(): Promise<void> {
+    this.#application ??= await sourceSettings(
+      this.#from.options,
+      this.target.options,
+      this.#settings.leaveOut,
+    );
+    // The mirror may need them to catch up.
+    await this.adopt(this.#application.settings);
     this.#surveyed = await this.#dumps.sourceSum();
   }
 
@@ -121,6 +130,7 @@ class PostgresMove extends TargetMove implements Move {
     if (tables.length === 0) {
       throw misfit("Cannot cut over: the mirror has no table with a key");
     }
+    await this.adopt(this.#application!.settings);
     await this.#skip([]);
     const all = await source.answer(source.tables());
     const named = coverageOf(
@@ -174,6 +184,7 @@ class PostgresMove extends TargetMove implements Move {
       views: this.#views,
       warnings: [
         ...warnings,
+        ...this.#application!.warnings,
         ...warningsOf(pair, ...sides),
         ...await source.answer(source.warnings()),
       ],
@@ -199,7 +210,7 @@ class PostgresMove extends TargetMove implements Move {
     const large = this.#hidesData ? [] : await source.answer(
       largeObjectTrials(source.sql, this.#settings.hasOwners, isOwn),
     );
-    return denied.concat(
+    const failed = denied.concat(
       await this.switch.rehearse({
         steps: this.#pair.steps,
         look: await this.#look(),
@@ -207,6 +218,11 @@ class PostgresMove extends TargetMove implements Move {
         copies: [...this.#copies.map(copyTrial), ...large],
         views: this.#views,
       }),
+    );
+    const views = this.#settings.isSwitch ? [] : this.#views;
+    if (failed.length > 0 || views.length === 0) return failed;
+    return await target.answer(
+      rehearseViews(source, target, views, this.#copies, this.#pair.wanted),
     );
   }
 
@@ -290,11 +306,10 @@ class PostgresMove extends TargetMove implements Move {
     });
   }
 
-  /** The functions of a view can need the usual search path. */
   async refresh(name: string): Promise<void> {
     await this.target.answer(
       this.target.sql.unsafe(
-        `set local statement_timeout = 0; refresh materialized view ${name}; analyze ${name}`,
+        `${refreshSql(name, this.target)}; analyze ${name}`,
       ).simple(),
     );
   }

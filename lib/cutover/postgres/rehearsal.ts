@@ -1,11 +1,16 @@
-/** The part of a rehearsal that only a move from PostgreSQL has: what the switch reads and removes at the source. */
+/** The parts of a rehearsal that only a move from PostgreSQL has: the work at the source, and the materialized views. */
 import type { StageName } from "../../connector/contract.ts";
 import type { Obstacle } from "../move.ts";
 import { publicationNamed } from "../../builtin/postgres/changes/publication.ts";
+import { misfit, wordsOf } from "../../builtin/postgres/database.ts";
 import { slotOf } from "../../builtin/postgres/definition.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
-import type { SourceSide } from "./source_side.ts";
-import { failures, takenBack } from "./trials.ts";
+import { copyTable } from "./copies.ts";
+import { tableKey } from "./dumps.ts";
+import type { SchemaObject } from "./schema/types.ts";
+import type { SourceRelation, SourceSide } from "./source_side.ts";
+import { replicaSql, type TargetSide } from "./target_side.ts";
+import { failures, refreshSql, takenBack } from "./trials.ts";
 
 /** It writes nothing, because the source can be read-only. */
 export async function rehearseSource(
@@ -52,4 +57,43 @@ export async function rehearseSource(
     (work) => source.sql.begin(work),
     (sql) => failures(sql, trials, "source"),
   );
+}
+
+/**
+ * Fills the views, and takes that back. The mirror goes on meanwhile. The `copies` have no rows until the switch,
+ * so those that a view can read get them for this transaction.
+ */
+export function rehearseViews(
+  source: SourceSide,
+  target: TargetSide,
+  views: readonly string[],
+  copies: readonly SourceRelation[],
+  wanted: readonly SchemaObject[],
+): Promise<Obstacle[]> {
+  const objects = new Map(wanted.map((it) => [it.key, it]));
+  const read = new Set(
+    wanted.filter(({ kind }) => kind === "MATERIALIZED VIEW").map(({ key }) =>
+      key
+    ),
+  );
+  for (const key of read) objects.get(key)?.needs.forEach((it) => read.add(it));
+  // No dump shows what the body of a function reads.
+  const readsAny = read.values().some((key) => key.startsWith("function "));
+  return takenBack((work) => target.sql.begin(work), async (sql) => {
+    await sql.unsafe(`${target.settingsSql()}; ${replicaSql}`).simple();
+    for (const table of copies) {
+      if (!readsAny && !read.has(tableKey(table))) continue;
+      await copyTable(source.sql, sql, table, undefined).catch((error) => {
+        throw misfit(`Cannot copy ${table.sqlName}: ${wordsOf(error)}`);
+      });
+    }
+    const failed: Obstacle[] = [];
+    for (const name of views) {
+      const object = `materialized view ${name}`;
+      failed.push(
+        ...await failures(sql, [{ object, script: refreshSql(name, target) }]),
+      );
+    }
+    return failed;
+  });
 }

@@ -3,15 +3,22 @@ import { rowNumberName } from "../../data/table_change.ts";
 import { Application } from "./fitness/application.ts";
 import type {
   Fitness,
+  Guard,
   MirrorLedger,
   MoveEnd,
   MoveSettings,
   Note,
   Obstacle,
+  Snapshot,
 } from "../move.ts";
+import { type Settings, wordsOf } from "../../builtin/postgres/database.ts";
+import { settingsNote } from "../../builtin/postgres/mirror/application_settings.ts";
+import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import type { SinkOptions } from "../../builtin/postgres/definition.ts";
-import { TargetSide } from "./target_side.ts";
+import { cutoverLockTimeoutMs } from "./limits.ts";
+import { replicaSql, TargetSide } from "./target_side.ts";
 import { TargetSwitch } from "./target_switch.ts";
+import { WriteGuard } from "./write_guard.ts";
 
 /** The stored form. Later versions must read it. */
 const notesSql = `
@@ -19,10 +26,16 @@ const notesSql = `
     mirror text, name text, note text not null, primary key (mirror, name)
   )`;
 
+/** The name of the note with what `analyze` has seen. */
+const analyzedNote = "analyzed";
+
 export abstract class TargetMove {
   protected readonly target: TargetSide;
   protected readonly switch: TargetSwitch;
   protected readonly application: Application;
+  readonly #guard: WriteGuard;
+  /** True if this run may change the target, and the mirror may still lack the settings. */
+  #mustShare = false;
 
   constructor(
     { options, stage }: MoveEnd<SinkOptions>,
@@ -30,6 +43,7 @@ export abstract class TargetMove {
   ) {
     this.target = new TargetSide(options, stage);
     this.switch = new TargetSwitch(this.target);
+    this.#guard = new WriteGuard(this.target);
     this.application = new Application(this.target, settings);
   }
 
@@ -39,6 +53,9 @@ export abstract class TargetMove {
 
   async lock(): Promise<string | undefined> {
     const pid = await this.target.answer(this.target.lock());
+    this.#mustShare = pid === undefined;
+    // After a switch the source may be gone.
+    this.target.settings = JSON.parse(await this.note(settingsNote) ?? "{}");
     return pid === undefined
       ? pid
       : `another cutover (PID ${pid} at the target)`;
@@ -47,17 +64,23 @@ export abstract class TargetMove {
   async note(name: string): Promise<string | undefined> {
     const target = this.target, { sql, mirror } = target;
     if (!await target.answer(target.has("cutover_notes"))) return;
-    const [row] = await target.answer(sql`
-      select note from conveyor.cutover_notes where mirror = ${mirror} and name = ${name}`);
+    const [row] = await target.answer(sql.unsafe(
+      `select note from conveyor.cutover_notes where mirror = ${
+        literal(mirror)
+      } and name = ${literal(name)}`,
+    ));
     return row?.note;
   }
 
   async keepNote({ name, text }: Note): Promise<void> {
     const target = this.target, { sql, mirror } = target;
-    await target.answer(sql.unsafe(notesSql));
-    await target.answer(sql`
-      insert into conveyor.cutover_notes values (${mirror}, ${name}, ${text})
-      on conflict (mirror, name) do update set note = excluded.note`);
+    await target.answer(
+      sql.unsafe(`${replicaSql}; ${notesSql};
+      insert into conveyor.cutover_notes values (${
+        [mirror, name, text].map(literal)
+      })
+      on conflict (mirror, name) do update set note = excluded.note`).simple(),
+    );
   }
 
   /** A new column has a new number, also if it takes the name of a dropped one. */
@@ -78,6 +101,40 @@ export abstract class TargetMove {
     return row!;
   }
 
+  guard(): Promise<void> {
+    return this.target.answer(this.#guard.create());
+  }
+
+  guarded(): Promise<Guard> {
+    return this.target.answer(this.#guard.read());
+  }
+
+  unguard(): Promise<readonly string[]> {
+    return this.#guard.remove();
+  }
+
+  async unanalyzed(): Promise<readonly string[]> {
+    const before = JSON.parse(await this.note(analyzedNote) ?? "{}");
+    const now = await this.#analyzable();
+    return Object.keys(now).filter((name) => now[name] !== before[name]);
+  }
+
+  async analyze(tables?: readonly string[]): Promise<readonly string[]> {
+    const now = await this.#analyzable();
+    const scripts = (tables ?? Object.keys(now)).map((it) => `analyze ${it}`);
+    try {
+      await this.target.runEach(scripts, cutoverLockTimeoutMs);
+    } catch (error) {
+      return [
+        `Cannot gather statistics: ${
+          wordsOf(error)
+        }. Run at the target: ANALYZE;`,
+      ];
+    }
+    await this.keepNote({ name: analyzedNote, text: JSON.stringify(now) });
+    return [];
+  }
+
   unseal(): Promise<void> {
     return this.switch.unseal();
   }
@@ -92,5 +149,36 @@ export abstract class TargetMove {
 
   finish(): Promise<void> {
     return this.target.answer(this.target.finish());
+  }
+
+  /** Gives this run the application's settings. Unless it is a check, the mirror gets them too, once it has a ledger. */
+  protected async adopt(settings: Settings): Promise<void> {
+    const target = this.target, text = JSON.stringify(settings);
+    target.settings = settings;
+    if (!this.#mustShare) return;
+    if (text !== await this.note(settingsNote)) {
+      if (!await target.answer(target.has("mirrors"))) return;
+      await this.keepNote({ name: settingsNote, text });
+      // The mirror reads the note when it finds that it was overtaken.
+      await target.answer(target.change(() => Promise.resolve()));
+    }
+    this.#mustShare = false;
+  }
+
+  /** For each mirrored table, a text that changes with all that needs statistics of its own. */
+  async #analyzable(): Promise<Snapshot> {
+    const target = this.target;
+    const [row] = await target.answer(target.sql.unsafe(`
+      select coalesce(json_object_agg(target, md5(array(
+        select concat(relfilenode, ' ', relnatts) from pg_class where oid = any(family)
+        union all select indexrelid::text from pg_index where indrelid = any(family)
+        union all select oid::text from pg_statistic_ext where stxrelid = any(family) order by 1
+      )::text)), '{}') as tables
+      from conveyor.mirror_tables, to_regclass(target) id_of,
+        lateral (select array(select id_of::oid union select relid from pg_partition_tree(id_of)) as family) f
+      where id_of is not null and mirror in (${
+      target.ownNames.map(literal)
+    })`));
+    return row!.tables;
   }
 }

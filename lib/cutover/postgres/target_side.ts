@@ -5,10 +5,18 @@ import type { Snapshot } from "../move.ts";
 import {
   connect,
   serverFault,
+  type Settings,
   type Sql,
   textParameter,
 } from "../../builtin/postgres/database.ts";
 import type { SinkOptions } from "../../builtin/postgres/definition.ts";
+import { showingSql } from "../../builtin/postgres/mirror/activity.ts";
+import {
+  adoptionOf,
+  type SettingsUse,
+} from "../../builtin/postgres/mirror/application_settings.ts";
+import { hasTable } from "../../builtin/postgres/mirror/ledger_tables.ts";
+import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import { cutoverDeadlocksMax } from "./limits.ts";
 import { valueSettings } from "./source_side.ts";
 
@@ -49,16 +57,20 @@ const tablesSql = `
 
 /** The mirror waits for this transaction, and then reads its tables again. */
 export const overtakeSql = "UPDATE conveyor.mirrors SET writes = writes + 1";
-export const settingsSql = `select ${
+/** Under these, the server prints each name with its schema. */
+export const plainSql = `select ${
   Object.entries({ ...valueSettings, check_function_bodies: "off" })
     .map(([name, value]) =>
       `pg_catalog.set_config('${name}', '${value}', true)`
     )
 }`;
-const openingSql = `${settingsSql};
-  do $$ begin set local session_replication_role = replica;
-  exception when insufficient_privilege then null; end $$;
-  ${overtakeSql}; ${tablesSql}`;
+export const replicaSql =
+  `do $$ begin set local session_replication_role = replica;
+  exception when insufficient_privilege then null; end $$`;
+/** The guard of a proof knows the router by the lock of `showingSql`. */
+const openingSql = `select ${
+  showingSql("'cutover'")
+}; ${replicaSql}; ${overtakeSql}; ${tablesSql}`;
 /** The mirror refuses a table that is claimed under another name. */
 export const sealedSuffix = " (cut over)";
 const deadlock = "40P01";
@@ -67,10 +79,17 @@ export class TargetSide {
   readonly sql: Sql;
   /** The name of the stage in the ledger. */
   readonly mirror: string;
+  /** Those of the application at the source. */
+  settings: Settings = {};
 
   constructor(readonly options: SinkOptions, stage: StageName) {
     this.sql = connect(options);
     this.mirror = `${stage.pipelineId}/${stage.stageId}`;
+  }
+
+  /** The names under which the mirror claims its tables, before and after the seal. */
+  get ownNames(): readonly string[] {
+    return [this.mirror, this.mirror + sealedSuffix];
   }
 
   /** Names this server in the errors of the work. */
@@ -83,6 +102,8 @@ export class TargetSide {
   /** Returns the process that has the lock. The server frees it when a killed run's connection closes. */
   async lock(): Promise<number | undefined> {
     const { sql } = this;
+    // A timeout of the user would count for all scripts of `runEach` together.
+    await sql`set statement_timeout = 0`;
     // Without it, the server would first finish the index of a killed run. Not every system has it.
     await sql`set client_connection_check_interval = 500`.catch(() => {});
     const [row] = await sql`
@@ -93,13 +114,37 @@ export class TargetSide {
     return row!.isTaken ? undefined : row!.pid ?? 0;
   }
 
+  /** The script that gives a transaction its settings. A view needs the row security of its owner. */
+  settingsSql(use: SettingsUse = "rows"): string {
+    const more = use === "views"
+      ? ["set local row_security = on", "set local lc_monetary to default"]
+      : [];
+    return [plainSql, ...more, ...adoptionOf(use, this.settings)].join("; ");
+  }
+
+  /** Runs each script in a transaction of its own, so none keeps its locks. All take one round trip. */
+  async runEach(scripts: readonly string[], lockMs: number): Promise<void> {
+    const opening =
+      `${this.settingsSql()}; ${replicaSql}; set local lock_timeout = ${lockMs}`;
+    const body = `declare script text; begin
+      foreach script in array array[${scripts.map(literal)}]::text[] loop
+        execute ${literal(opening)}; execute script; commit;
+      end loop;
+    end`;
+    await this.sql.unsafe(`do ${literal(body)}`).simple();
+  }
+
   /** Runs the work while the mirror waits. No trigger fires, if the user may say so. */
-  async change<T>(work: (sql: Transaction) => Promise<T>): Promise<T> {
+  async change<T>(
+    work: (sql: Transaction) => Promise<T>,
+    use?: SettingsUse,
+  ): Promise<T> {
+    const opening = `${this.settingsSql(use)}; ${openingSql}`;
     for (let attempt = 1;; attempt++) {
       try {
         return await this.sql.begin(async (sql) => {
           // The work need not wait: if this fails, so does the transaction.
-          const opened = sql.unsafe(openingSql).simple().execute();
+          const opened = sql.unsafe(opening).simple().execute();
           const [, result] = await Promise.allSettled([opened, work(sql)]);
           await opened;
           if (result.status === "rejected") throw result.reason;
@@ -214,9 +259,7 @@ export class TargetSide {
       .sql`update conveyor.cutovers set is_final = true where mirror = ${this.mirror}`;
   }
 
-  async has(table: string): Promise<boolean> {
-    const [row] = await this.sql`
-      select to_regclass(${`conveyor.${table}`}) is not null as found`;
-    return row!.found;
+  has(table: string): Promise<boolean> {
+    return hasTable(this.sql, `conveyor.${table}`);
   }
 }

@@ -5,13 +5,19 @@ import { listed } from "../../mirror/name_list.ts";
 import type { Look } from "./fitness/application.ts";
 import type { Obstacle, Snapshot } from "../move.ts";
 import { misfit, wordsOf } from "../../builtin/postgres/database.ts";
-import { postgresLockTimeoutMs } from "../../builtin/postgres/limits.ts";
+import type { SettingsUse } from "../../builtin/postgres/mirror/application_settings.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import type { Step } from "./schema/types.ts";
 import type { SequenceValue } from "../../builtin/postgres/counters.ts";
 import { differenceOf, runStep } from "./steps.ts";
-import { settingsSql, type TargetSide } from "./target_side.ts";
-import { failures, takenBack, type Trial, viewTrial } from "./trials.ts";
+import { plainSql, type TargetSide } from "./target_side.ts";
+import {
+  briefSql,
+  failures,
+  takenBack,
+  type Trial,
+  viewTrial,
+} from "./trials.ts";
 
 export interface Rehearsal {
   readonly steps: readonly Step[];
@@ -23,12 +29,11 @@ export interface Rehearsal {
   readonly views?: readonly string[];
 }
 
-/** Who waits for a lock makes the mirror or the application wait too. */
-const briefSql = `set local lock_timeout = ${postgresLockTimeoutMs}`;
 const givenSql = `json_to_recordset($1::text::json)
   as given (name text, value bigint, "isCalled" boolean)`;
 /** SQLSTATEs that say that someone has dropped a key, or has added it. */
 const settled = /^(42704|42710)$/;
+const checkViolation = "23514";
 
 export class TargetSwitch {
   readonly #target: TargetSide;
@@ -37,10 +42,18 @@ export class TargetSwitch {
     this.#target = target;
   }
 
+  /** A step that converts values by their texts runs in UTC, unless a check then refuses a row. */
   mend(step: Step): Promise<readonly string[]> {
     const target = this.#target;
+    const run = (use?: SettingsUse) =>
+      target.change((sql) => runStep(target, sql, step), use);
+    const work = step.statements.some((it) => it.includes("::text::"))
+      ? run("casts").catch((error) =>
+        error.code === checkViolation ? run() : Promise.reject(error)
+      )
+      : run();
     return target.answer(
-      target.change((sql) => runStep(target, sql, step)).catch((error) => {
+      work.catch((error) => {
         throw isRefusal(error)
           ? new ConveyorError(Code.Aborted, wordsOf(error))
           : error;
@@ -53,11 +66,16 @@ export class TargetSwitch {
     { steps, sequences, look, copies = [], views = [] }: Rehearsal,
   ): Promise<readonly Obstacle[]> {
     const target = this.#target;
-    const trials = [...copies, ...views.map(viewTrial), ...steps.map(trialOf)];
+    const trials = [
+      ...copies,
+      ...views.map((name) => viewTrial(name, target)),
+      ...steps.map(trialOf),
+    ];
     return target.answer(
       takenBack((work) => target.change(work), async (sql) => {
         await sql.unsafe(briefSql).simple();
         const failed = await failures(sql, trials);
+        await sql.unsafe(`${plainSql}; ${briefSql}`).simple();
         await target.seal(sql, {});
         const unfit = await sql.unsafe<Obstacle[]>(
           `select * from (select 'sequence ' || name as object, case
@@ -98,6 +116,7 @@ export class TargetSwitch {
             "To list what must be mended, run this command with --check",
         );
       }
+      await sql.unsafe(plainSql).simple();
       const [unfit] = await look(sql, sequences);
       if (unfit) {
         throw misfit(
@@ -161,7 +180,7 @@ export class TargetSwitch {
     );
     const { validation } = found!;
     return await target.answer(
-      run(`${settingsSql}; ${briefSql}; ${validation}; ${done}`).then(
+      run(`${target.settingsSql()}; ${briefSql}; ${validation}; ${done}`).then(
         () => undefined,
         async (error) => {
           if (!isRefusal(error)) throw error;

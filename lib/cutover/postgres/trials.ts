@@ -3,9 +3,13 @@ import postgres from "postgres";
 import { identifier } from "../../sql/clauses.ts";
 import type { Obstacle } from "../move.ts";
 import { isTemporary, wordsOf } from "../../builtin/postgres/database.ts";
+import { postgresLockTimeoutMs } from "../../builtin/postgres/limits.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import type { SourceRelation } from "./source_side.ts";
-import type { Transaction } from "./target_side.ts";
+import type { TargetSide, Transaction } from "./target_side.ts";
+
+/** Who waits for a lock makes the mirror or the application wait too. */
+export const briefSql = `set local lock_timeout = ${postgresLockTimeoutMs}`;
 
 export interface Trial {
   readonly object: string;
@@ -70,16 +74,22 @@ export function copyTrial({ sqlName, from, columns }: SourceRelation): Trial {
   };
 }
 
-/** A view is filled with the rights of its owner, and with the usual settings. */
-export function viewTrial(name: string): Trial {
-  const body = `declare view regclass = ${literal(name)}; own text = user; begin
-    execute format('set local role %s; explain %s set local role %I',
+/** A view is filled with the rights of its owner, and with the application's settings. This trial reads no row. */
+export function viewTrial(name: string, target: TargetSide): Trial {
+  const body = `declare view regclass = ${
+    literal(name)
+  }; own pg_catalog.text = user; begin
+    execute pg_catalog.format('set local role %s; explain %s set local role %I',
       (select relowner::regrole from pg_class where oid = view), pg_get_viewdef(view), own);
   end`;
   return {
     object: `materialized view ${name}`,
-    script: `set local search_path to default; set local row_security = on;
+    script: `${target.settingsSql("views")}; ${briefSql};
       refresh materialized view ${name} with no data; do ${literal(body)};
-      set local search_path = ''; set local row_security = off`,
+      ${target.settingsSql()}; ${briefSql}`,
   };
+}
+
+export function refreshSql(name: string, target: TargetSide): string {
+  return `${target.settingsSql("views")}; refresh materialized view ${name}`;
 }

@@ -70,7 +70,7 @@ export async function* cutoverPipeline(
   }
 }
 
-/** What an application would miss at the targets of a pipeline. A server that does not answer gives nothing. */
+/** What an application would miss at the targets of a deleted pipeline. It removes their guards. A server that does not answer gives nothing. */
 export async function shortfallsOf(
   plan: Plan,
   host: ConnectorHost,
@@ -82,8 +82,14 @@ export async function shortfallsOf(
     paths.filter(canMove).map((path) =>
       moveOf(path, { noOwner: true }, run)
         .then(async (move) => {
+          // The removal can take longer than a look, so only a target that answers gets it.
+          if (!await inTime(shortfallsMs, move.unvalidated())) return [];
+          const kept = await move.unguard();
           const found = await inTime(shortfallsMs, move.shortfalls());
-          return found ? [...found, ...await lateWrites(move)] : [];
+          return [
+            ...kept,
+            ...found ? [...found, ...await lateWrites(move)] : [],
+          ];
         }).catch(() => [])
     ),
   );
@@ -163,11 +169,12 @@ async function moveOf(
   stops.push(() => driver.close());
   const hasFunctions = path.some(({ kind }) => kind === "transform");
   const { noOwner, leaveOut = [], verify, check, prepare } = request;
-  const skipsRows = verify === "before" && !check && !prepare;
+  const isSwitch = !check && !prepare;
+  const skipsRows = verify === "before" && isSwitch;
   const { appRoles = [], sequences = [] } = request;
   const settings = {
     ...{ hasOwners: !noOwner, hasFunctions, leaveOut, skipsRows },
-    ...{ appRoles, sequences },
+    ...{ appRoles, sequences, isSwitch },
   };
   const stage = { ...source.stage, folder: connectorNamed(from.name)!.name };
   await driver.call("openMove", { source: stage, settings }, signal);

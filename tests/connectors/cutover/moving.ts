@@ -17,6 +17,10 @@ export interface Report {
     readonly busy: number;
   };
   readonly app_roles?: readonly string[];
+  readonly since_proof?: {
+    readonly changed_rows: number;
+    readonly doubted: readonly string[];
+  };
   readonly undo_freeze?: string;
   readonly warnings: readonly string[];
   readonly differences: readonly {

@@ -27,14 +27,33 @@ testOrSkip(
     await moving.source(
       "create table orders (id int primary key)",
       "create table notes (n int)",
+      "create table `Odd Name` (id int primary key)",
     );
     await write(1);
-    await moving.mirror();
+    await moving.mirror({}, { lower_case: true });
     await moving.cutover(0, "--prepare", "--verify", "before");
     await write(2);
 
-    const { proof, rows } = await moving.cutover(0, "--verify", "before");
-    assertEquals([proof!.tables, rows], [1, 2]);
+    const before = ["--verify", "before"];
+    await moving.target`insert into orders values (7)`;
+    assertStringIncludes(
+      (await moving.cutover(78, ...before)).stderr,
+      "wrong rows in shop.orders",
+    );
+    await moving.target`delete from orders where id = 7`;
+    await moving.cutover(0, "--prepare", ...before);
+    await moving.source("insert into orders values (4), (5)");
+
+    const { proof, rows, since_proof } = await moving.cutover(0, ...before);
+    assertEquals([proof!.tables, rows], [2, 2]);
+    assertEquals(since_proof, { changed_rows: 2, doubted: [] });
+    assertEquals(await moving.texts("select tgname from pg_trigger"), []);
+    assertEquals(
+      await moving.texts(
+        "select attname from pg_stats where tablename = 'orders'",
+      ),
+      ["id"],
+    );
     assertEquals(
       await moving.texts(
         "select concat(id, n) from orders join notes on n = id order by 1",

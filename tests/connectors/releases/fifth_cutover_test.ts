@@ -10,6 +10,10 @@ import {
 } from "@std/assert";
 import { VerifyClient } from "../../../clients/verify_client.ts";
 import { answers } from "../../../lib/base/released_texts.ts";
+import { disconnect } from "../../../lib/builtin/postgres/database.ts";
+import type { SinkOptions } from "../../../lib/builtin/postgres/definition.ts";
+import { TargetSide } from "../../../lib/cutover/postgres/target_side.ts";
+import { WriteGuard } from "../../../lib/cutover/postgres/write_guard.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   fifthRelease,
@@ -17,6 +21,7 @@ import {
   withVersions,
 } from "../../fixtures/releases/released_source.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { Moving } from "../cutover/moving.ts";
 import { MySqlMoving } from "../cutover/mysql_moving.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
@@ -115,6 +120,25 @@ testOrSkip(
         answers.unknownId,
       );
       await moved.cutover(0);
+      await t.step(
+        "the release writes under a guard, as its mirror",
+        async () => {
+          const options = { url: proven.targetUrl } as SinkOptions;
+          const side = new TargetSide(options, {
+            pipelineId: "proven",
+            stageId: "copy",
+          });
+          await using _ = { [Symbol.asyncDispose]: () => disconnect(side.sql) };
+          const guard = new WriteGuard(side);
+          await guard.create();
+          const { tables } = await guard.read();
+          await proven.source`insert into kinds values (3)`;
+          await until(async () =>
+            (await proven.target`table kinds`).length === 2
+          );
+          assertEquals(await guard.read(), { changedRows: 1, tables });
+        },
+      );
       old.process.signal("SIGTERM");
       await old.process.ended();
 
@@ -125,6 +149,13 @@ testOrSkip(
 
       await t.step("switch with the stored proof", async () => {
         await proven.source`insert into items values (2, 1)`;
+        // That proof has no guard.
+        await proven.target`insert into kinds values (7)`;
+        assertStringIncludes(
+          (await proven.cutover(78, ...before)).stderr,
+          "wrong rows in public.kinds",
+        );
+        await proven.target`delete from kinds where id = 7`;
         assertEquals((await proven.cutover(0, ...before)).proof, proof);
         await proven.assertEqualDumps();
         await proven.assertEqualData();

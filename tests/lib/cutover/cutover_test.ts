@@ -47,6 +47,11 @@ class Databases {
       rehearse: none,
       fitness: () => Promise.resolve({ roles: [], gifts: [], warnings: [] }),
       unvalidated: none,
+      unanalyzed: none,
+      analyze: none,
+      guard: nothing,
+      guarded: () => Promise.resolve({ changedRows: 0, tables: {} }),
+      unguard: none,
       compare: () =>
         Promise.resolve({
           differences: [],

@@ -1,5 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { type Basis, voidingOf } from "../../../lib/cutover/proof.ts";
+import type { Guard, GuardedTable } from "../../../lib/cutover/move.ts";
+import {
+  type Basis,
+  breachOf,
+  doubtedTables,
+  voidingOf,
+  writtenTables,
+} from "../../../lib/cutover/proof.ts";
 
 const proof: Basis = {
   pipeline: "1",
@@ -23,4 +30,38 @@ Deno.test("voidingOf() keeps the proof if a table is new", () => {
   const copies = { ...proof.copies, items: "first" };
   const shapes = { ...proof.shapes, items: "id" };
   assertEquals(voidingOf(proof, { ...proof, copies, shapes }), undefined);
+});
+
+const guardOf = (change: Partial<GuardedTable> = {}): Guard => ({
+  changedRows: 0,
+  tables: {
+    orders: { triggers: { 1: "on" }, writes: "0", isHeld: false, ...change },
+  },
+});
+
+Deno.test("breachOf() takes a changed trigger for a breach, but no new partition", () => {
+  assertEquals(
+    breachOf(guardOf(), guardOf({ triggers: { 1: "" } })),
+    "its triggers at the target were dropped or disabled on orders",
+  );
+  assertEquals(
+    breachOf(guardOf(), guardOf({ triggers: { 1: "on", 2: "" } })),
+    undefined,
+  );
+  assertEquals(breachOf(undefined, guardOf()), undefined);
+});
+
+Deno.test("doubtedTables() trusts only a guarded table without other writes", () => {
+  const bare = guardOf({ triggers: { 1: "" } });
+  assertEquals(doubtedTables(["orders"], guardOf(), guardOf()), []);
+  for (const before of [undefined, bare, guardOf({ writes: "1" })]) {
+    assertEquals(doubtedTables(["orders"], before, guardOf()), ["orders"]);
+  }
+});
+
+Deno.test("writtenTables() names committed and open writes", () => {
+  assertEquals(writtenTables(guardOf(), guardOf()), []);
+  for (const change of [{ writes: "1" }, { isHeld: true }]) {
+    assertEquals(writtenTables(guardOf(), guardOf(change)), ["orders"]);
+  }
 });

@@ -8,11 +8,18 @@ import type { MirrorSession } from "../../../mirror/session.ts";
 import { Overtaken } from "../../../mirror/stops.ts";
 import {
   type Queries,
+  type Settings,
   type Sql,
   textParameter,
   textsParameter,
 } from "../database.ts";
 import { showingSql } from "./activity.ts";
+import {
+  adoptionOf,
+  hasNotesSql,
+  type SettingsUse,
+  storedSettings,
+} from "./application_settings.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import {
   postgresLockTimeoutMs,
@@ -80,6 +87,8 @@ export class Ledger {
   readonly #sql: Sql;
   readonly #session: MirrorSession;
   #writes = 0;
+  /** Those of the application. `cutover` overtakes the mirror when it changes them. */
+  #settings: Settings = {};
   /** The connection of a transaction that stays open. After an error, only the end of the session ends it. */
   #held: postgres.ReservedSql | undefined;
 
@@ -102,13 +111,15 @@ export class Ledger {
     const [row] = await ledger.#query(
       `insert into conveyor.mirrors as m (mirror, origin) values ($1, $2)
       on conflict (mirror, origin) do update set writes = m.writes
-      returning position, writes, current_setting('transaction_isolation') as isolation`,
+      returning position, writes, current_setting('transaction_isolation') as isolation,
+        ${hasNotesSql} as "hasNotes"`,
       mirror,
       origin,
     );
     if (row!.position < committed) {
       await sql`update conveyor.mirror_tables set lost_changes = true where mirror = ${mirror}`;
     }
+    if (row!.hasNotes) ledger.#settings = await storedSettings(sql, mirror);
     ledger.position = row!.position;
     ledger.#writes = Number(row!.writes);
     ledger.takesParts = row!.isolation === "read committed";
@@ -199,7 +210,7 @@ export class Ledger {
       // With this lock, no other router writes between the reads of `work` and its commit.
       const results = await sql.batch([
         begin,
-        ...this.#opening(0),
+        ...this.#opening(0, "casts"),
         // The bound of a partition can lack the zone that the target's column has.
         sql`set local time zone 'UTC'`,
         this.#query(
@@ -253,7 +264,7 @@ export class Ledger {
     await copied;
   }
 
-  #opening(timeoutMs: number): Query[] {
+  #opening(timeoutMs: number, use: SettingsUse = "rows"): Query[] {
     const opening = this.#query(
       openingSql,
       timeoutMs,
@@ -262,7 +273,11 @@ export class Ledger {
       timeoutMs || postgresStatementTimeoutMs,
       this.#session.name,
     );
-    return this.isReplica ? [opening, this.#query(roleSql)] : [opening];
+    const more = [
+      ...this.isReplica ? [roleSql] : [],
+      ...adoptionOf(use, this.#settings),
+    ];
+    return [opening, ...more.map((text) => this.#query(text))];
   }
 
   /** Sends the update of the position between other queries. */

@@ -321,7 +321,7 @@ export class TableStatements {
     const list = columns.map((n, k) =>
       `${
         valueSql(
-          `unnest($${used + k + 1})`,
+          `pg_catalog.unnest($${used + k + 1})`,
           this.#columns[n]!,
           this.#pair.conversions[n],
         )

@@ -2,6 +2,7 @@
 import type postgres from "postgres";
 import type { TableName } from "../../../connector/contract.ts";
 import { lockTimeoutOf, type Queries, textParameter } from "../database.ts";
+import { readoptionSql } from "./application_settings.ts";
 import type { TableState } from "./table_state.ts";
 
 export interface TargetTable {
@@ -100,6 +101,7 @@ export async function readCatalog<T extends readonly object[]>(
     query,
     // A function in a check or an index can need the path.
     sql`select set_config('search_path', null, true)`,
+    sql.unsafe(readoptionSql, [], { simple: false }),
   ]);
   return rows;
 }

@@ -24,6 +24,9 @@ export interface Reading {
   readonly countsRole: ((role: string) => boolean) | undefined;
 }
 
+/** Begins the names of the triggers that guard a proof. They are no part of the application. */
+export const guardTrigger = "conveyor_guard_";
+
 /** They describe the dump, or they are data. */
 const noObjects =
   /^(ENCODING|STDSTRINGS|SEARCHPATH|SUBSCRIPTION.*|BLOB.*|.* DATA)$/;
@@ -116,6 +119,7 @@ function isSkipped(
 ): boolean {
   return noObjects.test(kind) || needs.some((id) => skipped.has(id)) ||
     kind.startsWith("PUBLICATION") && isOwnPublication(tag.split(" ")[0]!) ||
+    kind === "TRIGGER" && tag.includes(` ${guardTrigger}`) ||
     // The comment of an extension comes with its version.
     noteKinds.test(kind) && /^(EXTENSION|DATABASE|LARGE OBJECTS?) /.test(tag);
 }
