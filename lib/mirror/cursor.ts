@@ -9,6 +9,7 @@ import {
   type Operation,
   type RowReader,
 } from "./changes/rows.ts";
+import { idOf } from "./migrations/descriptions.ts";
 import {
   mirrorStop,
   type Misfit,
@@ -49,6 +50,19 @@ export class ChangeCursor extends ChangeReader {
     }
     for (const [table, last] of this.#lastIndexes) {
       if (last >= this.index) yield table;
+    }
+  }
+
+  /** The first record of each table from the cursor on, until the origin changes. The reader moves on. */
+  *startsAhead(): Generator<ChangeReader> {
+    const next = new ChangeReader(this.batch), seen = new Set<unknown>();
+    for (let i = this.index; i < this.batch.count && next.read(i); i++) {
+      const { table, notice } = next;
+      if (seen.has(table) || notice?.kind === "commit") continue;
+      if (table.origin !== this.table.origin) return;
+      const id = idOf(table);
+      if (!seen.has(id)) yield next;
+      seen.add(table).add(id);
     }
   }
 

@@ -15,7 +15,9 @@ import {
   type TableNotice,
   tableText,
 } from "../data/table_change.ts";
+import type { ChangeReader } from "./changes/change_reader.ts";
 import { ChangeCursor } from "./cursor.ts";
+import { mirrorTablesAtOnce } from "./limits.ts";
 import { idOf } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
 import {
@@ -26,7 +28,12 @@ import {
 import { requireOwnable } from "./owners.ts";
 import type { MirrorSession } from "./session.ts";
 import { cascadeWait, mirrorStop, tableLabel, TableWait } from "./stops.ts";
-import type { MirrorTarget, TableCopy, TableWriter } from "./target.ts";
+import type {
+  MirrorTarget,
+  TableCopy,
+  TableStart,
+  TableWriter,
+} from "./target.ts";
 
 type Writers = Map<SourceTable, TableWriter>;
 
@@ -41,6 +48,8 @@ export class MirrorEngine {
   readonly #copies = new Map<string, { text: string; copy: TableCopy }>();
   /** The tables of the present batch, by their names. */
   readonly #tables = new Map<string, SourceTable>();
+  /** What `prepare` has got in the present write of the target, by `startKey`. */
+  readonly #prepared = new Set<string>();
   readonly #migrator: Migrator;
   /** The origin whose history is loaded, and whether the present batch has loaded it. */
   #origin: string | undefined;
@@ -109,6 +118,7 @@ export class MirrorEngine {
     const writers: Writers = new Map(), opened = new Set<string>();
     const wanted = this.#wanted;
     delete wanted?.writer;
+    this.#prepared.clear();
     for (; changes.index < count; changes.index++) {
       const { table, notice } = changes.moveTo(changes.index);
       // A buffer can have these from a time with another target.
@@ -219,11 +229,15 @@ export class MirrorEngine {
     this.#hasLoaded = true;
   }
 
-  /** False for a repeat from before a migration, and for a table that waits. A later notice tries that table again. */
   async #isWanted(changes: ChangeCursor, id: string): Promise<boolean> {
-    const { table, notice } = changes, { descriptions } = this.#migrator;
     await this.#load(changes);
-    this.#tables.set(nameKey(table), table);
+    this.#tables.set(nameKey(changes.table), changes.table);
+    return await this.#isDue(changes, id);
+  }
+
+  /** False for a repeat from before a migration, and for a table that waits. A later notice tries that table again. */
+  async #isDue(changes: ChangeReader, id: string): Promise<boolean> {
+    const { table, notice } = changes, { descriptions } = this.#migrator;
     const wait = this.session.waits.get(id);
     if (
       wait?.origin === table.origin &&
@@ -241,7 +255,7 @@ export class MirrorEngine {
     const text = tableText(table), known = this.#copies.get(id);
     const copy = !notice && known?.text === text && !known.copy.isStale
       ? known.copy
-      : await this.target.find(table, notice);
+      : await this.#find(changes);
     // A new copy makes up for any loss. It cannot help if the place has another owner.
     const loss = !announcesCopy(notice) && !waits.get(id) && !copy.otherOwner &&
       await copy.loss(changes);
@@ -252,6 +266,23 @@ export class MirrorEngine {
     await requireOwnable(this.session, copy);
     this.#copies.set(id, { text, copy });
     return copy;
+  }
+
+  /** A target that can read ahead gets the next tables first. */
+  async #find(changes: ChangeCursor): Promise<TableCopy> {
+    const { target } = this, { table, notice } = changes;
+    if (target.prepare && !this.#prepared.has(startKey(changes))) {
+      const starts: TableStart[] = [];
+      for (const next of changes.startsAhead()) {
+        if (starts.length >= mirrorTablesAtOnce) break;
+        if (this.#prepared.has(startKey(next))) continue;
+        if (!await this.#isDue(next, idOf(next.table))) continue;
+        this.#prepared.add(startKey(next));
+        starts.push({ table: next.table, notice: next.notice });
+      }
+      if (starts.length > 0) await target.prepare(starts);
+    }
+    return await target.find(table, notice);
   }
 
   async #follow(changes: ChangeCursor, copy: TableCopy): Promise<void> {
@@ -325,6 +356,11 @@ export class MirrorEngine {
     await waits.add(table, position, error.reason);
     throw error;
   }
+}
+
+/** The announcement of a copy needs more than the earlier records of its table. */
+function startKey({ table, notice }: TableStart): string {
+  return `${announcesCopy(notice)} ${nameKey(table)}`;
 }
 
 async function flush(writers: Writers): Promise<void> {

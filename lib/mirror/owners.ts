@@ -12,15 +12,22 @@ export async function checkMirror(
 ): Promise<readonly string[]> {
   const warnings = [...await target.check(source) ?? []];
   const taken = new Map<string, TableName>();
+  const tables = source?.tables ?? [], { checksAtOnce = 1 } = target;
   let isNew = true;
-  for (const table of source?.tables ?? []) {
+  const check = async (table: TableName) => {
     const label = target.labelOf(table), other = taken.get(label);
     if (other) throw mirrorStop(sharedCopy(target, other, table));
     taken.set(label, table);
     const copy = await target.find(table);
     await requireOwnable(session, copy);
-    warnings.push(...await copy.check?.() ?? []);
     if (copy.isOwn) isNew = false;
+    return await copy.check?.() ?? [];
+  };
+  for (let at = 0; at < tables.length; at += checksAtOnce) {
+    const checks = tables.slice(at, at + checksAtOnce).map(check);
+    // The first table with a fault is named, whichever answer comes first.
+    await Promise.allSettled(checks);
+    for (const each of checks) warnings.push(...await each);
   }
   if (source?.hasRun && taken.size > 0 && isNew) {
     warnings.push(

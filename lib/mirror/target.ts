@@ -15,6 +15,12 @@ import type { Shelf } from "./whole/shelf.ts";
 
 type Soon<T> = T | Promise<T>;
 
+/** A table with its next record, if that is a notice. */
+export interface TableStart {
+  readonly table: TableName;
+  readonly notice: Notice | undefined;
+}
+
 /** One connection. It gets one call at a time, and is closed after an error. */
 export interface MirrorTarget {
   /** Names the server in errors. */
@@ -29,6 +35,13 @@ export interface MirrorTarget {
   readonly shelf?: Shelf | undefined;
   /** For `apply`. Throws if the server or the login cannot work. Returns warnings. */
   check(source: SourceTables | undefined): Promise<readonly string[] | void>;
+  /** For `apply`, which finds and checks this many tables at the same time. @default 1 */
+  readonly checksAtOnce?: number;
+  /**
+   * Reads ahead what `find` needs for these tables, which the present write comes to. If a notice announces a
+   * copy, `fit` follows, so the place may be created now. The fault of a table is thrown at its turn.
+   */
+  prepare?(starts: readonly TableStart[]): Promise<void>;
   /** Reads the copy of a table, which may be missing. `notice` is set if the engine follows it next. */
   find(table: TableName, notice?: Notice): Promise<TableCopy>;
   /**

@@ -16,6 +16,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       bulk: run("tests/bench/bulk_bench.ts"),
       core: run("tests/bench/flow_core_bench.ts"),
       far: run("tests/bench/far_bench.ts"),
+      topics: run("tests/bench/topics_bench.ts"),
       flow: run("tests/bench/flow_bench.ts"),
       function: run("tests/bench/function_bench.ts"),
       jobs: run("tests/bench/jobs_bench.ts"),

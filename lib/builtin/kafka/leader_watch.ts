@@ -17,7 +17,7 @@ export async function produceWhileLeading(
   let errors = await inTime(kafkaLeaderCheckMs, answer);
   while (!errors) {
     const isReplaced = client.preferNewer(
-      topic,
+      [topic],
       ({ leaders }) => replaces(leaders[partition], leader),
     );
     void isReplaced.then((is) => is && !errors && connection.close("late"));

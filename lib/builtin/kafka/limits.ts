@@ -84,6 +84,8 @@ export const kafkaPatienceMs = 5_000;
 export const kafkaMirrorHeldBytesMax = 8 * 1024 * 1024;
 /** Bytes of old keys that a mirror holds while it reads a partition. With more, it reads it several times. */
 export const kafkaMirrorKeyBytesMax = 32 * 1024 * 1024;
+/** Topics whose schemas a mirror registers at the same time. Further topics take the next step. */
+export const kafkaMirrorSchemasAtOnce = 16;
 /** Age at which a mirror renews its producer. Kafka forgets an unused transactional id after 7 days. */
 export const kafkaMirrorProducerAgeMs = 3_600_000;
 /** The longest wait that a broker can ask for because of a quota. Then the next request starts. */

@@ -5,11 +5,12 @@ import { kafkaLookupMs } from "./limits.ts";
 
 /**
  * Sends one request at a time, with all questions that have come since the previous one. So no answer is
- * older than its question.
+ * older than its question. `gapMs` is the least time between two requests.
  */
 export function sharedRequest<Question, Answer>(
   closing: AbortSignal,
   request: (questions: readonly Question[]) => Promise<Answer>,
+  gapMs = kafkaLookupMs,
 ): (question: Question) => Promise<Answer> {
   const questions: Question[] = [];
   let next: Promise<Answer> | undefined;
@@ -17,7 +18,7 @@ export function sharedRequest<Question, Answer>(
   const send = async (): Promise<Answer> => {
     await next?.catch(() => {});
     await pause(Math.max(0, nextMs - systemClock.monotonicMs()), closing);
-    nextMs = systemClock.monotonicMs() + kafkaLookupMs;
+    nextMs = systemClock.monotonicMs() + gapMs;
     return await request(questions.splice(0));
   };
   return (question) => questions.push(question) > 1 ? next! : next = send();
@@ -27,6 +28,11 @@ export function sharedRequest<Question, Answer>(
 export interface TopicPartition {
   readonly name: string;
   readonly partitionIndex: number;
+}
+
+export interface OffsetQuestion extends TopicPartition {
+  readonly currentLeaderEpoch: number;
+  readonly timestamp: bigint;
 }
 
 /** The form in which requests list partitions. Of entries for the same partition, the last one counts. */

@@ -94,18 +94,24 @@ export async function settingsOf(
   client: TopicClient,
   topic: string,
 ): Promise<(key: string) => string> {
-  const resource = {
-    name: topic,
-    keys: [
-      "retention.ms",
-      "cleanup.policy",
-      "message.timestamp.type",
-      "min.insync.replicas",
-    ],
-  };
+  return (await settingsOfAll(client, [topic])).bind(null, topic);
+}
+
+export async function settingsOfAll(
+  client: TopicClient,
+  names: readonly string[],
+): Promise<(topic: string, key: string) => string> {
+  const keys = [
+    "retention.ms",
+    "cleanup.policy",
+    "message.timestamp.type",
+    "min.insync.replicas",
+  ];
+  const topics = names.map((name) => ({ name, keys }));
   const answer = await client.askAny((connection) =>
-    describeConfigs(connection, { topics: [resource] })
+    describeConfigs(connection, { topics })
   ).catch(() => undefined);
-  return (key) =>
-    answer?.results[0]?.configs.find(({ name }) => name === key)?.value ?? "";
+  return (topic, key) =>
+    answer?.results.find(({ name }) => name === topic)?.configs
+      .find(({ name }) => name === key)?.value ?? "";
 }

@@ -101,11 +101,9 @@ export class TopicClient {
   }
 
   /** Undefined if the topic does not exist. */
-  async find(
-    withRights = false,
-    name = this.#options.topic,
-  ): Promise<Topic | undefined> {
-    return topicIn(await this.topics([name], withRights), name, this.#options);
+  async find(withRights = false): Promise<Topic | undefined> {
+    const options = this.#options, name = options.topic;
+    return topicIn(await this.topics([name], withRights), name, options);
   }
 
   /** As `topics`, for a caller that gives up something if a topic is missing. */
@@ -219,15 +217,15 @@ export class TopicClient {
    * a leader. The first broker whose facts are `isNewer` gets the next requests. False if there is none.
    */
   async preferNewer(
-    name: string,
+    names: readonly string[],
     isNewer: (topic: Topic) => boolean,
   ): Promise<boolean> {
     const best = await Promise.any(this.#members.map(async (address) => {
       const connection = await this.connectionTo(address);
-      const topic = topicsIn(await this.#describe(connection, [name])).get(
-        name,
-      );
-      if (topic && !(topic instanceof Error) && isNewer(topic)) return address;
+      const topics = topicsIn(await this.#describe(connection, names));
+      for (const topic of topics.values()) {
+        if (!(topic instanceof Error) && isNewer(topic)) return address;
+      }
       throw new Error("the broker knows nothing newer");
     })).catch(() => undefined);
     if (best) this.#brokers = [...new Set([best, ...this.#brokers])];

@@ -9,6 +9,7 @@ import { listOffsets, offsetTime } from "./requests.ts";
 import {
   byPartition,
   byTopic,
+  type OffsetQuestion,
   sharedRequest,
   type TopicPartition,
 } from "./shared_request.ts";
@@ -23,10 +24,6 @@ import {
 import { readsTopic } from "./topic_names.ts";
 import { ProtocolError } from "./wire/errors.ts";
 
-interface Question extends TopicPartition {
-  readonly currentLeaderEpoch: number;
-  readonly timestamp: bigint;
-}
 type Offsets = (
   partition: TopicPartition,
 ) => { readonly errorCode: number; readonly offset: bigint } | undefined;
@@ -36,7 +33,10 @@ export class TopicLookups {
   readonly #client: TopicClient;
   readonly #closing = new AbortController();
   /** By broker and time. */
-  readonly #offsets = new Map<string, (asked: Question) => Promise<Offsets>>();
+  readonly #offsets = new Map<
+    string,
+    (asked: OffsetQuestion) => Promise<Offsets>
+  >();
   /** The open questions, by the id of an earlier topic. */
   readonly #earlier = new Map<string, () => Promise<boolean>>();
   readonly #describe = sharedRequest<readonly string[], Topics>(
@@ -89,7 +89,7 @@ export class TopicLookups {
     partition: number,
   ): Promise<void> {
     const isReplaced = await this.#client.preferNewer(
-      name,
+      [name],
       (other) =>
         other.id === id &&
         (other.leaders[partition]?.epoch ?? -1) > leaders[partition]!.epoch,
@@ -171,7 +171,7 @@ export class TopicLookups {
 
   async #listOffsets(
     address: string,
-    asked: readonly Question[],
+    asked: readonly OffsetQuestion[],
   ): Promise<Offsets> {
     const { topics } = await listOffsets(
       await this.#client.connectionTo(address),

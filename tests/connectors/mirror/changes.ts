@@ -120,3 +120,33 @@ export class Changes {
     };
   }
 }
+
+export type Batch = Partial<Record>[];
+
+/** Tables of one source, in a schema of their own. */
+export class Tables {
+  readonly all: Changes[];
+  #last: Changes;
+
+  constructor(readonly schema: string, count: number) {
+    this.all = Array.from({ length: count }, (_, n) => new Changes(`t${n}`));
+    for (const it of this.all) it.table = { ...it.table, schema };
+    this.#last = this.all[0]!;
+  }
+
+  /** The records of each table in turn. */
+  each(recordsOf: (table: Changes) => Batch): Batch {
+    return this.all.flatMap((table) => {
+      table.skipTo(this.#last);
+      return recordsOf(this.#last = table);
+    });
+  }
+
+  copy(ids: readonly number[], notice: object = {}): Batch {
+    return [
+      ...this.each((it) => [it.announce(notice)]),
+      ...this.each((it) => it.start()),
+      ...this.each((it) => [...ids.map((id) => it.copied({ id })), it.end()]),
+    ];
+  }
+}

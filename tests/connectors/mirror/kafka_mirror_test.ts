@@ -7,6 +7,7 @@ import {
 } from "@std/assert";
 import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
 import { FencedProducer } from "../../../lib/builtin/kafka/mirror/fenced_producer.ts";
+import { MirrorClient } from "../../../lib/builtin/kafka/mirror/mirror_client.ts";
 import {
   KafkaTarget,
   type Reports,
@@ -15,7 +16,6 @@ import {
   openTopic,
   withTemplate,
 } from "../../../lib/builtin/kafka/mirror/topics.ts";
-import { TopicClient } from "../../../lib/builtin/kafka/topic_client.ts";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { ChangeCursor } from "../../../lib/mirror/cursor.ts";
 import { MirrorSession } from "../../../lib/mirror/session.ts";
@@ -213,7 +213,7 @@ const situations: Situations = {
       ...ids(300).map((id) => changes.copied({ id })),
     ]);
     const options = withTemplate(trial.options),
-      client = new TopicClient(options);
+      client = new MirrorClient(options);
     using closing = new DisposableStack();
     closing.defer(() => client.close());
     const { log } =

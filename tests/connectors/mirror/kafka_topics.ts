@@ -1,5 +1,6 @@
 /** Which topics a Kafka mirror takes, and at which it stops. */
 import {
+  assert,
   assertEquals,
   assertMatch,
   assertRejects,
@@ -7,7 +8,12 @@ import {
 } from "@std/assert";
 import { driver } from "../../../lib/builtin/kafka/mirror/sink.ts";
 import { openSink } from "../../fixtures/drivers/direct_stage.ts";
+import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
+import { assertTrips, Link } from "../../fixtures/net/link.ts";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { Tables } from "./changes.ts";
+import { compacted, messagesOf } from "./kafka.ts";
 import { compact, ids, type Situations, Trial } from "./kafka_trial.ts";
 import { Memory } from "./memory.ts";
 import { MigratingTable } from "./migrating_table.ts";
@@ -42,6 +48,77 @@ export const topicSituations: Situations = {
     });
     await until(() => trial.write(records).then(() => true, () => false));
     assertEquals((await trial.rows()).length, 30);
+  },
+
+  "names the one table among many whose topic is refused": async (server) => {
+    const trial = new Trial(server, "group"), tables = new Tables("group", 6);
+    const { table } = tables.all[3]!, names = tables.all.map((it) => it.table);
+    // Kafka refuses a name that differs from another one only in "." and "_".
+    await server.createTopic("group_t3");
+    const records = tables.copy([1, 2]);
+    for (
+      const work of [() => trial.check(...names), () => trial.write(records)]
+    ) {
+      await assertRejects(
+        work,
+        Error,
+        `Cannot create the topic "group.t3" for table "group.${table.name}"`,
+      );
+    }
+    trial.given = { topic: "other.{{table}}" };
+    await server.createTopic("other.t3", 3, {
+      ...compact,
+      "max.message.bytes": "1000",
+    });
+    await trial.write(records);
+    const large = tables.each((
+      it,
+    ) => [it.put({ id: 3, big: "x".repeat(2e3) })]);
+    await assertRejects(
+      () => trial.write(large),
+      Error,
+      'table "group.t3" with the key {"id":3}',
+    );
+    for (const { name } of names) {
+      const { length } = compacted(await messagesOf(server, `other.${name}`));
+      assertEquals(length, name === table.name ? 2 : 3);
+    }
+  },
+
+  "reads back more topics than one answer holds": async (server) => {
+    const trial = new Trial(server, "full"), tables = new Tables("full", 8);
+    const big = "x".repeat(700_000);
+    await trial.write(tables.copy([1]));
+    const old = tables.each((it) => [it.put({ id: 2, big })]);
+    await trial.write(old);
+    await trial.write([
+      ...tables.each((it) => [it.put({}, { op: "truncate" })]),
+      ...tables.each((it) => [it.put({ id: 1 })]),
+    ]);
+    await trial.write(old);
+    for (const { table: { name } } of tables.all) {
+      const rows = compacted(await messagesOf(server, `full.${name}`));
+      assertEquals(rows.map(({ key }) => key), ['{"id":1}']);
+    }
+  },
+
+  "registers the schemas of several tables at the same time": async (
+    server,
+  ) => {
+    await using mock = new MockRegistry();
+    await using proxy = new TcpProxy(
+      Number(new URL(mock.url).port),
+      new Link(20),
+    );
+    const trial = new Trial(server, "subjects", {
+      registry: { url: proxy.url },
+    });
+    const tables = new Tables("subjects", 20);
+    const trips = await proxy.link.tripsOf(() => trial.write(tables.copy([1])));
+    const logins = trips.filter((trip) => trip === "connect").length;
+    assert(logins > 1, "The requests have taken turns on one connection");
+    assertTrips(trips, logins + 2 * tables.all.length);
+    assertEquals(mock.schemas.length, tables.all.length);
   },
 
   "takes only its own topics": async (server) => {

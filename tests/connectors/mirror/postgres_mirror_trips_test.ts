@@ -2,7 +2,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { postgresSink } from "../../../lib/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/builtin/postgres/mirror/sink.ts";
-import type { Record } from "../../../proto/messages/common.ts";
 import {
   openSink,
   optionsOf,
@@ -12,37 +11,7 @@ import { assertTrips } from "../../fixtures/net/link.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { statementTrips } from "../sql/distance_steps.ts";
-import { Changes } from "./changes.ts";
-
-type Batch = Partial<Record>[];
-
-/** Tables of one source, in a schema of their own. */
-class Tables {
-  readonly all: Changes[];
-  #last: Changes;
-
-  constructor(readonly schema: string, count: number) {
-    this.all = Array.from({ length: count }, (_, n) => new Changes(`t${n}`));
-    for (const it of this.all) it.table = { ...it.table, schema };
-    this.#last = this.all[0]!;
-  }
-
-  /** The records of each table in turn. */
-  each(recordsOf: (table: Changes) => Batch): Batch {
-    return this.all.flatMap((table) => {
-      table.skipTo(this.#last);
-      return recordsOf(this.#last = table);
-    });
-  }
-
-  copy(ids: readonly number[], notice: object = {}): Batch {
-    return [
-      ...this.each((it) => [it.announce(notice)]),
-      ...this.each((it) => it.start()),
-      ...this.each((it) => [...ids.map((id) => it.copied({ id })), it.end()]),
-    ];
-  }
-}
+import { type Batch, Changes, Tables } from "./changes.ts";
 
 testOrSkip(postgresMissing, "a mirror into a distant PostgreSQL", async (t) => {
   await using server = await PostgresServer.start({ roundTripMs: 2 });

@@ -14,6 +14,7 @@ import { frameBytes, framed } from "../../../connector/schemas/framing.ts";
 import { Registry } from "../../../connector/schemas/registry.ts";
 import { checkWriteRules } from "../../../connector/schemas/subjects.ts";
 import type { SinkOptions } from "../definition.ts";
+import { kafkaMirrorSchemasAtOnce } from "../limits.ts";
 import {
   keySchema,
   plainConvert,
@@ -35,6 +36,8 @@ export class AvroMessages {
   readonly #registry: Registry;
   /** By subject, the schemas that the table has had. */
   readonly #encoders = new Map<string, Map<string, Encode>>();
+  /** The topics for which a registration has begun. */
+  readonly #begun = new Set<string>();
   readonly #readers = new Map<number, Read>();
 
   constructor({ registry, key_schema, envelope }: SinkOptions) {
@@ -43,8 +46,27 @@ export class AvroMessages {
     this.#hasEnvelope = envelope !== "none";
   }
 
-  /** Registers the schemas that are new. */
-  async encodersOf(topic: string, table: SourceTable): Promise<TableEncoders> {
+  /**
+   * Registers the schemas that are new. A registry takes one subject a request, so the first schemas of the next
+   * topics are registered at the same time. If that fails, it is tried again at the turn of their table.
+   */
+  async encodersOf(
+    topic: string,
+    table: SourceTable,
+    ahead: Iterable<readonly [topic: string, SourceTable]> = [],
+  ): Promise<TableEncoders> {
+    const isNew = !this.#begun.has(topic);
+    const all = [this.#encodersOf(topic, table)];
+    for (const [other, its] of isNew ? ahead : []) {
+      if (all.length >= kafkaMirrorSchemasAtOnce) break;
+      if (!this.#begun.has(other)) all.push(this.#encodersOf(other, its));
+    }
+    await Promise.allSettled(all);
+    return await all[0]!;
+  }
+
+  async #encodersOf(topic: string, table: SourceTable): Promise<TableEncoders> {
+    this.#begun.add(topic);
     const value = valueSchema(topic, table, this.#hasEnvelope);
     return {
       key: this.hasKeys

@@ -6,16 +6,12 @@ import { mirrorStop } from "../../../mirror/stops.ts";
 import { bufferOf } from "../../../connector/connection/node_buffer.ts";
 import { damageWords } from "../damaged_batch.ts";
 import type { SourceOptions } from "../definition.ts";
-import { fetchStored } from "../fetch_request.ts";
 import { FetchedRecords } from "../fetched_records.ts";
-import {
-  kafkaMirrorHeldBytesMax,
-  kafkaMirrorKeyBytesMax,
-  kafkaPartitionFetchBytes,
-} from "../limits.ts";
+import { kafkaMirrorHeldBytesMax, kafkaMirrorKeyBytesMax } from "../limits.ts";
 import { murmur2 } from "../outgoing_messages.ts";
-import { listOffsets, offsetTime } from "../requests.ts";
-import type { Leader, TopicClient } from "../topic_client.ts";
+import { offsetTime } from "../requests.ts";
+import type { Leader } from "../topic_client.ts";
+import type { MirrorClient } from "./mirror_client.ts";
 import { exactHeader, type Stamp, stampHeader, stampOf } from "./stamp.ts";
 import { ProtocolError } from "../wire/errors.ts";
 
@@ -41,9 +37,9 @@ const entryBytes = 64;
 
 export class PartitionLog {
   readonly place: PartitionPlace;
-  readonly #client: TopicClient;
+  readonly #client: MirrorClient;
 
-  constructor(client: TopicClient, place: PartitionPlace) {
+  constructor(client: MirrorClient, place: PartitionPlace) {
     this.#client = client;
     this.place = place;
   }
@@ -98,10 +94,12 @@ export class PartitionLog {
   /**
    * Yields the keys whose last message is old, and is no tombstone. Old messages lie before new ones. If
    * the keys need too much memory, each pass over the partition takes those with some bits in their hash.
+   * Without `maySplit`, it then yields nothing.
    */
   async *oldKeys(
     isOld: (stamp: Stamp | undefined) => boolean,
     bytesMax = kafkaMirrorKeyBytesMax,
+    maySplit = true,
   ): AsyncGenerator<Iterable<string>> {
     const [from, to] = await this.#bounds();
     const passes = [{ mask: 0, bits: 0 }];
@@ -126,6 +124,7 @@ export class PartitionLog {
             heldBytes += key.length + entryBytes;
           }
           if (heldBytes <= bytesMax || pass.mask >= 0xffff) continue;
+          if (!maySplit) return;
           const bit = pass.mask + 1;
           pass.mask |= bit;
           passes.push({ mask: pass.mask, bits: pass.bits | bit });
@@ -161,12 +160,7 @@ export class PartitionLog {
         leaderEpoch: leader.epoch,
         position,
       };
-      const answer = await fetchStored(
-        this.#client,
-        leader.address,
-        asked,
-        kafkaPartitionFetchBytes,
-      );
+      const answer = await this.#client.fetch(leader.address, asked);
       if (answer.kind === "damaged") {
         throw mirrorStop(
           `${damageWords(topic, partition, offset, answer.nextOffset)}. ` +
@@ -196,20 +190,12 @@ export class PartitionLog {
     return [end && await this.#offsetAt(offsetTime.earliest), end];
   }
 
-  async #offsetAt(timestamp: bigint): Promise<number> {
+  #offsetAt(timestamp: bigint): Promise<number> {
     const { topic: name, partition: partitionIndex, leader } = this.place;
-    const partitions = [{
-      partitionIndex,
-      currentLeaderEpoch: leader.epoch,
-      timestamp,
-    }];
-    const { topics } = await listOffsets(
-      await this.#client.connectionTo(leader.address),
-      { topics: [{ name, partitions }] },
+    return this.#client.offsetAt(
+      leader.address,
+      { name, partitionIndex, currentLeaderEpoch: leader.epoch, timestamp },
     );
-    const { errorCode, offset } = topics[0]!.partitions[0]!;
-    if (errorCode !== 0) throw new ProtocolError(errorCode);
-    return Number(offset);
   }
 }
 

@@ -16,7 +16,9 @@ import {
   withFields,
 } from "../../../mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../mirror/cursor.ts";
+import { idOf } from "../../../mirror/migrations/descriptions.ts";
 import type { TableWriter } from "../../../mirror/target.ts";
+import { nameKey } from "../../../connector/names/table_patterns.ts";
 import type { ValueWarning } from "../../../connector/sink/value_warnings.ts";
 import { murmur2 } from "../outgoing_messages.ts";
 import type { TableEncoders } from "./avro_messages.ts";
@@ -31,7 +33,12 @@ import {
 } from "./stamp.ts";
 import { type StoredRow, TableMessages } from "./table_messages.ts";
 import type { KafkaTarget } from "./target.ts";
-import { fullIdentity, type MirrorTopic, type Partition } from "./topics.ts";
+import {
+  fullIdentity,
+  type MirrorTopic,
+  type Partition,
+  topicName,
+} from "./topics.ts";
 
 const inexactValue: ValueWarning = {
   kind: "changed",
@@ -82,7 +89,10 @@ export class TableWrite implements TableWriter {
 
   /** Waits only if the queue is full, or if the change must read the topic or ask the registry. */
   add(op: RowOperation): Promise<void> | undefined {
-    const { producer, avro } = this.#target, changes = this.#changes;
+    const { producer, sweeps, avro } = this.#target, changes = this.#changes;
+    if (sweeps.has(this.#topic.name)) {
+      return sweeps.run().then(() => this.add(op));
+    }
     if (producer.isFull) return producer.flush().then(() => this.add(op));
     if (avro && !this.#encoders) {
       return this.#register().then(() => this.add(op));
@@ -108,8 +118,9 @@ export class TableWrite implements TableWriter {
     this.#encoders = undefined;
   }
 
+  /** The producer keeps the order, and the end of the write sends its messages. */
   flush(): Promise<void> {
-    return this.#target.producer.flush();
+    return Promise.resolve();
   }
 
   /** Deletes each key that has had no message since this position, unless it is among the `kept` rows. */
@@ -126,44 +137,57 @@ export class TableWrite implements TableWriter {
   }
 
   async #remove(isOld: IsOld, choice: Choice | undefined): Promise<void> {
+    const { sweeps, avro } = this.#target, { name, partitions } = this.#topic;
+    if (sweeps.has(name)) await sweeps.run();
     this.#position = this.#changes.position;
     this.#stored.clear();
-    if (this.#target.avro) await this.#register();
-    await this.flush();
-    await this.#takeTime(
-      "removing old keys from",
-      this.#deleteOld(isOld, choice),
-    );
+    if (avro) await this.#register();
+    await sweeps.add(name, {
+      index: this.#changes.index,
+      partitions: partitions.filter((each) => !this.#hasPassed(each)),
+      isOld,
+      remove: (partition, keys) => this.#deleteKeys(partition, keys, choice),
+    });
   }
 
-  async #deleteOld(isOld: IsOld, choice: Choice | undefined): Promise<void> {
+  async #deleteKeys(
+    partition: Partition,
+    keys: Iterable<string>,
+    choice: Choice | undefined,
+  ): Promise<void> {
     const { producer, avro } = this.#target, key = this.#key;
     const isAmong = this.#messages.keyTest(choice?.rows ?? []);
-    for (const partition of this.#topic.partitions) {
-      if (this.#hasPassed(partition)) continue;
-      for await (
-        const keys of partition.log.oldKeys(isOld)
-      ) {
-        for (const text of keys) {
-          const bytes = Buffer.from(text, "latin1");
-          if (choice) {
-            const json = avro?.hasKeys ? await avro.decoded(bytes) : bytes;
-            if (isAmong(json ?? bytes) !== choice.areRemoved) continue;
-          }
-          key.length = 0;
-          this.#deleteKey(partition, key.raw(bytes).written);
-          if (producer.isFull) await producer.flush();
-        }
+    for (const text of keys) {
+      const bytes = Buffer.from(text, "latin1");
+      if (choice) {
+        const json = avro?.hasKeys ? await avro.decoded(bytes) : bytes;
+        if (isAmong(json ?? bytes) !== choice.areRemoved) continue;
       }
-      await producer.flush();
+      key.length = 0;
+      this.#deleteKey(partition, key.raw(bytes).written);
+      if (producer.isFull) await producer.flush();
     }
   }
 
   async #register(): Promise<void> {
     this.#encoders = await this.#takeTime(
       "registering the schema of",
-      this.#target.avro!.encodersOf(this.#topic.name, this.#table),
+      this.#target.avro!.encodersOf(
+        this.#topic.name,
+        this.#table,
+        this.#topicsAhead(),
+      ),
     );
+  }
+
+  /** The subject of a topic that the mirror has not taken may belong to another writer. */
+  *#topicsAhead(): Generator<readonly [string, SourceTable]> {
+    const { options, topics, session: { waits } } = this.#target;
+    for (const table of this.#changes.tablesAhead()) {
+      const topic = topics.get(topicName(options, table));
+      const isOwn = topic && nameKey(topic.table) === nameKey(table);
+      if (isOwn && !waits.get(idOf(table))) yield [topic.name, table];
+    }
   }
 
   #takeTime<T>(doing: string, work: Promise<T>): Promise<T> {
@@ -232,7 +256,7 @@ export class TableWrite implements TableWriter {
     }
     if (!hasNewKey) return;
     // The old key has the only copy of these values, until the new key is stored.
-    await this.flush();
+    await this.#target.producer.flush();
     this.#delete(before);
   }
 
@@ -243,7 +267,7 @@ export class TableWrite implements TableWriter {
       const { name } = this.#topic;
       if (!slowTopics.has(name)) stage.log.warn(fullIdentity(this.#table));
       slowTopics.add(name);
-      await this.flush();
+      await this.#target.producer.flush();
       const reading = partition.log.lastOf([
         key,
         ...this.#laterPartials(partition),

@@ -1,6 +1,10 @@
 /**
  * The target of `kafka` with `mirror: true`. It writes by log: the last message of each partition says how
  * far the mirror has come there. The mark of a table is the id of its topic.
+ *
+ * A group of tables is one step. For the first copy of 100 small tables, `prepare` creates and opens all topics
+ * together. Their rows wait in the producer, and the ends of their copies wait in `sweeps`. The end of the write
+ * sends the rows, reads back the old keys of all topics together, and sends their tombstones.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { quote } from "../../../base/errors.ts";
@@ -11,23 +15,28 @@ import {
   type TableNotice,
 } from "../../../data/table_change.ts";
 import type { ChangeCursor } from "../../../mirror/cursor.ts";
+import { mirrorTablesAtOnce } from "../../../mirror/limits.ts";
 import { idOf } from "../../../mirror/migrations/descriptions.ts";
 import type { MigrationStep } from "../../../mirror/migrations/steps.ts";
 import { requireOwnable, sharedCopy } from "../../../mirror/owners.ts";
 import type { MirrorSession } from "../../../mirror/session.ts";
 import { tableLabel } from "../../../mirror/stops.ts";
-import type { MirrorTarget, TableCopy } from "../../../mirror/target.ts";
+import type {
+  MirrorTarget,
+  TableCopy,
+  TableStart,
+} from "../../../mirror/target.ts";
 import type {
   SourceTables,
   StageName,
   TableName,
 } from "../../../connector/contract.ts";
+import { nameKey } from "../../../connector/names/table_patterns.ts";
 import type { ValueWarnings } from "../../../connector/sink/value_warnings.ts";
 import { brokerFault } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { kafkaMirrorProducerAgeMs } from "../limits.ts";
-import { settingsOf } from "../topic_checks.ts";
-import { hasId, TopicClient } from "../topic_client.ts";
+import { hasId } from "../topic_client.ts";
 import type { AvroMessages } from "./avro_messages.ts";
 import {
   checkTransactionalId,
@@ -35,11 +44,13 @@ import {
   RefusedMessage,
 } from "./fenced_producer.ts";
 import { outdatesMessages } from "./migration.ts";
+import { MirrorClient } from "./mirror_client.ts";
 import { checksumOf } from "./stamp.ts";
 import type { StoredRecords } from "./stored_records.ts";
+import { Sweeps } from "./sweeps.ts";
 import { TableWrite } from "./table_write.ts";
 import {
-  createTopic,
+  createTopics,
   fullIdentity,
   type Mirror,
   type MirrorTopic,
@@ -61,13 +72,16 @@ export class KafkaTarget implements MirrorTarget, Mirror {
   readonly serverName: string;
   readonly sharedWayOut =
     'Use {{schema}} and {{table}} in the option "topic", or exclude one table';
+  readonly checksAtOnce = mirrorTablesAtOnce;
   readonly options: SinkOptions;
   readonly stage: StageName;
-  readonly client: TopicClient;
-  readonly closing: AbortController = new AbortController();
+  readonly client: MirrorClient;
   /** Set during a write. It counts its messages for the partitions of `topics`. */
   producer!: FencedProducer;
   readonly topics: Map<string, MirrorTopic> = new Map();
+  readonly sweeps: Sweeps = new Sweeps(this);
+  /** What the present write has found or created, by the name of the table. An error waits for its table's turn. */
+  readonly #opened = new Map<string, Promise<MirrorTopic | undefined>>();
   #renewalMs = -Infinity;
 
   constructor(
@@ -79,7 +93,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     this.serverName = `Kafka at ${options.brokers.join(", ")}`;
     this.options = withTemplate(options);
     this.stage = session.stage;
-    this.client = new TopicClient(this.options);
+    this.client = new MirrorClient(this.options);
   }
 
   labelOf(table: TableName): string {
@@ -91,18 +105,46 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     return source?.tables.filter(({ mayOmit }) => mayOmit).map(fullIdentity);
   }
 
-  /** If all rows follow, the topic may be a new one. */
-  async find(table: TableName, notice?: Notice): Promise<TopicCopy> {
-    const name = topicName(this.options, table), known = this.topics.get(name);
-    if (known && !(announcesCopy(notice) && isSame(known.table, table))) {
-      return new TopicCopy(this, table, known);
-    }
-    // A batch can have many new tables. Each request still has its own timeout.
-    const found = await this.session.takeTime(
+  async prepare(starts: readonly TableStart[]): Promise<void> {
+    const name = topicName(this.options, starts[0]!.table);
+    await this.session.takeTime(
       `opening the topic ${quote(name)}`,
-      openTopic(this, table),
+      this.#openAll(starts),
+    );
+  }
+
+  async #openAll(starts: readonly TableStart[]): Promise<void> {
+    const found = await Promise.allSettled(
+      starts.map(({ table, notice }) => this.#open(table, notice)),
+    );
+    const missing = found.flatMap((it, n) =>
+      it.status === "fulfilled" && !it.value && announcesCopy(starts[n]!.notice)
+        ? starts[n]!.table
+        : []
+    );
+    const created = await createTopics(this, missing);
+    missing.forEach((table, n) =>
+      this.#opened.set(nameKey(table), created[n]!)
+    );
+  }
+
+  async find(table: TableName, notice?: Notice): Promise<TopicCopy> {
+    const found = await this.session.takeTime(
+      `opening the topic ${quote(topicName(this.options, table))}`,
+      this.#open(table, notice),
     );
     return new TopicCopy(this, table, found);
+  }
+
+  /** If all rows follow, the topic may be a new one. */
+  #open(table: TableName, notice?: Notice): Promise<MirrorTopic | undefined> {
+    const known = this.topics.get(topicName(this.options, table));
+    if (known && !(announcesCopy(notice) && isSame(known.table, table))) {
+      return Promise.resolve(known);
+    }
+    const opening = this.#opened.get(nameKey(table)) ?? openTopic(this, table);
+    this.#opened.set(nameKey(table), opening);
+    return opening;
   }
 
   async write(
@@ -117,6 +159,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     }
     const { producer, reports: { stored } } = this;
     producer.changes = changes;
+    this.#opened.clear();
     const end = (hasFailed: boolean): void => {
       const isSlow = systemClock.monotonicMs() - nowMs > changes.timeoutMs / 2;
       stored.endWrite(
@@ -125,7 +168,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
         hasFailed || isSlow,
       );
     };
-    await apply().then(() => end(false), (error) => {
+    await apply().then(() => this.#finish()).then(() => end(false), (error) => {
       end(true);
       if (error instanceof RefusedMessage) {
         throw changes.moveTo(error.record).refusal(error.message);
@@ -133,6 +176,12 @@ export class KafkaTarget implements MirrorTarget, Mirror {
       const topic = topicName(options, changes.table);
       throw brokerFault({ ...options, topic }, error);
     });
+  }
+
+  /** Resolves when all changes so far are durable. */
+  async #finish(): Promise<void> {
+    await this.sweeps.run();
+    await this.producer.flush();
   }
 
   async migrate(
@@ -150,6 +199,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
       const isWritable = copy.isOwn && !copy.otherOwner &&
         !await copy.loss(changes);
       if (isWritable) await copy.open(changes).drop(rows);
+      await this.#finish();
     } else if (step.kind === "empty column") {
       log.warn(
         "Earlier messages keep the values of an excluded column until Kafka compacts the topic",
@@ -175,7 +225,6 @@ export class KafkaTarget implements MirrorTarget, Mirror {
   }
 
   close(): void {
-    this.closing.abort();
     this.avro?.close();
     this.client.close();
   }
@@ -245,8 +294,8 @@ class TopicCopy implements TableCopy {
   async check(): Promise<string[] | void> {
     const target = this.#target, name = this.#name;
     if (!this.#topic) return await requestTopic(target, this.#table, true);
-    const settings = await settingsOf(target.client, name);
-    if (!settings("cleanup.policy").includes("delete")) return;
+    const policy = await target.client.settingOf(name, "cleanup.policy");
+    if (!policy.includes("delete")) return;
     return [
       `Kafka deletes old messages of the topic ${
         quote(name)
@@ -259,7 +308,7 @@ class TopicCopy implements TableCopy {
     if (!this.#topic) {
       this.#topic = await session.takeTime(
         `opening the topic ${quote(this.#name)}`,
-        createTopic(target, table, target.closing.signal),
+        createTopics(target, [table]).then(([topic]) => topic!),
       );
       // Someone else may have been faster.
       await requireOwnable(session, this);

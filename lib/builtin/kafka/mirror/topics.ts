@@ -8,17 +8,17 @@ import type { StageName, TableName } from "../../../connector/contract.ts";
 import { wordsOf } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
 import { kafkaRequestTimeoutMs, kafkaRetryMs } from "../limits.ts";
-import { createTopics } from "../requests.ts";
 import { requireRight } from "../topic_checks.ts";
-import type { TopicClient } from "../topic_client.ts";
+import { topicIn } from "../topic_client.ts";
+import type { MirrorClient } from "./mirror_client.ts";
 import { PartitionLog } from "./partition_log.ts";
-import { checksumOf, type Stamp } from "./stamp.ts";
+import { checksumOf } from "./stamp.ts";
 import { ProtocolError } from "../wire/errors.ts";
 
 export interface Mirror {
   readonly options: SinkOptions;
   readonly stage: StageName;
-  readonly client: TopicClient;
+  readonly client: MirrorClient;
 }
 
 export interface MirrorTopic {
@@ -58,10 +58,7 @@ export async function openTopic(
   table: TableName,
 ): Promise<MirrorTopic | undefined> {
   const name = topicName(options, table);
-  // A topic that is missing stops the mirror, so no broker may know it.
-  const found = await client.find(true, name) ??
-    (await client.preferNewer(name, () => true) &&
-      await client.find(true, name));
+  const found = topicIn(await client.describe(name), name, options);
   if (!found) return undefined;
   requireRight(name, found.rights, "Write");
   requireRight(name, found.rights, "Read");
@@ -73,27 +70,20 @@ export async function openTopic(
     options.envelope,
     ...options.registry ? [options.key_schema ? "avro keys" : "avro"] : [],
   );
-  const partitions: Partition[] = [];
-  let known: Stamp | undefined;
-  let hasOtherOwner = false, hasForeignMessages = false;
-  for (const [partition, leader] of found.leaders.entries()) {
-    if (!leader) throw new ProtocolError("LEADER_NOT_AVAILABLE");
-    const log = new PartitionLog(client, {
-      topic: name,
-      topicId: found.id,
-      partition,
-      leader,
-    });
-    const last = await log.last(), stamp = last?.stamp;
-    if (stamp && stamp.owner !== owner) hasOtherOwner = true;
-    if (last && !stamp) hasForeignMessages = true;
-    known ??= stamp;
-    partitions.push({
-      log,
-      origin: stamp?.origin ?? "",
-      position: stamp?.position ?? "",
-    });
-  }
+  const ends = await Promise.all(
+    found.leaders.map(async (leader, partition) => {
+      if (!leader) throw new ProtocolError("LEADER_NOT_AVAILABLE");
+      const place = { topic: name, topicId: found.id, partition, leader };
+      const log = new PartitionLog(client, place), last = await log.last();
+      return { log, stamp: last?.stamp, isForeign: last && !last.stamp };
+    }),
+  );
+  const partitions = ends.map(({ log, stamp }) => ({
+    log,
+    origin: stamp?.origin ?? "",
+    position: stamp?.position ?? "",
+  }));
+  const known = ends.find(({ stamp }) => stamp)?.stamp;
   const spread = Math.min(known?.partitions ?? Infinity, partitions.length);
   const { id, nameId } = found;
   return {
@@ -104,30 +94,45 @@ export async function openTopic(
     owner,
     partitions,
     spread,
-    hasOtherOwner,
-    hasForeignMessages,
+    hasOtherOwner: ends.some(({ stamp }) => stamp && stamp.owner !== owner),
+    hasForeignMessages: ends.some(({ isForeign }) => isForeign),
   };
 }
 
-/** Creates a compacted topic with the broker's numbers of partitions and replicas, and opens it. */
-export async function createTopic(
+/**
+ * Creates compacted topics with the broker's numbers of partitions and replicas, and opens them. Resolves with
+ * the outcome for each table.
+ */
+export async function createTopics(
   mirror: Mirror,
-  table: TableName,
-  signal: AbortSignal,
-): Promise<MirrorTopic> {
-  await requestTopic(mirror, table, false);
-  // The brokers learn of a new topic a little later.
-  const lastTryMs = systemClock.monotonicMs() + kafkaRequestTimeoutMs;
-  for (let waitMs = 5;; waitMs = Math.min(2 * waitMs, kafkaRetryMs)) {
+  tables: readonly TableName[],
+): Promise<Promise<MirrorTopic>[]> {
+  const requests = tables.map((table) => requestTopic(mirror, table, false));
+  await Promise.allSettled(requests);
+  const early = new Set<number>();
+  const open = async (n: number): Promise<MirrorTopic> => {
+    await requests[n];
     try {
-      const topic = await openTopic(mirror, table);
+      const topic = await openTopic(mirror, tables[n]!);
       if (topic) return topic;
       throw new ProtocolError("UNKNOWN_TOPIC_OR_PARTITION");
     } catch (error) {
-      const isEarly = error instanceof ProtocolError && error.canRetry;
-      if (!isEarly || systemClock.monotonicMs() > lastTryMs) throw error;
+      if (error instanceof ProtocolError && error.canRetry) early.add(n);
+      throw error;
     }
-    await pause(waitMs, signal);
+  };
+  const topics = tables.map((_, n) => open(n));
+  // The brokers learn of new topics a little later. The time starts again while more of them get ready.
+  let lastTryMs = 0, left = Infinity;
+  for (let waitMs = 5;; waitMs = Math.min(2 * waitMs, kafkaRetryMs)) {
+    await Promise.allSettled(topics);
+    const nowMs = systemClock.monotonicMs();
+    if (early.size < left) lastTryMs = nowMs + kafkaRequestTimeoutMs;
+    left = early.size;
+    if (left === 0 || nowMs > lastTryMs) return topics;
+    await pause(waitMs, mirror.client.closing);
+    for (const n of early) topics[n] = open(n);
+    early.clear();
   }
 }
 
@@ -138,18 +143,9 @@ export async function requestTopic(
   isTrial: boolean,
 ): Promise<void> {
   const name = topicName(options, table);
-  const topic = {
-    name,
-    configs: [{ name: "cleanup.policy", value: "compact" }],
-  };
   const error = await client.patiently(async () => {
-    const { topics } = await createTopics(await client.controller(), {
-      topics: [topic],
-      isTrial,
-    });
-    const { errorCode, errorMessage } = topics[0]!;
-    const error = errorCode !== 0 && new ProtocolError(errorCode, errorMessage);
-    if (error && error.canRetry) throw error;
+    const error = await client.create(name, isTrial);
+    if (error?.canRetry) throw error;
     return error;
   });
   if (!error || error.apiId === "TOPIC_ALREADY_EXISTS") return;
