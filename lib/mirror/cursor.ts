@@ -39,6 +39,11 @@ export class ChangeCursor extends ChangeReader {
     );
   }
 
+  /** Goes to the index of the next record, without reading it. */
+  advance(): void {
+    this.index++;
+  }
+
   /** The tables that have records from the cursor on. The first call costs a pass over the batch. */
   *tablesAhead(): Generator<SourceTable> {
     if (!this.#lastIndexes) {

@@ -17,6 +17,7 @@ import {
 } from "../data/table_change.ts";
 import type { ChangeReader } from "./changes/change_reader.ts";
 import { ChangeCursor } from "./cursor.ts";
+import { inLanes, Lane } from "./lanes.ts";
 import { mirrorTablesAtOnce } from "./limits.ts";
 import { idOf } from "./migrations/descriptions.ts";
 import { Migrator } from "./migrations/migrator.ts";
@@ -79,7 +80,10 @@ export class MirrorEngine {
       const first = changes.index, { origin } = changes.moveTo(first).table;
       if (origin !== this.#origin) skipped.clear();
       await this.target
-        .write(changes, () => this.#apply(changes, origin, first, skipped))
+        .write(changes, async () => {
+          if (skipped.size === 0) await this.#applyInLanes(changes, origin);
+          await this.#apply(changes, origin, first, skipped);
+        })
         .catch((error) => this.#fail(changes, error));
       await this.#keep();
     }
@@ -106,6 +110,27 @@ export class MirrorEngine {
     await Promise.all([history.keep(), waits.keep()]);
   }
 
+  /** Passes on the next records if their tables do not depend on each other, and the target takes several. */
+  async #applyInLanes(changes: ChangeCursor, origin: string): Promise<void> {
+    const { target, session: { history, waits } } = this;
+    if ((target.lanes ?? 1) === 1) return;
+    const mustWait = async (next: ChangeCursor): Promise<boolean> => {
+      const { table, notice } = next, id = idOf(table);
+      await this.#load(next);
+      if (notice?.kind !== "table") return false;
+      if (waits.get(id) || !await this.#isDue(next, id)) return true;
+      await this.#migrator.describeIfNew(next, notice);
+      return await this.#migrator.isDue(next, notice);
+    };
+    const copies = await inLanes(
+      target,
+      changes,
+      mustWait,
+      (lane) => this.#apply(lane, origin, -1, new Set()),
+    );
+    for (const position of copies) history.beganCopy(position);
+  }
+
   /** Passes on the records from the cursor on that have this origin. It ends early before a migration. */
   async #apply(
     changes: ChangeCursor,
@@ -119,7 +144,7 @@ export class MirrorEngine {
     const wanted = this.#wanted;
     delete wanted?.writer;
     this.#prepared.clear();
-    for (; changes.index < count; changes.index++) {
+    for (; changes.index < count; changes.advance()) {
       const { table, notice } = changes.moveTo(changes.index);
       // A buffer can have these from a time with another target.
       if (notice?.kind === "commit") continue;
@@ -130,7 +155,7 @@ export class MirrorEngine {
         // A crash can come between the commit of a copy's start and `#keep`.
         if (notice?.kind !== "copy") continue;
         await this.#load(changes);
-        this.session.history.beganCopy(changes.position);
+        this.#beganCopy(changes);
         continue;
       }
       if (!writer) {
@@ -153,6 +178,7 @@ export class MirrorEngine {
           }
         }
         const copy = await this.#enter(changes, id);
+        if (!copy && changes instanceof Lane) return;
         if (!copy) skipped.add(id);
         else if (notice) await this.#follow(changes, copy);
         if (!copy || notice) continue;
@@ -261,6 +287,8 @@ export class MirrorEngine {
       await copy.loss(changes);
     if (loss) {
       this.#copies.delete(id);
+      // Which gap this is depends on the copies that have begun before it.
+      if (changes instanceof Lane) return undefined;
       return void await history.requireAccepted(table, changes.position, loss);
     }
     await requireOwnable(this.session, copy);
@@ -292,12 +320,18 @@ export class MirrorEngine {
         return await this.#fit(changes, copy, notice);
       case "copy":
         await copy.beginCopy?.(changes);
-        return this.session.history.beganCopy(changes.position);
+        return this.#beganCopy(changes);
       case "copied":
         return await this.#sweep(changes, copy, notice.since);
       default:
         notice.kind satisfies "commit";
     }
+  }
+
+  #beganCopy(changes: ChangeCursor): void {
+    const { index, position } = changes;
+    if (changes instanceof Lane) changes.copies.push([index, position]);
+    else this.session.history.beganCopy(position);
   }
 
   async #sweep(

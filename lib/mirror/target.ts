@@ -21,7 +21,7 @@ export interface TableStart {
   readonly notice: Notice | undefined;
 }
 
-/** One connection. It gets one call at a time, and is closed after an error. */
+/** One connection. It gets one call at a time, unless it allows more, and is closed after an error. */
 export interface MirrorTarget {
   /** Names the server in errors. */
   readonly serverName: string;
@@ -37,6 +37,8 @@ export interface MirrorTarget {
   check(source: SourceTables | undefined): Promise<readonly string[] | void>;
   /** For `apply`, which finds and checks this many tables at the same time. @default 1 */
   readonly checksAtOnce?: number;
+  /** The engine may write this many places at the same time, and then their records again in turn. @default 1 */
+  readonly lanes?: number;
   /**
    * Reads ahead what `find` needs for these tables, which the present write comes to. If a notice announces a
    * copy, `fit` follows, so the place may be created now. The fault of a table is thrown at its turn.

@@ -142,13 +142,13 @@ export class StoreCopy implements TableCopy, StoreTable {
   }
 
   async removeOld(
-    { table, position }: ChangeCursor,
+    { table, index, position }: ChangeCursor,
     since: string,
     kept: readonly RowSet[] = [],
   ): Promise<void> {
     const parent = this.#parent, { store, marks, session } = parent;
     if (!this.source) await this.#fit(table, this.#claim!);
-    parent.reach(position, true);
+    parent.reach(index, position, true);
     if (kept.some((rows) => rows.length === 0)) return;
     const version = this.versionAt(since);
     // The rows of a partition from before a new key are in the table that was set aside.

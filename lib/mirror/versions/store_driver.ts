@@ -7,7 +7,11 @@ import type {
   TableName,
 } from "../../connector/contract.ts";
 import type { ChangeCursor } from "../cursor.ts";
-import { mirrorReadKeysMax } from "../limits.ts";
+import {
+  mirrorChecksAtOnce,
+  mirrorLanes,
+  mirrorReadKeysMax,
+} from "../limits.ts";
 import type { MigrationStep } from "../migrations/steps.ts";
 import type { MirrorOptions } from "../options.ts";
 import { checkMirror } from "../owners.ts";
@@ -62,6 +66,8 @@ export function storeDriver<
 export class StoreTarget implements MirrorTarget {
   readonly serverName: string;
   readonly sharedWayOut: string;
+  readonly lanes: number;
+  readonly checksAtOnce: number;
   readonly marks: Marks;
   readonly shelf: Shelf | undefined;
   /** Shrinks while rows are so large that a read has too many bytes. */
@@ -69,6 +75,7 @@ export class StoreTarget implements MirrorTarget {
   /** The position in the store's `DeleteLog`, and that of the last change of this write. */
   #logged = "";
   #reached = "";
+  #reachedIndex = 0;
   #hasDeleted = false;
   /** The calls of `#atomically` that are running. */
   #depth = 0;
@@ -82,6 +89,9 @@ export class StoreTarget implements MirrorTarget {
     this.sharedWayOut =
       `Use {{schema}} and {{table}} in the option "${store.noun}", or exclude one of them`;
     this.marks = new Marks(store, session.history);
+    // A store with transactions has one connection.
+    this.lanes = store.atomically ? 1 : mirrorLanes;
+    this.checksAtOnce = store.atomically ? 1 : mirrorChecksAtOnce;
     const { shelf } = store;
     this.shelf = shelf && {
       ...shelf,
@@ -152,6 +162,7 @@ export class StoreTarget implements MirrorTarget {
     const work = async (): Promise<void> => {
       this.#reached = this.#logged = await deletes?.position(name, origin) ??
         "";
+      this.#reachedIndex = 0;
       this.#hasDeleted = false;
       await apply();
       if (this.#hasDeleted) await deletes?.advance(name, origin, this.#reached);
@@ -167,9 +178,12 @@ export class StoreTarget implements MirrorTarget {
    * Notes a change of the present write. The position goes down if a buffer repeats records in the middle
    * of a batch. The rest of that repeat must not be skipped, because its start can undo later changes.
    */
-  reach(position: string, deletes: boolean): void {
-    this.#reached = position;
+  reach(index: number, position: string, deletes: boolean): void {
     this.#hasDeleted ||= deletes;
+    // Lanes come to the records in any order.
+    if (index < this.#reachedIndex) return;
+    this.#reachedIndex = index;
+    this.#reached = position;
   }
 
   onTimeout(): void {

@@ -33,7 +33,7 @@ export class StoreWriter implements TableWriter {
     const { index: record, position } = this.#changes;
     const { before, after, hasNewKey, hasOmitted } = this.reader;
     const version = this.#copy.versionAt(position);
-    this.#target.reach(position, op === "delete" || hasNewKey);
+    this.#target.reach(record, position, op === "delete" || hasNewKey);
     this.#pending.push(
       op === "delete" ? { record, version, key: this.#keyIn(before) } : {
         record,
@@ -53,10 +53,11 @@ export class StoreWriter implements TableWriter {
 
   async cascade(passed: readonly TableWriter[]): Promise<void> {
     const target = this.#target, { store, marks, session } = target;
-    const { table, position, cascade } = this.#changes, copy = this.#copy;
+    const { table, index, position, cascade } = this.#changes,
+      copy = this.#copy;
     if (!store.cascade) throw cascadeWait(table);
     const tables = [...passed.map((it) => (it as StoreWriter).#copy), copy];
-    target.reach(position, true);
+    target.reach(index, position, true);
     const result = await session.takeTime(
       `running a cascade in ${target.labelOf(table)}`,
       store.cascade(cascade!, tables.map((it) => [it, it.versionAt(position)])),

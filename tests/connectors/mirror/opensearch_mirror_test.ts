@@ -1,5 +1,5 @@
 /** What is special to a mirror in OpenSearch. The first steps make their own records, and the last ones run a pipeline. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { elasticsearchSink } from "../../../lib/builtin/elasticsearch/definition.ts";
 import { driver as elasticsearchMirror } from "../../../lib/builtin/elasticsearch/mirror/store.ts";
 import {
@@ -66,6 +66,25 @@ testOrSkip(
         assertEquals(await rows("forgets"), []);
       },
     );
+
+    await t.step("applies the rest of a repeat in two tables", async () => {
+      const a = new Changes("early"), b = new Changes("late");
+      await using sink = await open("lanes");
+      await sink.write([...a.start(), ...b.start()]);
+      const put = a.put({ id: 1 }), removal = a.remove(1);
+      b.skipTo(a);
+      // The table of the last record ends first, because the other one has a notice.
+      const later = [b.put({ id: 2, big: "x" }), b.announce(), b.move(2, 3)];
+      await sink.write([put, removal, ...later, put]);
+      const log = await server.ask("POST", "conveyor-mirrors/_refresh")
+        .then(() =>
+          server.ask("GET", "conveyor-mirrors/_search?q=mirror:lanes")
+        );
+      assertStringIncludes(log, `"${put.metadata!["conveyor.position"]}"`);
+      await sink.write([removal, ...later]);
+      assertEquals(await rows("early", ["id"]), []);
+      assertEquals(await rows("late", ["id", "big"]), ["3,x"]);
+    });
 
     await t.step("goes on after its index was deleted under it", async () => {
       const c = new Changes("deleted");

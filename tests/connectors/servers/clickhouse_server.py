@@ -59,4 +59,6 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(answer)
 
 
+# Several requests of a mirror wait for their turn.
+HTTPServer.request_queue_size = 128
 HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()

@@ -1,5 +1,6 @@
 /** The rules of the engine, on a target that only writes down what arrives. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { nextTurn } from "../../../lib/base/pause.ts";
 import { RowReader, withFields } from "../../../lib/mirror/changes/rows.ts";
 import type { ChangeCursor } from "../../../lib/mirror/cursor.ts";
 import { MirrorEngine } from "../../../lib/mirror/engine.ts";
@@ -10,7 +11,7 @@ import type {
   TableWriter,
 } from "../../../lib/mirror/target.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import { Changes } from "../../connectors/mirror/changes.ts";
+import { Changes, Tables } from "../../connectors/mirror/changes.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 
@@ -22,8 +23,9 @@ class Journal implements MirrorTarget {
   readonly faults = new Map<string, Partial<TableCopy>>();
   position = "";
   finds = 0;
+  lanes = 1;
 
-  labelOf = (): string => "";
+  labelOf = ({ name }: { name: string }): string => name;
   check = (): Promise<void> => Promise.resolve();
   close = (): void => {};
   hasPassed = (changes: ChangeCursor) => changes.isBefore(this.position);
@@ -178,16 +180,61 @@ Deno.test("MirrorEngine replaces foreign rows if it may, but never the copy of a
 });
 
 Deno.test("MirrorEngine finds no second gap if a batch comes again after its new copy has begun", async () => {
-  const { target, gapIds, write } = trial({ accepts: true });
-  const a = new Changes("a"), b = new Changes("b");
-  target.faults.set("b", { loss: () => "It is gone" });
-  const batch = [b.put({ id: 1 }), a.put({ id: 2 }), ...a.start()];
-  await write(...batch);
-  await write(...batch);
-  assertEquals(gapIds.size, 1);
-  for (const id of [3, 4, 5]) b.put({ id });
-  await write(b.put({ id: 6 }));
-  assertEquals(gapIds.size, 2, "a loss after the start of the copy is new");
+  for (const lanes of [1, 2]) {
+    const { target, gapIds, write } = trial({ accepts: true });
+    const a = new Changes("a"), b = new Changes("b");
+    target.lanes = lanes;
+    target.faults.set("b", { loss: () => "It is gone" });
+    const batch = [b.put({ id: 1 }), a.put({ id: 2 }), ...a.start()];
+    await write(...batch);
+    await write(...batch);
+    assertEquals([...gapIds], ["first/"]);
+    for (const id of [3, 4, 5]) b.put({ id });
+    await write(b.put({ id: 6 }));
+    assertEquals(gapIds.size, 2, "a loss after the start of the copy is new");
+  }
+});
+
+Deno.test("MirrorEngine lets other lanes pass a slow table, and keeps the order of each table", async () => {
+  const { target, memory, write } = trial(), tables = new Tables("public", 3);
+  const passed = Promise.withResolvers<void>();
+  target.lanes = 2;
+  target.faults.set("t0", { fit: () => passed.promise })
+    .set("t2", { sweep: () => Promise.resolve(passed.resolve()) });
+  const lines = await write(
+    ...tables.copy([1]),
+    new Changes("other", "second").put({ id: 2 }),
+  );
+  assertEquals(lines, [
+    ...["fit t1", "fit t1", "copy t1", "t1 1", "sweep t1"],
+    ...["fit t2", "fit t2", "copy t2", "t2 1"],
+    ...["copy t0", "t0 1", "sweep t0"],
+    ...["commit first", "other 2", "commit second"],
+  ]);
+  assertEquals(memory.saved, ["history"]);
+});
+
+Deno.test("MirrorEngine ends all lanes before a migration, and before it throws the first error", async () => {
+  const { target, write } = trial(), tables = new Tables("public", 2);
+  const [a, b] = tables.all as [Changes, Changes];
+  const details = [{ id: "1" }, { id: "2" }, { id: "3" }];
+  target.lanes = 2;
+  const before = tables.each((
+    it,
+  ) => [it.announce({ details }), it.put({ id: 1 })]);
+  b.table = { ...b.table, columns: b.table.columns.slice(0, 2) };
+  const migration = b.announce({ details: details.slice(0, 2) });
+  a.skipTo(b);
+  assertEquals(await write(...before, migration, a.put({ id: 2 })), [
+    ...["fit t0", "fit t1", "t0 1", "t1 1", "commit first"],
+    ...["fit t1", "t0 2", "commit first"],
+  ]);
+
+  target.faults.set("t1", { otherOwner: "The second is taken" }).set("t0", {
+    fit: () => nextTurn().then(() => Promise.reject(new Error("The first"))),
+  });
+  const announced = tables.each((it) => [it.announce()]);
+  await assertRejects(() => write(...announced), Error, "The first");
 });
 
 Deno.test("MirrorEngine gives new tables one write, and stores the starts of their copies at once", async () => {
