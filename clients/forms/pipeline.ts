@@ -1568,6 +1568,8 @@ export type PipelineConnector = {
     unsigned_bigint?: "bigint" | undefined;
     /** The [zone](../mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`. */
     time_zone?: string | undefined;
+    /** Writes bytes as their text in UTF-8 if [your column](../mirror.md#your-own-tables) is one for texts. @default false */
+    bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */

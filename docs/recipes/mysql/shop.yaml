@@ -16,4 +16,5 @@ stages:
         tinyint1: boolean
         unsigned_bigint: bigint
         time_zone: UTC
+        bytes_as_text: true
 edges: [read -> copy]

@@ -39,7 +39,7 @@ export const templates: readonly Template[] = [
     "steps": "export MYSQL_URL=mysql://ada@localhost/shop PG_URL=postgres://ada@localhost/shop\nconveyor serve shop.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get shop >/dev/null 2>&1; do sleep 0.2; done\nconveyor cutover shop --prepare",
     "files": {
       "shop.test.yaml": "cases:\n  - name: passes a change on\n    input:\n      - json: { op: insert, table: shop.users, after: { id: 1 } }\n    sinks:\n      copy:\n        - json: { op: insert, table: shop.users, after: { id: 1 } }\n",
-      "shop.yaml": "id: shop\nenabled: true\nstages:\n  - id: read\n    connector:\n      mysql: { url: \"${env:MYSQL_URL}\", tables: [\"*\"], existing_rows: true }\n  - id: copy\n    connector:\n      postgres:\n        url: \"${env:PG_URL}\"\n        mirror: true\n        table: \"public.{{table}}\"\n        replace_rows: true\n        foreign_keys: at_switch\n        lower_case: true\n        tinyint1: boolean\n        unsigned_bigint: bigint\n        time_zone: UTC\nedges: [read -> copy]\n"
+      "shop.yaml": "id: shop\nenabled: true\nstages:\n  - id: read\n    connector:\n      mysql: { url: \"${env:MYSQL_URL}\", tables: [\"*\"], existing_rows: true }\n  - id: copy\n    connector:\n      postgres:\n        url: \"${env:PG_URL}\"\n        mirror: true\n        table: \"public.{{table}}\"\n        replace_rows: true\n        foreign_keys: at_switch\n        lower_case: true\n        tinyint1: boolean\n        unsigned_bigint: bigint\n        time_zone: UTC\n        bytes_as_text: true\nedges: [read -> copy]\n"
     }
   },
   {

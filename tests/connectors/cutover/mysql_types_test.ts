@@ -313,11 +313,46 @@ async function ownColumnsAreNamed(create: Create): Promise<void> {
   ) assertMatch(warnings.join("\n"), words);
   const [raw, page] = differences.map(({ reason }) => reason);
   await moving.texts(/ALTER .*/.exec(raw!)![0]);
-  await moving.cutover(0, "--leave-out", "type named.posts.page");
-  await moving.texts(/UPDATE .*/.exec(page!)![0]);
+  assertMatch(page!, /bytes_as_text: true/);
+  await moving.cutover(0, "--check", "--leave-out", "type named.posts.page");
+  await moving.mirror({}, { ...recipe, bytes_as_text: true });
+  await verify(moving, 0, "--repair");
+  await moving.cutover(0);
   assertEquals(await moving.texts("select concat(raw, page) from posts"), [
     "\\xc3a9é",
   ]);
+}
+
+/** As in a wiki or a ticket system that keeps its texts as bytes only in MySQL. */
+async function bytesBecomeTexts(create: Create): Promise<void> {
+  await using moving = await create("wiki");
+  await moving.source(
+    "create table pages (title varbinary(20) primary key, body longblob, kind varbinary(9))",
+    "insert into pages values ('Zoë', 'a\\\\b', 'talk'), ('b', '', null), ('c', null, null)",
+  );
+  await moving.target.unsafe(`create type kind as enum ('talk');
+    create table pages (title varchar(20) primary key, body text, kind kind)`);
+  await moving.mirror({}, recipe);
+  await statusWith(moving, /bytes_as_text: true/);
+  await moving.mirror({}, { ...recipe, bytes_as_text: true });
+  await moving.source(
+    "update pages set title = 'ü', body = '🐛' where title = 'b'",
+    "delete from pages where title = 'c'",
+  );
+  await until(async () =>
+    (await moving.router.ctl("verify", "wiki")).code === 0
+  );
+  await moving.texts("insert into pages values ('extra')");
+  await verify(moving, 1);
+  await verify(moving, 0, "--repair");
+  assertEquals(
+    await moving.texts(
+      `select concat_ws(' ', title, body, kind) from pages order by title collate "C"`,
+    ),
+    ["Zoë a\\b talk", "ü 🐛"],
+  );
+  await moving.source("insert into pages values ('d', x'ff', null)");
+  await statusWith(moving, /cannot keep the value .*xff/);
 }
 
 async function zoneIsNamed(create: Create): Promise<void> {
@@ -404,6 +439,7 @@ for (const flavor of flavors) {
         "columns of the application that differ are named": ownColumnsAreNamed,
         "the advice for UUIDs and durations works": adviceWorks,
         "another zone of the target is named": zoneIsNamed,
+        "bytes become the texts of the application": bytesBecomeTexts,
         ...flavor === "mariadb" &&
           { "old times are refused, with a way out": oldTimes },
       };

@@ -42,18 +42,27 @@ interface Pair {
   readonly zone: string;
 }
 
+/** The options of the mirror that the rules depend on. */
+export interface Reading {
+  readonly time_zone?: string | undefined;
+  readonly bytes_as_text?: boolean | undefined;
+}
+
 /** Undefined if the column takes all values as they are. */
 export function conversionOf(
   source: SourceColumn,
   column: TargetColumn,
   isKey: boolean,
-  zone = "UTC",
+  { time_zone: zone = "UTC", bytes_as_text }: Reading,
 ): Conversion | undefined {
   const [, own, base = own] = source;
+  const [from, to] = [typeNamed(base), typeNamed(column.baseType)];
+  const decoded = bytes_as_text && needsDecoding(base, column) &&
+    decodingRule({ from, to, column, isKey, zone });
+  if (decoded) return decoded;
   if (takesAll(column.type, source) || takesAll(column.baseType, source)) {
     return undefined;
   }
-  const [from, to] = [typeNamed(base), typeNamed(column.baseType)];
   // The server refuses a value that does not fit the size of a type such as `vector(3)`.
   if (
     to.kind === "other" && !/^(character|interval)$/.test(to.name) &&
@@ -84,6 +93,17 @@ export function canCopy(
 export function needsUnit(type: string, column: TargetColumn): boolean {
   return column.baseType === "interval" && isInteger(typeNamed(type)) &&
     !unitOf(column);
+}
+
+/** True if the option `bytes_as_text` would let the column take the source's type. */
+export function needsDecoding(type: string, column: TargetColumn): boolean {
+  return typeNamed(type).kind === "bytes" && isForTexts(column);
+}
+
+function isForTexts({ labels, baseType }: TargetColumn): boolean {
+  const type = typeNamed(baseType);
+  return labels.length > 0 || isString(type) || type.kind === "json" ||
+    type.kind === "other" && isCaseless(type.name);
 }
 
 type Rule = Conversion | false | undefined;
@@ -123,6 +143,28 @@ function ruleFor(pair: Pair): Rule {
 }
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const strictDecoder = new TextDecoder("utf-8", {
+  ignoreBOM: true,
+  fatal: true,
+});
+
+/** Bytes that are UTF-8 go into a column of texts, labels or JSON as that text. No text has the character 0. */
+function decodingRule(pair: Pair): Rule {
+  const rule = ruleFor({ ...pair, from: { kind: "string" } });
+  return rule && {
+    takes(hex) {
+      try {
+        const text = strictDecoder.decode(Uint8Array.fromHex(hex.slice(2)));
+        return !text.includes("\0") && rule.takes(text);
+      } catch {
+        return false;
+      }
+    },
+    cast: (hex) => `convert_from(${hex}::bytea, 'UTF8')`,
+    spellings: (it) => [`\\x${new TextEncoder().encode(it).toHex()}`],
+  };
+}
+
 const number = /^-?(0|[1-9]\d*)(?:\.(\d+))?(?:e([-+]?\d+))?$/;
 
 function numberRule({ from, to, isKey }: Pair): Rule {
@@ -260,7 +302,7 @@ function otherRule(
     );
   }
   if (!isString(from) && from.kind !== "other") return undefined;
-  if (/(^|\.)citext$/.test(name)) return { takes: () => true };
+  if (isCaseless(name)) return { takes: () => true };
   const form = /^(inet|cidr|macaddr)$/.test(name) && otherForms.get(name);
   return form && { takes: (text) => form.test(`"${text.toLowerCase()}"`) };
 }
@@ -319,6 +361,10 @@ function fraction(digits: number): string {
 
 function matching(form: RegExp): Conversion {
   return { takes: (text) => form.test(text) };
+}
+
+function isCaseless(type: string): boolean {
+  return /(^|\.)citext$/.test(type);
 }
 
 function isString(type: DataType): boolean {

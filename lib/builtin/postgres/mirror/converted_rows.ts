@@ -13,7 +13,12 @@ import { isNumeric } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { widenColumn } from "./columns.ts";
-import { type Conversion, conversionOf, needsUnit } from "./conversions.ts";
+import {
+  type Conversion,
+  conversionOf,
+  needsDecoding,
+  needsUnit,
+} from "./conversions.ts";
 import { isOfCutover } from "./cutover_rules.ts";
 import { fittedType } from "./fitting.ts";
 import type { Place } from "./place.ts";
@@ -54,7 +59,7 @@ export function convertingReader(
         columns[n]!,
         { ...column, comment },
         key.includes(columns[n]![0]),
-        options.time_zone,
+        options,
       );
   };
   const refuse: Refuse = (record, n, text) => {
@@ -155,7 +160,7 @@ function wayOut(
   column: TargetColumn,
   type: string,
   text: string,
-  { zone }: Conversion,
+  { zone, cast }: Conversion,
 ): string {
   const name = identifier(column.name), run = "run at the target:";
   if (needsUnit(type, column)) {
@@ -163,6 +168,9 @@ function wayOut(
       `comment on column ${table}.${name} is 'conveyor: microseconds'`;
   }
   const { labels, plainType } = column;
+  if (!cast && needsDecoding(type, column)) {
+    return 'If the bytes are texts in UTF-8, give the mirror "bytes_as_text: true"';
+  }
   if (labels.length > 0 && shortName(text) === text) {
     return `Or ${run} alter type ${plainType} add value ${literal(text)}`;
   }

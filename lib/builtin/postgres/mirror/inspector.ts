@@ -120,7 +120,7 @@ async function compare(
       columnOf(target, source[0]);
     if (!column) return `${n}`;
     const isKey = rows.reader.key.includes(n);
-    const conversion = conversionOf(source, column, isKey, options.time_zone);
+    const conversion = conversionOf(source, column, isKey, options);
     const misfits = conversion ? rows.withhold(n, conversion.takes) : [];
     const out = new ByteWriter(), own = identifier(column.name);
     writeArray(out, batch, rows, all, n, isJson[n]!);
@@ -202,7 +202,7 @@ async function keysAfter(
       table.columns.find(([it]) => it === name)!,
       columnOf(target, key[k]!)!,
       true,
-      options.time_zone,
+      options,
     )
   );
   // No local time stands for the first pass of an hour that the clocks repeat.

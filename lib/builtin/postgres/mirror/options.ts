@@ -1,9 +1,14 @@
 /** The options of the sink that need `mirror`. */
-import { choice, optional } from "../../../connector/option.ts";
+import { choice, flag, optional } from "../../../connector/option.ts";
 import { fittingFields } from "./fitting.ts";
 
 export const targetFields = {
   ...fittingFields,
+  bytes_as_text: optional(
+    flag,
+    "Writes bytes as their text in UTF-8 if [your column](../mirror.md#your-own-tables) is one for texts.",
+    { default: false, since: 6 },
+  ),
   on_misfit: optional(
     choice("continue", "stop"),
     "With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait.",

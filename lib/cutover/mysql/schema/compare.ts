@@ -106,7 +106,7 @@ export class SchemaComparer {
       steps: [...plan.steps, ...back],
       lateObstacles: [
         ...plan.lateObstacles,
-        ...typeObstacles(this.#pairs, leaveOut),
+        ...options.bytes_as_text ? [] : typeObstacles(this.#pairs, leaveOut),
       ],
       warnings: [
         ...plan.warnings,

@@ -127,10 +127,9 @@ export function typeObstacles(
     const reason =
       `The source has bytes, and this text has their hex digits. For bytes, run at the target:\n` +
       `ALTER TABLE ${table.target.sql} ALTER ${sql} DROP DEFAULT, ALTER ${sql} TYPE bytea USING ${sql}::bytea;\n` +
-      `For texts, give ${
+      `For texts, give the mirror "bytes_as_text: true", and run "conveyor verify --repair". To keep the digits: ${
         leaveOutFlags([object])
-      }, and run once after the switch:\n` +
-      `UPDATE ${table.target.sql} SET ${sql} = convert_from(${sql}::bytea, 'UTF8');`;
+      }`;
     return { object, reason };
   });
 }

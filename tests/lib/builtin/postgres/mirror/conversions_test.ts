@@ -2,14 +2,20 @@ import { assertEquals } from "@std/assert";
 import { conversionOf } from "../../../../../lib/builtin/postgres/mirror/conversions.ts";
 import type { TargetColumn } from "../../../../../lib/builtin/postgres/mirror/target_table.ts";
 
-function conversion(from: string, type: string, isKey = false, zone?: string) {
+function conversion(
+  from: string,
+  type: string,
+  isKey = false,
+  time_zone?: string,
+  bytes_as_text = false,
+) {
   const plainType = type.replace(/\(.*\)/, "");
   const column = { type, baseType: type, plainType, labels: [], comment: null };
   return conversionOf(
     ["v", from],
     column as unknown as TargetColumn,
     isKey,
-    zone,
+    { time_zone, bytes_as_text },
   );
 }
 
@@ -108,4 +114,20 @@ Deno.test("conversionOf() merges no keys, and finds their texts again", () => {
   for (const [from, to, stored, ...texts] of keys) {
     assertEquals(conversion(from, to, true)!.spellings!(stored), texts);
   }
+});
+
+Deno.test("bytes become a text only if they are UTF-8 that fits", () => {
+  const { takes, spellings } = conversion(
+    "bytea",
+    "character varying(1)",
+    true,
+    "UTC",
+    true,
+  )!;
+  assertEquals(
+    ["\\xc3a9", "\\x", "\\xe9", "\\x00", "\\x6162"].map(takes),
+    [true, true, false, false, false],
+  );
+  assertEquals(spellings!("é"), ["\\xc3a9"]);
+  assertEquals(conversion("bytea", "bytea", true, "UTC", true), undefined);
 });
