@@ -192,7 +192,15 @@ async function sourceGrows(create: Create): Promise<void> {
   );
   await verify(moving);
   assertEquals(await moving.texts("select count(*) from names"), ["301"]);
+  assertMatch(`${(await prepare()).warnings}`, /no length.*grown.users.name/);
   await moving.texts("drop view names");
+  await moving.cutover(
+    0,
+    "--check",
+    "--leave-out",
+    "types of grown.users",
+    ...flags,
+  );
   await prepare();
   await moving.source(
     "update users set wakes = '-25:00:00' where id = 1",

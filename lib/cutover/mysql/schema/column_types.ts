@@ -33,7 +33,8 @@ export async function withTypes(
   rules: TypeRules,
 ): Promise<TablePair> {
   const { id, isAdopted, isRecent, checks } = table.target;
-  if (isAdopted || !isRecent) return table;
+  const isLeft = rules.leaveOut.includes(`types of ${table.label}`);
+  if (isAdopted || !isRecent || isLeft) return table;
   const columns = new Map(table.columns);
   for (const [key, column] of columns) {
     const { source, target, plainType } = column, { sql } = target;

@@ -78,6 +78,12 @@ export function typeWarnings(
           made,
           (it) => isJson(it.table, it) && it.target.type === typeNames.json,
         ),
+      "These keep no length, as when a view uses them": names(
+        made,
+        (it) =>
+          it.table.target.isRecent && it.target.type === typeNames.text &&
+          /char$/.test(it.source.type),
+      ),
       "These stay texts, although the source has times or JSON": names(
         made,
         (it) =>
