@@ -149,12 +149,23 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
     },
   );
 
-  await t.step("delete removes the guard", async () => {
-    await using gone = await proven("gone", "parted");
-    const { code, stderr } = await router.ctl("delete", "gone", "--force");
-    assertEquals(code, 0, stderr);
-    assertEquals([...await gone.target.unsafe(guardSql)], []);
-  });
+  await t.step(
+    "a new partition has no guard, and delete removes the others",
+    async () => {
+      await using gone = await proven("gone", "parted");
+      await gone
+        .source`create table parted_2 partition of parted for values from (99) to (999)`;
+      await gone.cutover(0, "--prepare");
+      await gone.target`insert into parted_2 values (100, 1)`;
+      assertStringIncludes(
+        (await gone.cutover(78, ...before)).stderr,
+        "public.parted",
+      );
+      const { code, stderr } = await router.ctl("delete", "gone", "--force");
+      assertEquals(code, 0, stderr);
+      assertEquals([...await gone.target.unsafe(guardSql)], []);
+    },
+  );
 
   await t.step("a reader does not fail the switch", async () => {
     await using read = await proven("held", "calm");
