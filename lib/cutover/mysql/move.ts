@@ -192,7 +192,7 @@ class MySqlMove extends TargetMove implements Move {
       [...this.#steps, ...more],
       values,
       snapshot,
-      await this.#look(),
+      await this.#look(true),
     );
     return values.length;
   }
@@ -236,8 +236,8 @@ class MySqlMove extends TargetMove implements Move {
     ];
   }
 
-  #look(): Promise<Look> {
-    return this.application.lookFor({ filled: this.#filled });
+  #look(isSeal = false): Promise<Look> {
+    return this.application.lookFor({ filled: this.#filled }, isSeal);
   }
 
   async #sequences(): Promise<readonly Sequence[]> {

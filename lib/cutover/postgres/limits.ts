@@ -14,3 +14,5 @@ export const cutoverMarkBytes = 16 * 1024 * 1024;
 export const cutoverSearchMs = 3_000;
 /** Bytes of a large object that `cutover` copies at once. */
 export const cutoverPieceBytes = 1024 * 1024;
+/** Objects that one transaction gives the application, because each keeps its locks. More take further transactions. */
+export const cutoverGiftsMax = 100;

@@ -324,7 +324,7 @@ class PostgresMove extends TargetMove implements Move {
       this.#pair.steps,
       values,
       snapshot,
-      await this.#look(),
+      await this.#look(true),
     );
     return values.length;
   }
@@ -343,7 +343,7 @@ class PostgresMove extends TargetMove implements Move {
     await Promise.all([this.#source.sql, this.target.sql].map(disconnect));
   }
 
-  async #look(): Promise<Look> {
+  async #look(isSeal = false): Promise<Look> {
     const { appRoles = [] } = this.#settings;
     const isNamed = appRoles.length > 0,
       roles = isNamed ? appRoles : this.#logins;
@@ -357,7 +357,7 @@ class PostgresMove extends TargetMove implements Move {
       filled: this.#filled.map(({ schema, name }) => (
         { schema, name, fullName: name, columns: [], key: [] }
       )),
-    });
+    }, isSeal);
   }
 
   #skip(names: readonly string[]): Promise<void> {

@@ -194,6 +194,24 @@ testOrSkip(
         await moving.target`alter table orders drop note`;
       });
 
+      await t.step("more tables than one transaction can lock", async () => {
+        const moving = await fill("many", {});
+        const unique = [..."abcdefgh"].map((it) => `${it} text unique`);
+        for (let n = 0; n < 300; n++) {
+          await moving.target.unsafe(`create table t${n} (${unique})`);
+        }
+        await moving.server.restart("max_locks_per_transaction=10");
+        await moving.cutover(0);
+        assertEquals(
+          await run(
+            moving.targetUrl,
+            "app",
+            "select count(*) from pg_tables where tableowner = 'app'",
+          ),
+          "302",
+        );
+      });
+
       await t.step(
         "another role gets grants, in a schema that it must find",
         async () => {

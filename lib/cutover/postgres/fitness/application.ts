@@ -7,6 +7,7 @@ import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Fitness, MoveSettings, Obstacle } from "../../move.ts";
 import type { TargetSide, Transaction } from "../target_side.ts";
+import { cutoverGiftsMax } from "../limits.ts";
 import { failures } from "../trials.ts";
 import { nameFindings } from "./names.ts";
 import { accessOf } from "./rights.ts";
@@ -90,7 +91,9 @@ export class Application {
     return { draws, drawn: new Set(drawn), obstacles };
   }
 
-  async lookFor({ filled, source }: Known): Promise<Look> {
+  /** A rehearsal tries only the first gifts, and the catalog tells about the rest. */
+  async lookFor({ filled, source }: Known, isSeal: boolean): Promise<Look> {
+    if (isSeal) await this.#giveAhead();
     const { target, settings: { appRoles = [], hasOwners, leaveOut } } = this;
     const [ledger] = await target.answer(
       target.sql.unsafe<Ledger[]>(ledgerSql, [target.mirror]),
@@ -137,11 +140,23 @@ export class Application {
         ),
         ...unsetSequences(scene),
         ...findings.flatMap(({ obstacles }) => obstacles),
-        ...await failures(
-          sql,
-          gifts.map((it) => ({ ...it, script: it.statement })),
-        ),
+        ...await give(sql, isSeal ? gifts : gifts.slice(0, cutoverGiftsMax)),
       ];
     };
   }
+
+  /** The mirror keeps its rights, so the gifts need not wait for the seal. The seal names one that fails. */
+  async #giveAhead(): Promise<void> {
+    // The seal can still have to create a routine.
+    const gifts = this.fitness.gifts
+      .filter(({ object }) => !object.includes(" on routine "));
+    while (gifts.length > cutoverGiftsMax) {
+      const some = gifts.splice(0, cutoverGiftsMax);
+      await this.target.answer(this.target.change((sql) => give(sql, some)));
+    }
+  }
+}
+
+function give(sql: Transaction, gifts: Fitness["gifts"]): Promise<Obstacle[]> {
+  return failures(sql, gifts.map((it) => ({ ...it, script: it.statement })));
 }
