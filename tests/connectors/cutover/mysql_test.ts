@@ -27,7 +27,8 @@ async function fill(moving: MySqlMoving): Promise<void> {
     "insert into history values (1)",
   );
   await moving.target.unsafe(`
-    create table kinds (id int generated always as identity primary key, label varchar(9) not null unique);
+    create table kinds (id int generated always as identity primary key, label varchar(9) not null);
+    create unique index on kinds (lower(label));
     insert into kinds (label) values ('c'), ('a'), ('z'), ('b');
     create table items (id smallserial primary key, twice int generated always as (2 * kind) stored,
       kind int not null constraint "Of kind" references kinds on delete cascade deferrable initially deferred);

@@ -3,7 +3,7 @@ import { listed } from "../../../mirror/name_list.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { hasZeroDefault } from "../../../builtin/mysql/shown_table.ts";
 import type { Index } from "../../../connector/table_definition.ts";
-import { isCut } from "./key_parts.ts";
+import { hasCaselessKey, isCut } from "./key_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
 export function behaviourWarnings(tables: readonly TablePair[]): string[] {
@@ -30,9 +30,11 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
     "These unique keys ignored letter case, and will take both 'a' and 'A'":
       indexes(
         tables,
-        ({ isUnique, parts }, { columns }) =>
-          isUnique &&
-          parts.some((it) => losesCase(columns.get(it.column.toLowerCase()))),
+        (index, table) =>
+          index.isUnique && !hasCaselessKey(table, index) &&
+          index.parts.some((it) =>
+            losesCase(table.columns.get(it.column.toLowerCase()))
+          ),
       ),
     "These enums and sets are texts now, which take any value and sort by their letters":
       columns(({ source }) => /^(enum|set)$/.test(source.type)),

@@ -67,12 +67,25 @@ export function indexPart(
     `${it.parts}`.replaceAll("::text, 1, ", ", 1, ") === `${parts}`
   );
   if (found) return { object, id: ruleId("index", target.id, found.name) };
+  if (hasCaselessKey(table, index)) return { object };
   const own = freeName(), names = columns.map((it) => it.target.sql);
   return {
     object,
     id: ruleId("index", target.id, own),
     statements: [indexStatement(target.sql, own, isUnique, parts, names)],
   };
+}
+
+/** True if the application has the unique key on `lower(name)`, which ignores letter case as MySQL does. */
+export function hasCaselessKey(table: TablePair, index: Index): boolean {
+  const columns = columnsOf(table, index.parts.map((it) => it.column));
+  const wanted = columns?.map(({ source, target: { sql } }) =>
+    source.ignoresCase ? `lower(${sql})` : sql
+  );
+  return index.isUnique &&
+    table.target.indexes.some(({ isUnique, parts }) =>
+      isUnique && `${parts}`.replaceAll("::text)", ")") === `${wanted}`
+    );
 }
 
 /** `name` is the key's name at the target. */
