@@ -9,7 +9,8 @@ import { base64Text } from "./encoded_text.ts";
 const field =
   /([\w.-]+)"?\s*(?:=|(?<="):)\s*(?:"([^"]*)"|'([^']*)'|([^\s&;,#]+))/g;
 const secretName = /pass|pwd|secret|token|key|sig|auth|cred|session|code/i;
-const databaseScheme = /^(postgres(ql)?|mysql|mariadb)$/i;
+/** The scheme, the user, the password, and the first letter of a path. */
+const urlLogin = /(\w*):\/\/([^\s/:]*)(?::([^/]*))?@(?:[^\s/]*\/([a-z_]))?/gi;
 /** A shorter part of a web address is a word such as "api" or "hooks". */
 const webPartCharsMin = 6;
 
@@ -30,14 +31,13 @@ export function partsOf(secret: string): string[] {
 }
 
 /**
- * A user without a password is a token, but not in a database, whose advice names its roles. `URL` cannot parse a URL
- * with several hosts.
+ * A user without a password is a token, unless the URL names a database: advice for that has the names of its roles.
+ * `URL` cannot parse a URL with several hosts.
  */
 function loginsOfUrls(secret: string): string[] {
-  return [...secret.matchAll(/(\w*):\/\/([^\s/:]*)(?::([^/]*))?@/g)]
-    .map(([, scheme, user, password]) =>
-      password || (databaseScheme.test(scheme!) ? "" : user!)
-    );
+  return [...secret.matchAll(urlLogin)].map((
+    [, scheme, user, password, name],
+  ) => password || (name && !/^(http|ws)/i.test(scheme!) ? "" : user!));
 }
 
 /** The key of a webhook can be anywhere behind the host. */
