@@ -391,6 +391,18 @@ testOrSkip(kafkaMissing ?? postgresMissing, "a Kafka mirror", async (test) => {
   }
 });
 
+testOrSkip(
+  kafkaMissing,
+  "a mirror asks for each topic alone if together they have too many partitions",
+  async () => {
+    await using server = await KafkaServer.start();
+    // One request can have 10,000.
+    await server.restartWith("num.partitions=4000");
+    const tables = ["a", "b", "c"].map((name) => ({ name }));
+    assertEquals(await new Trial(server, "a").check(...tables), []);
+  },
+);
+
 Deno.test("kafka refuses options that do not fit a mirror, or need one", () => {
   for (
     const [given, words] of [

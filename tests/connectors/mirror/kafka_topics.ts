@@ -121,6 +121,32 @@ export const topicSituations: Situations = {
     assertEquals(mock.schemas.length, tables.all.length);
   },
 
+  "writes the deletes of a truncate as Avro if the next row has a new field":
+    async (server) => {
+      await using mock = new MockRegistry();
+      const trial = new Trial(server, "grown", {
+        registry: { url: mock.url },
+        envelope: "debezium",
+      });
+      const { changes } = trial;
+      await trial.write([...changes.start(), changes.put({ id: 1 })]);
+      await trial.write([
+        changes.put({}, { op: "truncate" }),
+        changes.put({ id: 2, added: "by a function" }),
+      ]);
+      const messages = await messagesOf(
+        server,
+        trial.topic,
+        (it) => `${it[0]}`,
+      );
+      assertEquals(messages.map(({ value }) => value), [
+        "0",
+        "0",
+        undefined,
+        "0",
+      ]);
+    },
+
   "takes only its own topics": async (server) => {
     const trial = new Trial(server, "taken"), { changes } = trial;
     await server.createTopic(trial.topic);

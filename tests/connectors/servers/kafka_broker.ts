@@ -113,6 +113,13 @@ export class KafkaBroker implements AsyncDisposable {
     );
   }
 
+  /** Starts the broker again with one more line of `server.properties`. */
+  async restartWith(setting: string): Promise<void> {
+    const file = `${this.#folder}/server.properties`;
+    await Deno.writeTextFile(file, `\n${setting}`, { append: true });
+    await this.restart();
+  }
+
   /** The ids of the brokers that this broker names to clients. */
   async knownBrokers(): Promise<number[]> {
     const { brokers } = await metadataAt(this.address);

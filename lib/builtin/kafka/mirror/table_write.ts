@@ -112,7 +112,10 @@ export class TableWrite implements TableWriter {
     return this.sweep(this.#changes.position);
   }
 
-  addField(name: string): void {
+  /** The sweep of a truncate can still need the present encoders. */
+  async addField(name: string): Promise<void> {
+    const { sweeps } = this.#target;
+    if (sweeps.has(this.#topic.name)) await sweeps.run();
     this.#table = withFields(this.#table, [name]);
     this.#messages = this.#newMessages();
     this.#encoders = undefined;
