@@ -6,6 +6,7 @@
  * is behind the table's records, so the engine then skips them until the new copy is announced. It does the same
  * for a table that waits.
  */
+import { systemClock } from "../base/clock.ts";
 import { nameKey } from "../connector/names/table_patterns.ts";
 import { isLevelOpen } from "../connector/sink/router_level.ts";
 import type { BatchView } from "../data/batch_view.ts";
@@ -112,8 +113,9 @@ export class MirrorEngine {
 
   /** Passes on the next records if their tables do not depend on each other, and the target takes several. */
   async #applyInLanes(changes: ChangeCursor, origin: string): Promise<void> {
-    const { target, session: { history, waits } } = this;
+    const { target, session: { history, waits, inTurnUntilMs } } = this;
     if ((target.lanes ?? 1) === 1) return;
+    if (systemClock.monotonicMs() < inTurnUntilMs) return;
     const mustWait = async (next: ChangeCursor): Promise<boolean> => {
       const { table, notice } = next, id = idOf(table);
       await this.#load(next);

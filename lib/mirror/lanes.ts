@@ -5,9 +5,18 @@
  * [3], so each table keeps its order. The engine takes the cascade and the rest in turn. If a lane meets something
  * that depends on the order of all tables, such as a loss, the engine takes all records again, in turn.
  */
+import { messageOf } from "../base/errors.ts";
 import type { SourceTable } from "../data/table_change.ts";
 import { ChangeCursor } from "./cursor.ts";
+import { TableWait } from "./stops.ts";
 import type { MirrorTarget } from "./target.ts";
+
+/** A lane has failed. The server may lack the room for several requests, so a new session takes the tables in turn. */
+export class LaneFailure extends Error {
+  constructor(cause: unknown) {
+    super(messageOf(cause), { cause });
+  }
+}
 
 /** A cursor that comes only to the records of one place at the target. */
 export class Lane extends ChangeCursor {
@@ -69,7 +78,8 @@ export async function inLanes(
   const failure = stops.find(({ error }) => error);
   if (failure) {
     changes.moveTo(Math.min(failure.lane.index, batch.count - 1));
-    throw failure.error;
+    const { error } = failure;
+    throw error instanceof TableWait ? error : new LaneFailure(error);
   }
   if (stops.length > 0) return [];
   changes.index = end;

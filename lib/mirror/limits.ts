@@ -13,6 +13,8 @@ export const mirrorTablesAtOnce = 100;
 /** Tables that a mirror writes, and that `apply` checks, at the same time, if each needs its own requests. Others wait. */
 export const mirrorLanes = 8;
 export const mirrorChecksAtOnce = 16;
+/** After an error among such tables, a mirror writes one table at a time for this long. */
+export const mirrorInTurnMs = 60_000;
 /** Bytes of the records in one row of the kept changes, before compression. A mirror also has that much in its memory. */
 export const mirrorKeptPartBytes = 2 * 1024 * 1024;
 /** After this time, a source asks again whether a mirror needs its commits. */

@@ -15,8 +15,8 @@ export async function checkMirror(
   const tables = source?.tables ?? [], { checksAtOnce = 1 } = target;
   let isNew = true;
   const check = async (table: TableName) => {
-    const label = target.labelOf(table), other = taken.get(label);
-    if (other) throw mirrorStop(sharedCopy(target, other, table));
+    const label = target.labelOf(table), other = taken.get(label) ?? table;
+    if (other !== table) throw mirrorStop(sharedCopy(target, other, table));
     taken.set(label, table);
     const copy = await target.find(table);
     await requireOwnable(session, copy);
@@ -24,10 +24,14 @@ export async function checkMirror(
     return await copy.check?.() ?? [];
   };
   for (let at = 0; at < tables.length; at += checksAtOnce) {
-    const checks = tables.slice(at, at + checksAtOnce).map(check);
-    // The first table with a fault is named, whichever answer comes first.
-    await Promise.allSettled(checks);
-    for (const each of checks) warnings.push(...await each);
+    const group = tables.slice(at, at + checksAtOnce);
+    const results = await Promise.allSettled(group.map(check));
+    for (const [n, it] of results.entries()) {
+      if (it.status === "fulfilled") warnings.push(...it.value);
+      else if (group.length === 1) throw it.reason;
+      // The server may lack the room for several requests.
+      else warnings.push(...await check(group[n]!));
+    }
   }
   if (source?.hasRun && taken.size > 0 && isNew) {
     warnings.push(

@@ -14,6 +14,8 @@ export class MirrorSession {
   readonly pulse: Pulse = new Pulse();
   /** The step that `takeTime` waits for. */
   longStep: string | undefined;
+  /** Until this monotonic time, the engine uses no lanes. */
+  inTurnUntilMs = 0;
   /** One step can contain another. */
   #longSteps = 0;
 

@@ -11,6 +11,8 @@ import type { StageContext, Writer } from "../connector/contract.ts";
 import { withBlocks } from "./copied_blocks.ts";
 import { MirrorEngine } from "./engine.ts";
 import { History } from "./history.ts";
+import { LaneFailure } from "./lanes.ts";
+import { mirrorInTurnMs } from "./limits.ts";
 import type { MirrorOptions } from "./options.ts";
 import { MirrorSession } from "./session.ts";
 import { mirrorStop, Overtaken, TableWait } from "./stops.ts";
@@ -28,8 +30,10 @@ export function mirrorWriter(
   connect: (session: MirrorSession) => MirrorTarget,
 ): Writer {
   const history = new History(stage), waits = new Waits(stage);
+  let inTurnUntilMs = 0;
   const open = (): Engine => {
     const session = new MirrorSession(options, stage, history, waits);
+    session.inTurnUntilMs = inTurnUntilMs;
     const target = connect(session), plain = new MirrorEngine(session, target);
     const next = target.shelf
       ? new WholeTransactions(plain, target.shelf)
@@ -61,9 +65,16 @@ export function mirrorWriter(
         }
       } catch (error) {
         await close(own);
+        if (error instanceof LaneFailure) {
+          inTurnUntilMs = systemClock.monotonicMs() + mirrorInTurnMs;
+          stage.log.info("Writing one table at a time after an error", {
+            reason: error.message,
+          });
+        }
         // A new session has a new fence, which a router that was frozen must not get.
         if (
-          error instanceof TableWait || error instanceof Overtaken && !isNew
+          error instanceof TableWait || error instanceof LaneFailure ||
+          error instanceof Overtaken && !isNew
         ) {
           await call.checkLease?.();
           return await writer.write(batch, call);

@@ -179,3 +179,55 @@ for (const [name, kind] of Object.entries(kinds)) {
     assertEquals(stage.logged, []);
   });
 }
+
+testOrSkip(
+  pythonMissing,
+  "tables take turns if the server allows only one query at a time",
+  async () => {
+    await using target = await targets.clickhouse!();
+    const given = Object.values(target.connector)[0];
+    let running = 0, refused = 0;
+    await using limit = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      async (request) => {
+        const { headers, url } = request, body = await request.bytes();
+        if (running > 0) {
+          refused++;
+          return new Response("Code: 202. (TOO_MANY_SIMULTANEOUS_QUERIES)", {
+            status: 500,
+          });
+        }
+        running++;
+        const answer = await fetch(
+          new URL(new URL(url).search, new URL(given.url).origin),
+          { method: "POST", headers, body },
+        );
+        const bytes = await answer.bytes().finally(() => running--);
+        return new Response(bytes, answer);
+      },
+    );
+    const { driver } = await clickHouseSink.loadMirror!() as {
+      driver: SinkDriver<unknown>;
+    };
+    const url = `http://127.0.0.1:${limit.addr.port}`;
+    const options = optionsOf(clickHouseSink, { ...given, url });
+    const stage = { ...stageOf(), memory: new Memory() };
+    const tables = new Tables("turns", 4);
+    await driver.check!(options, stage, {
+      database: "another",
+      tables: tables.all.map(({ table }) => table),
+      patterns: [],
+      excluded: [],
+      hasRun: false,
+    });
+    assert(refused > 0);
+    await using sink = await openSink(driver, options, stage);
+    await sink.write(tables.copy([1, 2]));
+    refused = 0;
+    await sink.write(tables.each((it) => [it.remove(1)]));
+    assertEquals(refused, 0);
+    for (const { table } of tables.all) {
+      assertEquals(await target.texts({ ...table, columns: ["id"] }), [["2"]]);
+    }
+  },
+);
