@@ -93,7 +93,7 @@ class Cutover {
       const comparison = yield* schema.mend(true), { changes } = schema;
       yield* schema.analyze();
       const proof = verify === "before"
-        ? yield* this.#proofs.prove()
+        ? yield* this.#proofs.prove(comparison)
         : undefined;
       yield* doubts(proof);
       const ahead = await this.#ahead(comparison, proof);

@@ -10,7 +10,7 @@ export const openLevelName = "open level";
 /** For a step that cannot be taken back. */
 export async function isLevelOpen(
   level: number,
-  { memory }: StageContext,
+  { memory }: Pick<StageContext, "memory">,
 ): Promise<boolean> {
   return !(Number(await memory?.load(openLevelName)) < level);
 }

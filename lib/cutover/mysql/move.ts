@@ -106,6 +106,7 @@ class MySqlMove extends TargetMove implements Move {
         .filter(({ object }) => !isLeftOut(this.#settings.leaveOut, object)),
       copies: [],
       views: [],
+      versionBound: this.#schema.wallTimeTables,
       warnings: [...plan.warnings, ...await this.#warnings()],
     };
   }

@@ -10,6 +10,7 @@ import type {
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { connectorNamed } from "../../builtin/connectors.ts";
+import { isLevelOpen } from "../../connector/sink/router_level.ts";
 import type { Move } from "../../cutover/move.ts";
 import { cutover, type CutoverParts } from "../../cutover/cutover.ts";
 import { moves } from "../../cutover/moves.ts";
@@ -49,8 +50,10 @@ export async function* cutoverPipeline(
   try {
     const move = await moveOf(path, request, run);
     const mirror = await partsOf(path, run);
+    const memory = host.memoryOf(endsOf(path, config.id)[1]);
     yield* cutover({
       ...control,
+      hasEarlierRouters: async () => !await isLevelOpen(6, { memory }),
       signal,
       isEnabled: config.enabled,
       move,

@@ -7,23 +7,12 @@ import { Connection } from "../../../lib/builtin/mysql/connection.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
-import { TestRouter } from "../../fixtures/routers/test_router.ts";
+import { ClusterRouter } from "../../fixtures/routers/cluster_router.ts";
 import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { MySqlMoving } from "./mysql_moving.ts";
 
 const roundTripMs = 20, options = { deno: onLoopback };
-
-class AllRouters extends TestRouter {
-  constructor(readonly cluster: RouterCluster) {
-    super(cluster.folder);
-    this.url = cluster.urls.join();
-  }
-
-  override [Symbol.asyncDispose](): Promise<void> {
-    return this.cluster[Symbol.asyncDispose]();
-  }
-}
 
 /** Places orders until the source refuses one. That transaction stays open. Returns their count and the refusal. */
 async function shop(application: Connection): Promise<[number, string]> {
@@ -50,7 +39,7 @@ for (const flavor of flavors) {
         superuser: false,
       });
       const cluster = await RouterCluster.start(3, options);
-      await using routers = new AllRouters(cluster);
+      await using routers = new ClusterRouter(cluster);
       await using moving = await MySqlMoving.create(
         "shop",
         routers,

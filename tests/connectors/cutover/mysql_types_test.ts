@@ -375,6 +375,53 @@ async function zoneIsNamed(create: Create): Promise<void> {
   assert(!`${(await moving.cutover(0)).warnings}`.includes("ALTER DATABASE"));
 }
 
+async function wallTimeDefaults(create: Create): Promise<void> {
+  await using moving = await create("walls");
+  await moving.source(
+    "set time_zone = '+00:00'",
+    `create table posts (id int primary key, due timestamp not null default '2020-01-01 12:00:00',
+      seen timestamp not null default current_timestamp on update current_timestamp)`,
+    "insert into posts (id) values (1)",
+  );
+  await moving.mirror({}, recipe);
+  await verify(moving);
+  await moving.texts(
+    `alter table posts ${
+      ["due", "seen"].map((it) =>
+        `alter ${it} type timestamp using ${it} at time zone 'Europe/Berlin'`
+      )
+    }`,
+  );
+  const { warnings } = await moving.cutover(0, "--prepare");
+  assertMatch(warnings.join("\n"), /SET timezone.*: walls.posts.seen$/m);
+  await moving.cutover(0);
+  await moving.texts("insert into posts (id) values (2)");
+  assertEquals(await moving.texts("select distinct due::text from posts"), [
+    "2020-01-01 13:00:00",
+  ]);
+}
+
+async function keysKeepTheirEnds(create: Create): Promise<void> {
+  await using moving = await create("linked");
+  await moving.source(
+    "create table slots (code varchar(3), is_on bit(1), at time(3), primary key (code, is_on, at))",
+    `create table visits (id int primary key, code varchar(5), is_on bit(1), at time(3),
+      foreign key (code, is_on, at) references slots (code, is_on, at))`,
+    "insert into slots values ('a', 1, '09:00'), ('b', 0, '100:00:00')",
+    "insert into visits values (1, 'a', 1, '09:00')",
+  );
+  await moving.mirror({}, recipe);
+  const { warnings } = await moving.cutover(0, "--prepare");
+  assertMatch(warnings.join("\n"), /stay texts.*slots.at, linked.visits.at/);
+  await moving.source("insert into visits values (2, 'b', 0, '100:00:00')");
+  await moving.cutover(0);
+  await assertRejects(
+    () => moving.texts("delete from slots where not is_on"),
+    Error,
+    "foreign key",
+  );
+}
+
 async function oldTimes(create: Create): Promise<void> {
   await using moving = await create("old");
   const inOldFormat = (...statements: string[]) =>
@@ -447,6 +494,8 @@ for (const flavor of flavors) {
         "columns of the application that differ are named": ownColumnsAreNamed,
         "the advice for UUIDs and durations works": adviceWorks,
         "another zone of the target is named": zoneIsNamed,
+        "a default of a time without a zone is not shifted": wallTimeDefaults,
+        "both ends of a foreign key can be compared": keysKeepTheirEnds,
         "bytes become the texts of the application": bytesBecomeTexts,
         ...flavor === "mariadb" &&
           { "old times are refused, with a way out": oldTimes },

@@ -21,6 +21,8 @@ import {
   withVersions,
 } from "../../fixtures/releases/released_source.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { ClusterRouter } from "../../fixtures/routers/cluster_router.ts";
+import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Moving } from "../cutover/moving.ts";
 import { MySqlMoving } from "../cutover/mysql_moving.ts";
@@ -231,5 +233,53 @@ testOrSkip(
           "lacks these changes: table moved.items",
         );
       });
+    }),
+);
+
+testOrSkip(
+  missing,
+  "no proof covers times that a router of the fifth release can shift",
+  () =>
+    withVersions(fifthRelease, async ({ released, present }) => {
+      await using server = await PostgresServer.start({ superuser: false });
+      await using from = await MySqlServer.start({
+        flavor: "mysql",
+        superuser: false,
+      });
+      const cluster = await RouterCluster.start(
+        3,
+        (id) => id === 3 ? released : present,
+      );
+      const [one, , old] = cluster.nodes;
+      await using routers = new ClusterRouter(cluster, [one!.url]);
+      // A router that is down can come back.
+      await old!.kill();
+      await using moving = await MySqlMoving.create(
+        "mixed",
+        routers,
+        from,
+        server,
+      );
+      await moving.source(
+        "create table users (id int primary key, at timestamp)",
+        "create table posts like users",
+        "insert into posts values (1, now())",
+      );
+      await moving.texts(
+        "create table posts (id int primary key, at timestamp)",
+      );
+      await moving.mirror({}, { time_zone: "Europe/Berlin" });
+      const { warnings, proof } = await moving.cutover(
+        0,
+        "--prepare",
+        ...before,
+      );
+      assertMatch(`${warnings}`, /earlier version.*: mixed.posts. For a short/);
+      assertEquals(proof?.tables, 1);
+
+      await cluster.restart([old!], present);
+      await until(async () =>
+        (await moving.cutover(0, "--prepare", ...before)).proof?.tables === 2
+      );
     }),
 );

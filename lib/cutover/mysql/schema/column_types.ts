@@ -8,6 +8,7 @@
  *   time(3)         text            time(3), or interval(3) if a row has 25:00:00
  */
 import { typeNamed, withSize } from "../../../table/postgres_types.ts";
+import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { typeId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { typeNames } from "../../../builtin/mysql/type_names.ts";
@@ -20,6 +21,7 @@ export interface TypeRules {
   /** The ids of the parts that a cutover has made. */
   readonly created: ReadonlySet<string>;
   readonly leaveOut: readonly string[];
+  readonly tables: readonly TablePair[];
   /** True if the rows of the target's table meet this condition, and the server can compute it. */
   allRows(table: TablePair, condition: string): Promise<boolean>;
 }
@@ -74,7 +76,7 @@ export function isJson({ source }: TablePair, column: ColumnPair): boolean {
 async function typeOf(
   table: TablePair,
   column: ColumnPair,
-  { hasFlags, allRows }: TypeRules,
+  { hasFlags, tables, allRows }: TypeRules,
 ): Promise<string> {
   const { source: { name, type, size, default: given }, target, plainType } =
     column;
@@ -87,6 +89,8 @@ async function typeOf(
     const isKey = table.key.includes(name);
     // The mirror finds a row by its key only if that has one spelling.
     if (isKey && size > 0) return plainType;
+    // The rows of the two ends of a foreign key could ask for types that cannot be compared.
+    if (isInForeignKey(table, name, tables)) return plainType;
     const fits = isClock && (typeNamed(target.type).kind === "time" ||
       await allRows(table, `${target.sql}::text ~ '${clockForm}'`));
     const span = size === 6 ? "interval" : `interval(${size})`;
@@ -104,6 +108,19 @@ async function typeOf(
   return /char$/.test(type) && size > 0 && plainType === typeNames.text
     ? withSize(plainType, size)
     : plainType;
+}
+
+function isInForeignKey(
+  { source }: TablePair,
+  column: string,
+  tables: readonly TablePair[],
+): boolean {
+  const pointing = tables.flatMap((it) => it.source.keys)
+    .filter(({ parent }) => nameKey(parent) === nameKey(source));
+  return [
+    ...source.keys.flatMap((it) => it.columns),
+    ...pointing.flatMap((it) => it.referenced),
+  ].some((it) => it.toLowerCase() === column.toLowerCase());
 }
 
 /** `jsonb` keeps only one of two members with the same name. Each member has one colon outside of strings. */

@@ -37,6 +37,14 @@ export function defaultSql(
     const own = source.type === "timestamp" ? "UTC" : zone;
     return `(${literal(text)}::timestamp AT TIME ZONE ${literal(own)})`;
   }
+  if (
+    type.kind === "time" && type.form === "local" && source.type === "timestamp"
+  ) {
+    const utc = `(${literal(text)}::timestamp AT TIME ZONE 'UTC')`;
+    return zone === "UTC"
+      ? literal(text)
+      : `(${utc} AT TIME ZONE ${literal(zone)})`;
+  }
   // The server would print a value such as JSON in another way.
   return isNumeric(type) || /^(string|time)$/.test(type.kind)
     ? literal(text)
