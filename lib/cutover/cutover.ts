@@ -17,7 +17,7 @@ import { verifyPollMs } from "../mirror/limits.ts";
 import { listed } from "../mirror/name_list.ts";
 import { cutoverLockMs } from "./limits.ts";
 import { Freeze } from "./freeze.ts";
-import type { Standing } from "./proof.ts";
+import { isGuarded, type Standing } from "./proof.ts";
 import { type ProofSides, RowProofs } from "./row_proofs.ts";
 import { type News, SchemaRounds, type SchemaSides } from "./schema_rounds.ts";
 import { SourceWatch, type WatchSides, writtenAfter } from "./source_watch.ts";
@@ -222,17 +222,20 @@ class Cutover {
 }
 
 function doubts(proof: Standing | undefined): MessageInit<CutoverResponse>[] {
-  if (!proof?.doubted.length) return [];
-  const why = proof.guard
-    ? "others may have written them at the target since the proof"
-    : "the proof is of an earlier version, which notices no write to the target";
-  return [{
+  const { guard, doubted = [] } = proof ?? {};
+  const whyOf = (name: string) =>
+    !guard
+      ? "the proof is of an earlier version, which notices no write to the target"
+      : isGuarded(guard.tables[name])
+      ? "others may have written them at the target since the proof"
+      : "they get no guard until the mirror's user owns them at the target";
+  return Array.from(Map.groupBy(doubted, whyOf), ([why, names]) => ({
     warning:
       `The switch verifies these tables whole, because ${why}: ${
-        listed(proof.doubted)
+        listed(names)
       }. ` +
       "For a shorter downtime, run --prepare --verify before again",
-  }];
+  }));
 }
 
 function proven(proof: Standing | undefined): Result {

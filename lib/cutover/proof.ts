@@ -1,7 +1,7 @@
 // Pure
 /** What `--prepare --verify before` has proven, and whether that still holds at the switch. */
 import type { RowKey } from "../connector/inspection.ts";
-import type { Guard, MirrorLedger, Snapshot } from "./move.ts";
+import type { Guard, GuardedTable, MirrorLedger, Snapshot } from "./move.ts";
 import { listed } from "../mirror/name_list.ts";
 
 /** What a proof depends on. */
@@ -62,6 +62,10 @@ export function breachOf(
     }`;
 }
 
+export function isGuarded(table: GuardedTable | undefined): boolean {
+  return table !== undefined && !Object.values(table.triggers).includes("");
+}
+
 /** The tables of which the guard cannot say that only the mirror has written them. */
 export function doubtedTables(
   names: readonly string[],
@@ -70,8 +74,7 @@ export function doubtedTables(
 ): string[] {
   return names.filter((name) => {
     const [was, is] = [before?.tables[name], now.tables[name]];
-    return !was || was.writes !== is?.writes ||
-      Object.values(was.triggers).includes("");
+    return !isGuarded(was) || was!.writes !== is?.writes;
   });
 }
 

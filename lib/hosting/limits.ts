@@ -54,6 +54,8 @@ export const secretBytesMax = 1024 * 1024;
 
 /** Time for the servers of a mirror to tell `delete` what the target lacks. Then it gives no warning of that. */
 export const shortfallsMs = 1_500;
+/** Time for the target of a mirror to answer `delete`. Then a warning says how to remove the triggers of a proof. */
+export const guardAnswerMs = 5_000;
 /** Calls of `verify` and `cutover` that a router runs at once. Another one is refused. */
 export const verifyRunsMax = 4;
 /** Time for one page at a connector. Then `verify` fails. */

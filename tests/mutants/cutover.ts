@@ -17,6 +17,15 @@ export const cutoverMutants: readonly Mutant[] = [{
   edits: [{
     file: "lib/builtin/postgres/mirror/application_settings.ts",
     from: 'if (use === "views") return all;',
-    to: 'if (use === "views") return { ...all, ...styles };',
+    to: 'if (use === "views") return { ...all, TimeZone: "UTC" };',
+  }],
+}, {
+  name: "a migration computes a generated column in another time zone",
+  job: "connectors/cutover/settings",
+  filter: "settings",
+  edits: [{
+    file: "lib/builtin/postgres/mirror/application_settings.ts",
+    from: '...use === "casts" && styles,',
+    to: '...use === "casts" && { ...styles, TimeZone: "UTC" },',
   }],
 }];

@@ -15,6 +15,7 @@ import { type Settings, wordsOf } from "../../builtin/postgres/database.ts";
 import { settingsNote } from "../../builtin/postgres/mirror/application_settings.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import type { SinkOptions } from "../../builtin/postgres/definition.ts";
+import { computeAgain } from "./computed_values.ts";
 import { cutoverLockTimeoutMs } from "./limits.ts";
 import { replicaSql, TargetSide } from "./target_side.ts";
 import { TargetSwitch } from "./target_switch.ts";
@@ -72,14 +73,10 @@ export abstract class TargetMove {
     return row?.note;
   }
 
-  async keepNote({ name, text }: Note): Promise<void> {
-    const target = this.target, { sql, mirror } = target;
+  async keepNote(note: Note): Promise<void> {
+    const target = this.target;
     await target.answer(
-      sql.unsafe(`${replicaSql}; ${notesSql};
-      insert into conveyor.cutover_notes values (${
-        [mirror, name, text].map(literal)
-      })
-      on conflict (mirror, name) do update set note = excluded.note`).simple(),
+      target.sql.unsafe(`${replicaSql}; ${this.#noteSql(note)}`).simple(),
     );
   }
 
@@ -109,8 +106,8 @@ export abstract class TargetMove {
     return this.target.answer(this.#guard.read());
   }
 
-  unguard(): Promise<readonly string[]> {
-    return this.#guard.remove();
+  unguard(answerMs?: number): Promise<readonly string[]> {
+    return this.#guard.remove(answerMs);
   }
 
   async unanalyzed(): Promise<readonly string[]> {
@@ -156,13 +153,23 @@ export abstract class TargetMove {
     const target = this.target, text = JSON.stringify(settings);
     target.settings = settings;
     if (!this.#mustShare) return;
-    if (text !== await this.note(settingsNote)) {
+    const before = await this.note(settingsNote);
+    if (text !== before) {
       if (!await target.answer(target.has("mirrors"))) return;
-      await this.keepNote({ name: settingsNote, text });
       // The mirror reads the note when it finds that it was overtaken.
-      await target.answer(target.change(() => Promise.resolve()));
+      await target.answer(target.change(async (sql) => {
+        await sql.unsafe(this.#noteSql({ name: settingsNote, text })).simple();
+        // After a later change, the source too keeps its old values.
+        if (!before) await computeAgain(sql, target.mirror);
+      }));
     }
     this.#mustShare = false;
+  }
+
+  #noteSql({ name, text }: Note): string {
+    const values = [this.target.mirror, name, text].map(literal);
+    return `${notesSql}; insert into conveyor.cutover_notes values (${values})
+      on conflict (mirror, name) do update set note = excluded.note`;
   }
 
   /** For each mirrored table, a text that changes with all that needs statistics of its own. */

@@ -5,7 +5,6 @@ import { listed } from "../../mirror/name_list.ts";
 import type { Look } from "./fitness/application.ts";
 import type { Obstacle, Snapshot } from "../move.ts";
 import { misfit, wordsOf } from "../../builtin/postgres/database.ts";
-import type { SettingsUse } from "../../builtin/postgres/mirror/application_settings.ts";
 import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import type { Step } from "./schema/types.ts";
 import type { SequenceValue } from "../../builtin/postgres/counters.ts";
@@ -33,7 +32,6 @@ const givenSql = `json_to_recordset($1::text::json)
   as given (name text, value bigint, "isCalled" boolean)`;
 /** SQLSTATEs that say that someone has dropped a key, or has added it. */
 const settled = /^(42704|42710)$/;
-const checkViolation = "23514";
 
 export class TargetSwitch {
   readonly #target: TargetSide;
@@ -42,18 +40,12 @@ export class TargetSwitch {
     this.#target = target;
   }
 
-  /** A step that converts values by their texts runs in UTC, unless a check then refuses a row. */
   mend(step: Step): Promise<readonly string[]> {
     const target = this.#target;
-    const run = (use?: SettingsUse) =>
-      target.change((sql) => runStep(target, sql, step), use);
-    const work = step.statements.some((it) => it.includes("::text::"))
-      ? run("casts").catch((error) =>
-        error.code === checkViolation ? run() : Promise.reject(error)
-      )
-      : run();
+    const hasCasts = step.statements.some((it) => it.includes("::text::"));
+    const use = hasCasts ? "casts" : "rows";
     return target.answer(
-      work.catch((error) => {
+      target.change((sql) => runStep(target, sql, step), use).catch((error) => {
         throw isRefusal(error)
           ? new ConveyorError(Code.Aborted, wordsOf(error))
           : error;

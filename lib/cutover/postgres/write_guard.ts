@@ -7,6 +7,7 @@
  * A transaction is the router's if it has the lock of `showingSql`, which released routers take too. The triggers are
  * ALWAYS, so they see the writes of a replica, and no mirror takes them for the application's.
  */
+import { inTime } from "../../base/pause.ts";
 import type { Guard } from "../move.ts";
 import { wordsOf } from "../../builtin/postgres/database.ts";
 import { postgresLockTimeoutMs } from "../../builtin/postgres/limits.ts";
@@ -115,12 +116,18 @@ export class WriteGuard {
   }
 
   /** It waits only briefly for a reader, because the application may run already. */
-  async remove(): Promise<string[]> {
+  async remove(answerMs = cutoverLockTimeoutMs): Promise<string[]> {
     const target = this.#target, name = this.#name;
     const rest =
       `DROP FUNCTION IF EXISTS ${name} CASCADE; DROP TABLE IF EXISTS ${name};`;
+    const exists = await inTime(answerMs, this.#exists()).catch(() => {});
+    if (exists === false) return [];
+    if (!exists) {
+      return [
+        `The target does not answer. If "cutover --prepare --verify before" has left its triggers there, run at the target: ${rest}`,
+      ];
+    }
     try {
-      if (!await this.#exists()) return [];
       const tables = await target.sql.unsafe(`
         select string_agg(format('drop trigger %I on %s.%I', tgname, relnamespace::regnamespace, relname), ';') as script
         from pg_trigger join pg_class c on c.oid = tgrelid

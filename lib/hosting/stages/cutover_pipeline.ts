@@ -19,7 +19,7 @@ import { waitingTables } from "../../mirror/verify/mirror_check.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
-import { connectorStepMs, shortfallsMs } from "../limits.ts";
+import { connectorStepMs, guardAnswerMs, shortfallsMs } from "../limits.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
@@ -73,7 +73,7 @@ export async function* cutoverPipeline(
   }
 }
 
-/** What an application would miss at the targets of a deleted pipeline. It removes their guards. A server that does not answer gives nothing. */
+/** What an application would miss at the targets of a deleted pipeline. It removes their guards, or says how to. */
 export async function shortfallsOf(
   plan: Plan,
   host: ConnectorHost,
@@ -85,14 +85,13 @@ export async function shortfallsOf(
     paths.filter(canMove).map((path) =>
       moveOf(path, { noOwner: true }, run)
         .then(async (move) => {
-          // The removal can take longer than a look, so only a target that answers gets it.
-          if (!await inTime(shortfallsMs, move.unvalidated())) return [];
-          const kept = await move.unguard();
-          const found = await inTime(shortfallsMs, move.shortfalls());
-          return [
-            ...kept,
-            ...found ? [...found, ...await lateWrites(move)] : [],
-          ];
+          const kept = await move.unguard(guardAnswerMs);
+          const lacks = await inTime(shortfallsMs, move.shortfalls())
+            .then(async (found) =>
+              found && [...found, ...await lateWrites(move)]
+            )
+            .catch(() => {});
+          return [...kept, ...lacks ?? []];
         }).catch(() => [])
     ),
   );

@@ -178,4 +178,30 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
     );
     assertEquals([...await read.target.unsafe(guardSql)], []);
   });
+
+  await t.step("a table of another owner gets no guard", async () => {
+    await using lent = await Moving.create("lent", router, server);
+    await lent.source.unsafe(tableSql("calm"));
+    await lent.targetAdmin.unsafe(
+      "create table calm (id int primary key, n int); grant all on calm to mover",
+    );
+    await lent.mirror();
+    const prepare = () => lent.cutover(0, "--prepare", "--no-owner", ...before);
+    assertMatch(
+      (await prepare()).warnings.join(),
+      /until the mirror's user owns them at the target: public.calm/,
+    );
+    await lent.targetAdmin`alter table calm owner to mover`;
+    assertEquals((await prepare()).since_proof!.doubted, []);
+  });
+
+  await t.step("delete names the triggers that it cannot reach", async () => {
+    await using lost = await proven("lost", "calm");
+    assertEquals([...await lost.target.unsafe(guardSql)].length, 6);
+    await server.superuser`alter database lost_copy allow_connections false`;
+    const { code, stderr } = await router.ctl("delete", "lost", "--force");
+    assertEquals(code, 0, stderr);
+    await lost.target.unsafe(/does not answer.*: (DROP.*;)/.exec(stderr)![1]!);
+    assertEquals([...await lost.target.unsafe(guardSql)], []);
+  });
 });

@@ -108,6 +108,51 @@ testOrSkip(
       );
     });
 
+    await t.step("reach tables that the application has made", async () => {
+      await using moving = await Moving.create("made", router, server, old);
+      const { source, target } = moving;
+      const made = `${library};
+        create function clean(text) returns text immutable language plpgsql as 'begin return tidy($1); end';
+        create function day_of(timestamptz) returns date immutable language plpgsql as 'begin return $1::date; end';
+        create table days (id int primary key, at timestamptz, n int, day date generated always as (day_of(at)) stored);
+        create index on days (day_of(at));
+        create table notes (id int primary key, note text check (clean(note) <> ''))`;
+      await source.unsafe(`alter database made set search_path = public, lib`);
+      // The mirror makes the table "built" without its generated column, so `--prepare` builds it again.
+      await source.unsafe(`set search_path = public, lib; ${made};
+        create type mood as enum ('calm');
+        create table built (id int primary key, at timestamptz, day date generated always as (day_of(at)) stored, mood mood);
+        create table zoned (id int primary key, at timestamp);
+        insert into days values (1, '2026-02-03 21:00'); insert into built values (1, '2026-02-03 21:00');
+        insert into zoned values (1, '2026-02-03 21:00')`);
+      await target.unsafe(
+        `${made}; create table zoned (id int primary key, at timestamptz)`,
+      );
+      await moving.mirror({}, { url: moving.targetUrl });
+      const says = (words: RegExp) =>
+        until(async () =>
+          words.test((await router.ctl("status", "made")).stdout)
+        );
+      await says(/4 of 4 tables copied/);
+      await source`insert into notes values (1, 'A')`;
+      await says(/tidy\(text\) does not exist.*with --prepare/);
+      await moving.cutover(0, "--prepare");
+      const assertDays = async () => {
+        await moving.targetAdmin`set enable_seqscan = off`;
+        await moving.assertEqual(
+          `select day::text from days where day_of(at) = '2026-02-03' union all select day::text from built
+          union all select at::text from zoned union all select note from notes`,
+        );
+      };
+      await moving.targetAdmin`set time zone 'America/New_York'`;
+      await assertDays();
+      // The mirror's migration builds the index again.
+      await source`alter table days alter n type bigint`;
+      await source`insert into days values (2, '2026-02-03 22:00')`;
+      await moving.cutover(0);
+      await assertDays();
+    });
+
     await t.step(
       "--check fills the views while the mirror goes on",
       async () => {

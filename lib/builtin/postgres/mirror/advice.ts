@@ -7,6 +7,8 @@ import { sqlNameOf } from "./sql_names.ts";
 import type { TargetTable } from "./target_table.ts";
 
 const mending = "The mirror goes on when the target is mended";
+/** The SQLSTATEs of a function, table, type or setting that the session does not find. */
+const unknownName = /^42(883|P01|704)$/;
 
 /** For a refused migration. `statements` are what a person could run in place of the mirror. */
 export async function migrationAdvice(
@@ -40,6 +42,8 @@ export function reasonOf(error: postgres.PostgresError): string {
     ? `Run at the target: alter table ${
       sqlNameOf({ schema: schema_name!, name: table_name })
     } alter ${identifier(column_name)} drop not null`
+    : unknownName.test(code) && error.where?.includes("function")
+    ? `${mending}. If a function there needs the settings of a PostgreSQL source, such as its search path, run "conveyor cutover" with --prepare`
     : mending;
   return `${shownWords(error)}. ${mend}`;
 }

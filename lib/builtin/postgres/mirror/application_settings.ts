@@ -2,10 +2,10 @@
  * Gives a transaction at the target the settings that the application has at the source. Checks, indexes and views
  * can need them. `cutover` stores them in the note "settings", where each router finds them:
  *
- *   the note        {"search_path": "shop, public", "TimeZone": "Asia/Tokyo", "lc_monetary": "ja_JP"}
+ *   the note        {"search_path": "shop, public", "DateStyle": "SQL, DMY", "lc_monetary": "ja_JP"}
  *   "views" gets    all three
- *   "rows" gets     search_path = pg_catalog, shop, public; TimeZone = Asia/Tokyo
- *   "casts" gets    search_path = pg_catalog, shop, public; TimeZone = UTC
+ *   "rows" gets     search_path = pg_catalog, shop, public; DateStyle = SQL, DMY
+ *   "casts" gets    search_path = pg_catalog, shop, public; DateStyle = ISO
  *
  * The settings are local, so they also hold behind a pooler.
  */
@@ -21,10 +21,9 @@ export const settingsNote = "settings";
 const ofViews =
   /^(lc_monetary|array_nulls|xmloption|bytea_output|extra_float_digits|standard_conforming_strings|timezone_abbreviations|transform_null_equals)$/;
 const ofFunctions =
-  /^(search_path|default_text_search_config|lc_numeric|lc_time|xmlbinary)$|\./;
+  /^(search_path|TimeZone|default_text_search_config|lc_numeric|lc_time|xmlbinary)$|\./;
 /** The source's texts mean the same under each style. Only with these values, a cast by text loses nothing. */
 const styles: Settings = {
-  TimeZone: "UTC",
   DateStyle: "ISO",
   IntervalStyle: "postgres",
 };

@@ -210,9 +210,9 @@ export class Ledger {
       // With this lock, no other router writes between the reads of `work` and its commit.
       const results = await sql.batch([
         begin,
-        ...this.#opening(0, "casts"),
-        // The bound of a partition can lack the zone that the target's column has.
+        // The bound of a partition can lack the zone that the target's column has. `cutover` mends such a column.
         sql`set local time zone 'UTC'`,
+        ...this.#opening(0, "casts"),
         this.#query(
           "select writes from conveyor.mirrors where mirror = $1 and origin = $2 for update",
           this.#session.name,

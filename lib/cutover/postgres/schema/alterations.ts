@@ -82,7 +82,20 @@ export function addedColumns(
   return fits && added.length + extras.length > 0 ? added : undefined;
 }
 
-/** Fills a new table from the old one. A type of the user may have been replaced, so its values pass as text. */
+/** A type of the user may have been replaced, so its values pass as text. The mirror has stored local times as UTC. */
+function castSql(name: string, from: string, to: string): string {
+  if (from === to && !to.includes(".")) return name;
+  const isInstant = (type: string) =>
+    /^timestamp\S* with time zone$/.test(type);
+  const isTime = (type: string) => /^(date|timestamp.* zone)$/.test(type);
+  if (isInstant(from) === isInstant(to) || !isTime(from) || !isTime(to)) {
+    return `${name}::text::${to}`;
+  }
+  const value = isInstant(from) ? name : `${name}::timestamp`;
+  return `(${value} AT TIME ZONE 'UTC')::${to}`;
+}
+
+/** Fills a new table from the old one. */
 export function refill(
   found: SchemaObject,
   from: string,
@@ -93,9 +106,7 @@ export function refill(
     !isGenerated && types.has(name)
   );
   const values = columns.map(({ name, type }) =>
-    types.get(name) === type && !type.includes(".")
-      ? name
-      : `${name}::text::${type}`
+    castSql(name, types.get(name)!, type)
   );
   const names = columns.map(({ name }) => name).join(", ");
   return `INSERT INTO ${wanted.name}${names && ` (${names})`} SELECT ${

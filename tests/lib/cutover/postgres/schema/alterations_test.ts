@@ -34,6 +34,22 @@ Deno.test("refill() skips generated and new columns, and converts through text",
   );
 });
 
+Deno.test("refill() converts times in UTC, whatever zone the session has", () => {
+  const [instant, local] = [
+    "timestamp(3) with time zone",
+    "timestamp without time zone",
+  ];
+  assertEquals(
+    refill(
+      tableOf(`a ${instant}`, `b ${local}`, `c ${local}`),
+      "old",
+      tableOf("a date", `b ${instant}`, "c date"),
+    ),
+    "INSERT INTO public.t (a, b, c) SELECT (a AT TIME ZONE 'UTC')::date, " +
+      `(b::timestamp AT TIME ZONE 'UTC')::${instant}, c::text::date FROM ONLY old`,
+  );
+});
+
 Deno.test("alteration() replaces a function only if its result stays", () => {
   const routine = (rest: string) =>
     objectsOf({
