@@ -11,7 +11,7 @@ export interface Catalog {
   readonly isSuperuser: boolean;
   /** For "pg_database_owner", the owner of the database. */
   readonly publicOwner: string;
-  /** True if PUBLIC has a right on a table or view of the application. */
+  /** True if PUBLIC has a right on a table or view of the application, or on a function with its owner's rights. */
   readonly isOpen: boolean;
   readonly roles: ReadonlyMap<string, Role>;
   readonly memberships: readonly Membership[];
@@ -65,6 +65,9 @@ const catalogSql = `
       where relkind in ('r', 'p', 'v', 'm') and nspname !~ '^(pg_|(information_schema|conveyor)$)'
         and (has_any_column_privilege('public', c.oid, 'select, insert, update') or has_table_privilege('public', c.oid, 'delete'))
         and not exists(select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')
+    ) or exists(select from pg_proc p where prosecdef and has_function_privilege('public', p.oid, 'execute')
+      and prorettype not in ('trigger'::regtype, 'event_trigger'::regtype)
+      and not exists(select from pg_depend where classid = 'pg_proc'::regclass and objid = p.oid and deptype = 'e')
     ) as "isOpen",
   ${
   rows(`select rolname as name, pg_has_role(oid, 'usage') as "isUsable",

@@ -56,6 +56,11 @@ testOrSkip(
       { ...expected, "public.h": "20" },
     );
     assertEquals(found.filter(({ isBehind }) => !isBehind), []);
+    const ofCopy = await sequencesOf(sql, [{
+      target: "items",
+      next: undefined,
+    }], false);
+    assertEquals(ofCopy.find(({ name }) => name === "public.e")!.value, "6");
     await sql`select from conveyor.set_sequences()`;
     for (const [name, value] of Object.entries(expected)) {
       const [row] = await sql`select nextval(${name}::text)::text as next`;

@@ -3,58 +3,23 @@
  * the printed advice, switch, and write as its role. Nobody in the pipeline is a superuser.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import postgres from "postgres";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
-import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
-import { Moving, type Report } from "./moving.ts";
-import { MySqlMoving } from "./mysql_moving.ts";
+import {
+  missing,
+  obstaclesOf,
+  recipe,
+  run,
+  withServers,
+} from "./applications.ts";
+import { Moving } from "./moving.ts";
 
 shortenPolls();
 
-const recipe = {
-  replace_rows: true,
-  foreign_keys: "at_switch",
-  lower_case: true,
-};
-const obstaclesOf = ({ differences }: Report) =>
-  differences.filter(({ state }) => state === "obstacle");
-
-/** Runs the statements in a new session of the role. Returns the first value of the last row. */
-async function run(url: string, role: string, text: string): Promise<string> {
-  const sql = postgres(url.replace(/\/\/\w+:/, `//${role}:`), {
-    onnotice: () => {},
-  });
-  try {
-    return `${(await sql.unsafe(text).values()).flat(2).at(-1)}`;
-  } finally {
-    await sql.end();
-  }
-}
-
-/** The mirror's user is "owner". It is a member of "app", which owns each target. */
-async function withServers(
-  work: (create: (id: string) => Promise<MySqlMoving>) => Promise<void>,
-): Promise<void> {
-  const conditions = { flavor: "mariadb", superuser: false } as const;
-  await using from = await MySqlServer.start(conditions);
-  await using server = await PostgresServer.start({ superuser: false });
-  await using router = await EmbeddedRouter.start();
-  await using all = new AsyncDisposableStack();
-  await server.superuser.unsafe(`
-    create role app login password 'elephant' role owner; create role web login password 'elephant'`);
-  await work(async (id) => {
-    const moving = all.use(await MySqlMoving.create(id, router, from, server));
-    await server.superuser.unsafe(`alter database ${id} owner to app`);
-    return moving;
-  });
-}
-
-const missing = mysqlMissing("mariadb") ?? postgresMissing;
 const tables = ["tools", "members", "loans"];
 /** A lending shop, with an enum, a domain, a view, a trigger, partitions, and sequences that no column owns. */
 const lending = `
@@ -97,6 +62,10 @@ const breaks = (table: string): (readonly [string, string])[] => [
   ["alter role web set default_transaction_read_only = on", "writes of web"],
   [
     "alter role web in database lend set search_path = nowhere",
+    "search path of web",
+  ],
+  [
+    "alter role web in database lend set search_path = ''",
     "search path of web",
   ],
   [
@@ -310,9 +279,16 @@ testOrSkip(
     create table sales.orders (id serial primary key); create table sales.secrets (id int primary key);
     create table public.orders (id int primary key); insert into sales.orders default values;
     grant select, insert on sales.orders to web; grant usage on sales.orders_id_seq to web;
-    grant select on sales.orders to public`);
+    create function sales.total() returns int security definer language sql as 'select 1'`);
     await targetAdmin`create role web login password 'elephant'`;
     await moving.mirror();
+    assertStringIncludes(
+      (await moving.cutover(0, "--prepare")).warnings.join(),
+      'CREATE ROLE "guest"',
+    );
+    await sourceAdmin.unsafe(
+      "drop function sales.total; grant select on sales.orders to public",
+    );
     const { app_roles, warnings } = await moving.cutover(0, "--prepare");
     assertEquals(app_roles, ["mover", "web"]);
     await targetAdmin.unsafe(

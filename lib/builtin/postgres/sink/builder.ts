@@ -130,9 +130,9 @@ class PostgresBuilder implements Builder {
         .map(({ name: column, next }) => ({ target, column, next })),
     ]);
     return this.#attempt(async () => {
-      const behind = (await sequencesOf(this.#sql, counted)).filter((it) =>
-        it.isBehind
-      );
+      const behind = (await sequencesOf(this.#sql, counted, false)).filter((
+        it,
+      ) => it.isBehind);
       if (behind.length === 0) return;
       await this.#run(
         behind.map(({ name, value }) =>

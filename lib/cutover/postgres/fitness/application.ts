@@ -10,9 +10,10 @@ import type { TargetSide, Transaction } from "../target_side.ts";
 import { cutoverGiftsMax } from "../limits.ts";
 import { failures } from "../trials.ts";
 import { nameFindings } from "./names.ts";
-import { accessOf } from "./rights.ts";
+import { accessOf, ownerWarning } from "./rights.ts";
 import {
   type Draw,
+  missingSequences,
   type Named,
   namedDraws,
   unsetSequences,
@@ -35,7 +36,10 @@ export type Look = (
 
 interface Ledger {
   readonly path: string;
-  readonly owner: string | null;
+  /** Of the database. */
+  readonly owner: string;
+  readonly isOwnerUsual: boolean;
+  readonly isOwnerShut: boolean;
   readonly user: string;
   readonly adopted: readonly string[];
   readonly others: readonly string[];
@@ -48,21 +52,24 @@ const ledgerSql = `
     from conveyor.mirror_tables left join conveyor.table_states using (id)
     union all select name, '', false from conveyor.set_aside where kind = 'table'
   ), keys as (
-    select format('table %s.%s', nspname, relname) as key, mirror = $1 as own, adopted
+    select c.oid as id, format('table %s.%s', nspname, relname) as key, mirror = $1 as own, adopted
     from claims join pg_class c on c.oid = to_regclass(target) join pg_namespace n on n.oid = relnamespace
   )
-  select (${serverPathSql}), current_user as user,
-    (select rolname from pg_database join pg_roles r on r.oid = datdba
-      where datname = current_database() and rolcanlogin and not rolsuper and not rolcreaterole) as owner,
+  select (${serverPathSql}), current_user as user, rolname as owner,
+    rolcanlogin and not rolsuper and not rolcreaterole as "isOwnerUsual",
+    exists(select from keys where own and not has_table_privilege(datdba, id, 'insert')) as "isOwnerShut",
     to_json(array(select key from keys where own and adopted)) as adopted,
-    to_json(array(select key from keys where not own)) as others`;
+    to_json(array(select key from keys where not own)) as others
+  from pg_database join pg_roles r on r.oid = datdba where datname = current_database()`;
 
+/** A column that only owns its sequence gets no numbers. */
 const drawnSql = `
   with own as (
     select c.oid, relkind, nspname as schema, relname as name from pg_class c join pg_namespace n on n.oid = relnamespace
     where relkind = 'S' or (nspname, relname) in (select * from json_to_recordset($1::text::json) as given (schema name, name name))
   )
-  select schema, name, attname as column, (own.oid, attname) in (select attrelid, attname from (${drawsSql}) draws) as "isDrawn"
+  select schema, name, attname as column, (own.oid, attname) in (select attrelid, attname from (${drawsSql}) draws)
+    and (atthasdef or typdefaultbin is not null) as "isDrawn"
   from own left join (pg_attribute join pg_type t on t.oid = atttypid and typcategory = 'N')
     on attrelid = own.oid and attnum > 0 and relkind <> 'S'
   where relkind = 'S' or attname is not null`;
@@ -98,11 +105,14 @@ export class Application {
     const [ledger] = await target.answer(
       target.sql.unsafe<Ledger[]>(ledgerSql, [target.mirror]),
     );
-    const { path, owner, user, adopted } = ledger!;
+    const { path, owner, isOwnerUsual, isOwnerShut, user, adopted } = ledger!;
     const others = new Set(ledger!.others), isNamed = appRoles.length > 0;
     const usual = source?.logins.map(({ name }) => name) ??
-      (hasOwners && owner ? [owner] : []);
+      (hasOwners && isOwnerUsual ? [owner] : []);
     const roles = isNamed ? appRoles : usual.length > 0 ? usual : [user];
+    const doubts = !isNamed && usual.length === 0 && isOwnerShut
+      ? [ownerWarning(owner)]
+      : [];
     return async (sql, sequences) => {
       const sight = await readSight(sql, roles, path);
       const things = sight.things.filter(({ key }) => !others.has(key));
@@ -127,7 +137,7 @@ export class Application {
       this.fitness = {
         roles: logins.map(({ name }) => name),
         gifts,
-        warnings: findings.flatMap(({ warnings }) => warnings),
+        warnings: [...doubts, ...findings.flatMap(({ warnings }) => warnings)],
       };
       return [
         ...appRoles.filter((it) => !this.fitness.roles.includes(it)).map(
@@ -138,6 +148,7 @@ export class Application {
             statement: `CREATE ROLE ${identifier(name)} LOGIN;`,
           }),
         ),
+        ...missingSequences(scene),
         ...unsetSequences(scene),
         ...findings.flatMap(({ obstacles }) => obstacles),
         ...await give(sql, isSeal ? gifts : gifts.slice(0, cutoverGiftsMax)),

@@ -27,7 +27,7 @@ const isRelation = ({ kind }: Thing) => /table|view|sequence/.test(kind);
 export function pathOf({ path, actsAs }: Login): string[] {
   return (path.match(/"(?:[^"]|"")*"|[^,\s]+/g) ?? [])
     .map((it) => it.startsWith('"') ? plainName(it) : it.toLowerCase())
-    .map((it) => it === "$user" ? actsAs : it);
+    .map((it) => it === "$user" ? actsAs : it).filter(Boolean);
 }
 
 export function nameFindings(
@@ -73,8 +73,16 @@ function pathFindings(
   const old = source?.logins.find(({ name }) => name === login.name);
   const before = old && resolver(source!, old);
   const oldKeys = new Set(source?.things.map(({ key }) => key));
-  const used = target.things.filter(({ key, name }) =>
-    before ? before(name)?.key === key : filled.has(key)
+  // The server looks up these sequences at each insert.
+  const called = new Set(
+    target.things.filter(({ key }) => filled.has(key))
+      .flatMap(({ calls = [] }) => calls)
+      .map(({ schema, sequence }) => !schema && sequence),
+  );
+  const used = target.things.filter(({ kind, key, name, sql }) =>
+    before
+      ? before(name)?.key === key
+      : filled.has(key) || kind === "sequence" && called.has(sql)
   );
   const schemas = new Set(used.map(({ schema }) => schema));
   const resolve = resolver(target, login, schemas);
@@ -104,12 +112,16 @@ function pathFindings(
       }`,
     );
   }
-  if (old && lost.length > 0) {
+  const isInPath = used.some(({ key, name }) =>
+    filled.has(key) && resolve(name)
+  );
+  const missed = lost.filter(({ key }) => old || isInPath && !filled.has(key));
+  if (missed.length > 0) {
     return obstacle(
-      `With ${login.path}, the application no longer finds ${sqlOf(lost)}`,
+      `With ${login.path}, the application no longer finds ${sqlOf(missed)}`,
     );
   }
-  if (source || lost.length < used.length || used.length === 0) {
+  if (source || isInPath || used.length === 0) {
     return { obstacles: [], warnings: [] };
   }
   // The application can also name the schema, or set the path when it connects.

@@ -42,6 +42,13 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
   const granted: string[] = [], closed: string[] = [];
   /** A new owner must be able to create objects in the schema. */
   const open = new Set<string>();
+  /** A view reads with the rights of its owner, so a new owner must see the same rows. */
+  const readable = new Set(
+    target.things.filter(({ key, owner, rights, hasRowSecurity }) =>
+      !hasRowSecurity && (rights[name]!.includes("SELECT") ||
+        owner === target.user && needs.get(key)?.isOwn)
+    ).map(({ sql }) => sql),
+  );
   for (const thing of target.things) {
     const { kind, key, sql, schema } = thing, has = thing.rights[name]!;
     const need = needs.get(key), object = `rights of ${name} on ${key}`;
@@ -56,17 +63,16 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
     // An owner would pass by the policies of row security.
     const inherits = gives && login === heir && thing.owner === target.user &&
       !has.includes("OWNER") && !thing.hasRowSecurity && kind !== "database" &&
+      (!/view/.test(kind) || thing.tables!.every((it) => readable.has(it))) &&
       (kind === "schema" ? schema !== "public" : open.has(schema));
-    if (inherits && kind === "schema") open.add(schema);
+    if (inherits && need.isOwn && kind === "schema") open.add(schema);
     const statements = [
       ...inherits && !thing.tie
         ? [`ALTER ${kind.toUpperCase()} ${sql} OWNER TO ${role};`]
         : [],
       ...lacks.length > 0 ? [grant] : [],
     ];
-    // A superuser also owns what is not the application's.
-    const mayGive = thing.mayGrant && (need.isVital || !target.isSuperuser);
-    if (statements.length > 0 && gives && mayGive) {
+    if (statements.length > 0 && gives && thing.mayGrant && need.isOwn) {
       gifts.push({ object, statement: statements.join("\n") });
       if (!inherits && kind === "table") granted.push(sql);
     } else if (lacks.length > 0 && need.isVital) {
@@ -74,7 +80,7 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
         lacks.join(", ")
       }. Run this as ${thing.owner}`;
       obstacles.push({ object, reason, statement: grant });
-    } else if (lacks.length > 0 && /table|view/.test(kind)) closed.push(grant);
+    } else if (lacks.length > 0) closed.push(grant);
     if (need.needsRows && !has.includes("ROWS")) {
       obstacles.push({
         object: `row security of ${key} for ${name}`,
@@ -87,23 +93,39 @@ export function accessOf(scene: Scene, login: Login, heir?: Login): Access {
     }
   }
   const writes = needs.values().some((it) => it.rights.includes("INSERT"));
+  const found = unwaived(scene, [
+    ...sessionObstacles(scene, login, writes),
+    ...obstacles,
+  ]);
+  const isDoubted = found.length > 0 && isStranger(scene, login);
   return {
     gifts,
-    obstacles: unwaived(scene, [
-      ...sessionObstacles(scene, login, writes),
-      ...obstacles,
-    ]),
+    obstacles: isDoubted ? [] : found,
     warnings: [
+      isDoubted && ownerWarning(name),
       granted.length > 0 &&
       `The switch lets ${name} use these tables, but only their owner can migrate them: ${
         listed(granted)
       }`,
       closed.length > 0 &&
-      `The role ${name} cannot use all tables and views beside the mirror's. If it needs them, run: ${
+      `The role ${name} cannot use all objects beside the mirror's tables. If it needs them, run: ${
         closed.join(" ")
       }`,
     ].filter((it) => it !== false),
   };
+}
+
+export function ownerWarning(name: string): string {
+  return `The role ${name} owns the database, but cannot use the tables. Name the application's role with --app-role`;
+}
+
+/** True if only its ownership of the database says that the login is the application's. */
+function isStranger(scene: Scene, { name, isHeir }: Login): boolean {
+  const { target, source, filled, isNamed } = scene;
+  return !isNamed && !source && !isHeir &&
+    !target.things.some(({ key, rights }) =>
+      filled.has(key) && rights[name]!.some((it) => it !== "ROWS")
+    );
 }
 
 /** The start of a statement that sets something for the login. The switch would reset what a source lacks in its database. */
@@ -115,8 +137,10 @@ export function alterLogin({ source, target }: Scene, { name }: Login): string {
 
 interface Need {
   readonly rights: readonly string[];
-  /** False if the thing may be someone else's. */
+  /** False if the application may work without the thing. */
   readonly isVital: boolean;
+  /** True if the switch may give it. */
+  readonly isOwn: boolean;
   readonly needsRows: boolean;
 }
 
@@ -130,22 +154,33 @@ function needsOf(scene: Scene, { name }: Login): Map<string, Need> {
     ...source?.things.filter(({ kind }) => kind === "schema") ??
       target.things.filter(({ sql }) => set.has(sql)),
   ].map(({ schema }) => schema));
+  // A trigger can write to another schema. A superuser also owns what is not the application's.
+  const beside = new Set(
+    target.things.filter(({ owner, columns }) =>
+      columns && owner === target.user && !target.isSuperuser
+    ).map(({ schema }) => schema),
+  );
   return new Map(target.things.flatMap((thing): [string, Need][] => {
     const { kind, key, sql } = thing, isDatabase = kind === "database";
-    if (thing.tie === "identity") return [];
+    // An identity needs no right, but lastval() does, which is the LAST_INSERT_ID() of an application from MySQL.
+    const isIdentity = thing.tie === "identity";
+    if (isIdentity && (source || !set.has(sql))) return [];
     if (known && !isDatabase) {
       const had = old.get(key) ?? [];
       const rights = had.filter((it) =>
         usual[/view/.test(kind) ? "table" : kind].includes(it)
       );
       const needsRows = rights.length > 0 && had.includes("ROWS");
-      return [[key, { rights, isVital: true, needsRows }]];
+      return [[key, { rights, isVital: true, isOwn: true, needsRows }]];
     }
-    if (!isDatabase && !schemas.has(thing.schema)) return [];
+    const isInside = isDatabase || schemas.has(thing.schema);
+    if (!isInside && !beside.has(thing.schema)) return [];
     const needsRows = filled.has(key);
-    const isVital = needsRows || set.has(sql) || isDatabase ||
-      kind === "schema";
-    return [[key, { rights: usual[kind], isVital, needsRows }]];
+    const isMoved = isInside &&
+      (needsRows || set.has(sql) || isDatabase || kind === "schema");
+    const isOwn = isMoved || isInside && !target.isSuperuser;
+    const isVital = isMoved && !isIdentity;
+    return [[key, { rights: usual[kind], isVital, isOwn, needsRows }]];
   }));
 }
 

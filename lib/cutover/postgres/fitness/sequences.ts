@@ -3,6 +3,7 @@
 import type { TableName } from "../../../connector/contract.ts";
 import { isLeftOut, shellFlags } from "../../leave_out.ts";
 import type { Obstacle } from "../../move.ts";
+import { quotedName } from "../schema/sql_text.ts";
 import { pathOf } from "./names.ts";
 import { type Filled, type Scene, type Thing, unwaived } from "./types.ts";
 
@@ -48,13 +49,36 @@ export function namedDraws(
   return { draws, obstacles };
 }
 
+/** From PostgreSQL, the source lacks such a sequence too. */
+export function missingSequences(scene: Scene): Obstacle[] {
+  const { target, source, filled } = scene;
+  const tables = source ? [] : target.things.filter((it) => filled.has(it.key));
+  const obstacles = tables.flatMap(({ calls = [], ...table }) =>
+    calls.filter(({ sequence }) => !sequence).map((call) => {
+      const parts = [call.schema ?? table.schema, call.name];
+      const sql = parts.map(quotedName).join(".");
+      return {
+        object: `sequence ${parts.join(".")}`,
+        reason: `A default of ${table.sql} names it, and the target lacks it`,
+        statement:
+          `CREATE SEQUENCE IF NOT EXISTS ${sql}; ALTER SEQUENCE ${sql} OWNER TO ${
+            quotedName(table.owner)
+          };`,
+      };
+    })
+  );
+  return unwaived(scene, obstacles);
+}
+
 /** A move from PostgreSQL sets each sequence that the application knows. */
 export function unsetSequences(scene: Scene): Obstacle[] {
   const { target, source, filled, set } = scene;
   if (source) return [];
   const tables = target.things.filter(({ key }) => filled.has(key));
   const names = new Set(tables.map(({ sql }) => sql));
-  const owners = [target.user, ...target.logins.map(({ actsAs }) => actsAs)];
+  // A superuser also owns what is not the application's.
+  const owners = [target.user, ...target.logins.map(({ actsAs }) => actsAs)]
+    .filter((it) => it !== target.user || !target.isSuperuser);
   const schemas = new Set(tables.map(({ schema }) => schema));
   const isCallable = ({ schema, rights }: Thing) =>
     target.logins.some((it) =>

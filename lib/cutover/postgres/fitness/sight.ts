@@ -1,5 +1,5 @@
 /** Reads a database as the application's roles see it, in one query. */
-import { drawsSql } from "../../../builtin/postgres/counters.ts";
+import { callsSql, drawsSql } from "../../../builtin/postgres/counters.ts";
 import type { Queries } from "../../../builtin/postgres/database.ts";
 import type { Sight } from "./types.ts";
 
@@ -63,6 +63,12 @@ const sightSql = `
       join pg_depend on classid = 'pg_rewrite'::regclass and objid = w.oid and refclassid = 'pg_class'::regclass
     ) pairs group by id
   ),
+  calls as (
+    select attrelid as id, jsonb_agg(distinct jsonb_build_object('schema', schema, 'name', name,
+      'sequence', ${
+  nameOf("seqrelid")
+})) as calls from (${callsSql}) found group by attrelid
+  ),
   things as (
     select 1 as place, to_jsonb(t) as thing from (
       select 'database' as kind, datname as schema, datname as name, quote_ident(datname) as sql,
@@ -86,7 +92,7 @@ const sightSql = `
       select relkind, case relkind when 'S' then 'sequence' when 'v' then 'view' when 'm' then 'materialized view'
           else 'table' end as kind,
         nspname as schema, relname as name, format('%I.%I', nspname, relname) as sql, coalesce(tables, '{}') as tables,
-        relispartition as "isPartition", relrowsecurity as "hasRowSecurity",
+        coalesce(calls, '[]') as calls, relispartition as "isPartition", relrowsecurity as "hasRowSecurity",
         case relkind when 'r' then pg_relation_size(c.oid) = 0 else true end as "isEmpty",
         array(select attname from pg_attribute
           where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '') as columns,
@@ -100,7 +106,7 @@ const sightSql = `
     rowsSql,
   )
 }
-      from pg_class c join n on n.oid = relnamespace left join uses on id = c.oid
+      from pg_class c join n on n.oid = relnamespace left join uses on uses.id = c.oid left join calls on calls.id = c.oid
       where relkind in ('r', 'p', 'v', 'm', 'S') and ${
   isOwn("pg_class", "c.oid")
 }) t

@@ -54,6 +54,15 @@ export interface Thing extends TableName {
   readonly tie?: "serial" | "identity" | null;
   /** The `sql` of the tables that a view reads, or that draw from a sequence. */
   readonly tables?: readonly string[];
+  readonly calls?: readonly Call[];
+}
+
+/** A name in the text of a default, as in nextval('users_seq'::text). */
+export interface Call {
+  readonly schema: string | null;
+  readonly name: string;
+  /** The `sql` of the sequence that it means, if the database has one. */
+  readonly sequence: string | null;
 }
 
 /** A table that gets the source's rows, with the target's names. */

@@ -3,7 +3,7 @@ import {
   namedDraws,
   unsetSequences,
 } from "../../../../../lib/cutover/postgres/fitness/sequences.ts";
-import { scene, thing } from "./scenes.ts";
+import { scene, sight, thing } from "./scenes.ts";
 
 Deno.test("--sequence names columns, or says what is wrong with it", () => {
   const all = [
@@ -48,4 +48,14 @@ Deno.test("only a sequence that can serve a filled table must be set", () => {
     unset[0]!.reason,
     "--sequence 'public.users_seq=users.id'",
   );
+});
+
+Deno.test("a superuser's sequence in another schema is not the application's", () => {
+  const target = sight([
+    thing("table public.users"),
+    thing("sequence reports.runs"),
+  ]);
+  const count = (isSuperuser: boolean) =>
+    unsetSequences(scene([], { target: { ...target, isSuperuser } })).length;
+  assertEquals([count(false), count(true)], [1, 0]);
 });
