@@ -47,6 +47,14 @@ export const mysqlCutoverMutants: readonly Mutant[] = [...sourceMutants, {
     to: "nextval[(]{3,}",
   }],
 }, {
+  name: "cutover from MySQL gives a view to an owner that sees other rows",
+  job: "connectors/cutover/handover",
+  edits: [{
+    file: "lib/cutover/postgres/fitness/rights.ts",
+    from: "readable.has(it)",
+    to: "readable.add(it)",
+  }],
+}, {
   name: "cutover from MySQL leaves the application's table empty beside a twin",
   job: "connectors/cutover/fitness",
   filter: "own names",
