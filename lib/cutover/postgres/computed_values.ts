@@ -32,8 +32,8 @@ const trialsSql = `
   union all select format('column %s.%I', attrelid::regclass, attname), format(
     'update only %1$s set %5$s where %2$I::text is distinct from (%3$s)::%4$s::text',
     attrelid::regclass, attname, pg_get_expr(adbin, adrelid), format_type(atttypid, atttypmod), (
-      select string_agg(format('%1$I = %1$I', attname), ', ') from pg_attribute
-      where attrelid = adrelid and attnum > 0 and not attisdropped and attgenerated = '' and attidentity <> 'a'
+      select string_agg(format(case attgenerated when '' then '%1$I = %1$I' else '%I = default' end, attname), ', ')
+      from pg_attribute where attrelid = adrelid and attnum > 0 and not attisdropped and attidentity <> 'a'
     ))
   from pg_attribute join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
   where attrelid in (table leaves) and attgenerated = 's' and ${

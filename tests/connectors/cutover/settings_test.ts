@@ -116,6 +116,7 @@ testOrSkip(
         create function day_of(timestamptz) returns date immutable language plpgsql as 'begin return $1::date; end';
         create table days (id int primary key, at timestamptz, n int, day date generated always as (day_of(at)) stored);
         create index on days (day_of(at));
+        create table tags (id int generated always as identity primary key, day date generated always as (day_of(to_timestamp(id))) stored);
         create table notes (id int primary key, note text check (clean(note) <> ''))`;
       await source.unsafe(`alter database made set search_path = public, lib`);
       // The mirror makes the table "built" without its generated column, so `--prepare` builds it again.
@@ -133,7 +134,7 @@ testOrSkip(
         until(async () =>
           words.test((await router.ctl("status", "made")).stdout)
         );
-      await says(/4 of 4 tables copied/);
+      await says(/5 of 5 tables copied/);
       await source`insert into notes values (1, 'A')`;
       await says(/tidy\(text\) does not exist.*with --prepare/);
       await moving.cutover(0, "--prepare");
