@@ -3,6 +3,7 @@
  * `examples/` to a copy of the package as a contributor would, and changes nothing else there.
  */
 import { cpSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { postgresMissing } from "../connectors/servers/postgres.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
@@ -13,7 +14,7 @@ import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
 import { Journal } from "./examples/journal_server.ts";
 
-const root = new URL("../../", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../../", import.meta.url));
 const names = ["journal", "jsondb"];
 
 testOrSkip(

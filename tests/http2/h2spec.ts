@@ -1,4 +1,5 @@
 /** Runs h2spec against the HTTP/2 under grpc-js: https://github.com/summerwind/h2spec */
+import { fileURLToPath } from "node:url";
 import { Child } from "../fixtures/process/child.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import type { SuiteReport } from "./suite_report.ts";
@@ -25,7 +26,7 @@ export async function runServerSpec(tools: string): Promise<SuiteReport> {
  * each.
  */
 export async function runClientSpec(tools: string): Promise<SuiteReport> {
-  const client = new URL("./plain_client.ts", import.meta.url).pathname;
+  const client = fileURLToPath(new URL("./plain_client.ts", import.meta.url));
   const { text } = await runTool(`${tools}/h2specd`, [
     ...["--host", "127.0.0.1", "--from-port", String(freePort())],
     // h2spec gives each test 3 s, which includes the start of the process.

@@ -3,6 +3,7 @@
  * valid file, and an error is one sentence and an exit code. Method: the real client with a router in its
  * own process.
  */
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { assertSays, ctlProcess, withRouter } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -217,7 +218,7 @@ Deno.test("ctl ends without an error when its output is closed", async () => {
 
 Deno.test("ctl sends its certificate to a router that requires one", () =>
   inFolder(async (folder) => {
-    const tls = new URL("../fixtures/net/tls/", import.meta.url).pathname;
+    const tls = fileURLToPath(new URL("../fixtures/net/tls/", import.meta.url));
     await using server = new ServerProcess([
       ...["--listen-addr", "localhost:0", "--http-addr", "off"],
       ...["--data-dir", folder, "--tls-client-ca", `${tls}ca.pem`],

@@ -6,6 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { AdminClient, SourceClient, UnavailablePolicy } from "@conveyor/grpc";
 import type { Page } from "playwright-core";
 import { tmpdir } from "node:os";
+import { fileURLToPath } from "node:url";
 import { newToken, tokenLine } from "../../lib/net/access/tokens_file.ts";
 import { edge } from "../fixtures/flow/pipelines.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -28,7 +29,7 @@ const deno = [
   "--allow-env",
   `--allow-read=${tmpdir()}`,
   `--allow-write=${tmpdir()}`,
-  `--deny-read=${new URL("../../", import.meta.url).pathname}`,
+  `--deny-read=${fileURLToPath(new URL("../../", import.meta.url))}`,
 ];
 
 testOrSkip(

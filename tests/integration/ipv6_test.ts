@@ -2,10 +2,11 @@
  * Goal: the default addresses take both families if they can, and IPv4 if they cannot. Method: routers with their
  * default ports, each in a network namespace of its own. Without the right to make one, the tests are ignored.
  */
+import { fileURLToPath } from "node:url";
 import { assertEquals } from "@std/assert";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 
-const server = new URL("../../server.ts", import.meta.url).pathname;
+const server = fileURLToPath(new URL("../../server.ts", import.meta.url));
 
 async function inNamespace(script: string, cwd?: string): Promise<string> {
   const { stdout } = await new Deno.Command("unshare", {

@@ -6,6 +6,7 @@
  */
 import { assertEquals, assertRejects } from "@std/assert";
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { AdminClient, ConveyorError } from "@conveyor/grpc";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import {
@@ -14,7 +15,7 @@ import {
 } from "../fixtures/releases/released_source.ts";
 import { line } from "../fixtures/routers/router_setup.ts";
 
-const present = new URL("../../", import.meta.url).pathname;
+const present = fileURLToPath(new URL("../../", import.meta.url));
 const records = 1_000;
 const peer = "tests/fixtures/releases/version_peer.ts";
 /** Processes reach only this machine. */

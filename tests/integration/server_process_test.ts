@@ -2,6 +2,7 @@
  * Goal: `server.ts` names each invalid setting, and needs only the permissions that it names. Method: the
  * real process with real flags, environment variables and files.
  */
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -225,7 +226,7 @@ Deno.test("server.ts runs with the permission set of the package", () =>
   inFolder(async (folder) => {
     // The set is relative to the folder of deno.json, so a copy keeps the data of the test separate.
     const manifest = JSON.parse(await Deno.readTextFile("deno.json"));
-    const root = new URL("../../", import.meta.url).pathname;
+    const root = fileURLToPath(new URL("../../", import.meta.url));
     const imports = Object.fromEntries(
       Object.entries(manifest.imports as Record<string, string>)
         .map(([name, to]) => [name, to]),
@@ -306,7 +307,7 @@ Deno.test("the example of server.ts has the flag that a router needs outside the
       JSON.stringify({
         imports,
         nodeModulesDir: "none",
-        links: links.map((link: string) => new URL(link, root).pathname),
+        links: links.map((link: string) => fileURLToPath(new URL(link, root))),
       }),
     );
     const [, unstable] =

@@ -3,6 +3,7 @@
  * singular field twice. Method: the bytes that an exactly-once sink and a consumer get, read by protobufjs 7,
  * which keeps the last of two fields, and by Python and Go, which merge them.
  */
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import protobuf from "protobufjs-7";
 import {
@@ -30,7 +31,7 @@ import { runBesideStubs, stubsMissing } from "../fixtures/services/python.ts";
 import { isInstalled } from "../http2/tools.ts";
 
 const sinkService = serviceOf<SinkServiceMethods>("conveyor.sink.SinkService");
-const root = new URL("../../", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../../", import.meta.url));
 
 interface RawSink {
   readonly writeBatch: Omit<SinkServiceMethods["writeBatch"], "request"> & {

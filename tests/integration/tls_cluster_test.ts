@@ -4,6 +4,7 @@
  * the sidecar in their own processes, with a certificate authority that the runtime does not know. No leak
  * checks: grpc-js may still be dialling a node that is gone.
  */
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import {
   AdminClient,
@@ -18,7 +19,7 @@ import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
 
-const folder = new URL("../fixtures/net/tls/", import.meta.url).pathname;
+const folder = fileURLToPath(new URL("../fixtures/net/tls/", import.meta.url));
 const text = (name: string): string => Deno.readTextFileSync(folder + name);
 const flags = [
   ...["--tls-cert", `${folder}server.pem`, "--tls-key", `${folder}server.key`],

@@ -3,6 +3,7 @@
  * version of the library. `deno task static` checks their types. With the argument `long`, each is checked and
  * run with its own release, which shows that it was not adapted.
  */
+import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
@@ -15,7 +16,7 @@ import {
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 
-const root = new URL("../../", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../../", import.meta.url));
 const permissions = [
   "--allow-net=127.0.0.1,localhost",
   ...["read", "write", "env", "run", "sys"].map((name) => `--allow-${name}`),

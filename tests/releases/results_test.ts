@@ -3,6 +3,7 @@
  * Method: both versions run the same cases, and the targets are read after each run. The argument `long` also runs
  * the fourth release, to show that the comparison finds what the fifth has changed.
  */
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import {
   postgresMissing,
@@ -27,7 +28,7 @@ import {
 } from "./results/differences.ts";
 import { resultsOf } from "./results/results.ts";
 
-const root = new URL("../../", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../../", import.meta.url));
 const manual = Deno.readTextFileSync(`${root}docs/upgrade.md`);
 const missing = postgresMissing ?? await releaseMissing(lastRelease);
 

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../fixtures/seeded_random.ts";
 import { isLinearizable } from "./brute_force.ts";
@@ -343,7 +344,7 @@ Deno.test("check_history.ts exits with 1 and names the impossible operation of a
     "../fixtures/consensus/stale_read.ndjson",
     import.meta.url,
   );
-  assertEquals(await run(stale.pathname), [
+  assertEquals(await run(fileURLToPath(stale)), [
     1,
     'Not linearizable: no place for client 2 get("x") -> "a" [events 5 to 6, 4 to 5 ms]',
   ]);

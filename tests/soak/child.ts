@@ -2,6 +2,7 @@
  * A script of this folder in its own process. It ends with its standard input, so it cannot outlive the
  * test.
  */
+import { fileURLToPath } from "node:url";
 import { signalled } from "../fixtures/process/signalled.ts";
 
 /** A running script. Disposing of it kills the process. */
@@ -18,7 +19,7 @@ export class Child {
         "run",
         "--quiet",
         "-A",
-        new URL(script, import.meta.url).pathname,
+        fileURLToPath(new URL(script, import.meta.url)),
         ...args,
       ],
       stdin: "piped",

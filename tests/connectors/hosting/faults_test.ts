@@ -1,6 +1,7 @@
 /** The host of connectors if a connector or its router fails, or if a library is missing. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { globSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import config from "../../../deno.json" with { type: "json" };
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
@@ -103,7 +104,7 @@ Deno.test("the command fetches the library of a connector only when it uses that
         );
     const conveyor = (...args: string[]) =>
       runServer(args, {
-        package: new URL("../../../", import.meta.url).pathname,
+        package: fileURLToPath(new URL("../../../", import.meta.url)),
         script: "clients/ctl/conveyor.ts",
         // The environment can have a proxy or a registry of its own.
         env: { ...Deno.env.toObject(), DENO_DIR: cache },

@@ -1,4 +1,5 @@
 /** Goal: the drafts of `file` and `s3` replace only what they may. Method: the drivers, without a router. */
+import { fileURLToPath } from "node:url";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { nextTurn } from "../../../lib/base/pause.ts";
@@ -111,7 +112,7 @@ testOrSkip(
     await send({ folder: out.path }, ['{"n":1}']);
     const before = out.names();
     Deno.chmodSync(out.path, 0o1777);
-    const user = new URL("replacing_user.ts", import.meta.url).pathname;
+    const user = fileURLToPath(new URL("replacing_user.ts", import.meta.url));
     const { stdout } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--quiet", user, out.path],
     }).output();

@@ -2,6 +2,7 @@
  * Failing connections. No leak checks in this file: grpc-js may still be dialling an address that it
  * could not reach. The timer does not keep the process alive.
  */
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
@@ -74,7 +75,7 @@ Deno.test(
         tls: serverTls,
       },
     );
-    const caFile = new URL("ca.pem", tlsFolder).pathname;
+    const caFile = fileURLToPath(new URL("ca.pem", tlsFolder));
     const serverName = "conveyor.test";
     assertEquals(
       await idAt(server.url, { tls: { ca: pem("ca.pem"), serverName } }),

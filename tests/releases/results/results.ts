@@ -1,6 +1,7 @@
 /** Runs the cases with one version. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import type { PostgresServer } from "../../connectors/servers/postgres.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
@@ -73,7 +74,7 @@ class Commands implements AsyncDisposable {
   readonly #log: Promise<string>;
 
   constructor(home: string, private readonly url: string) {
-    const program = new URL("commands.ts", import.meta.url).pathname;
+    const program = fileURLToPath(new URL("commands.ts", import.meta.url));
     this.#process = new Deno.Command(Deno.execPath(), {
       args: [
         "run",

@@ -2,6 +2,7 @@
  * Goal: `check-service` names each mistake, and passes all that the contract allows. Method: small services
  * on real ports, each with one planted mistake or one oddity.
  */
+import { fileURLToPath } from "node:url";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import {
@@ -366,7 +367,9 @@ Deno.test("check-service never sends the token of the routers", async () => {
 
 Deno.test("check-service names a wrong port, and a wrong use of TLS", async () => {
   const pem = (name: string) =>
-    new URL(`../../../fixtures/net/tls/${name}`, import.meta.url).pathname;
+    fileURLToPath(
+      new URL(`../../../fixtures/net/tls/${name}`, import.meta.url),
+    );
   const [cert, key] = ["server.pem", "server.key"]
     .map((name) => Deno.readTextFileSync(pem(name))) as [string, string];
   const options = { address: "127.0.0.1:0", signals: false };
