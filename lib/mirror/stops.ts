@@ -33,10 +33,13 @@ export class TableWait extends ConveyorError {
   }
 }
 
-/** Another router has written. Nothing was committed, and a new session can write the batch. */
+/** Another router or a cutover has written. Nothing was committed, and a new session can write the batch. */
 export class Overtaken extends ConveyorError {
   constructor() {
-    super(Code.Unavailable, "Another router has written to the mirror");
+    super(
+      Code.Unavailable,
+      "Another router or a cutover has written to the mirror",
+    );
   }
 }
 
