@@ -50,12 +50,16 @@ export function valuesOf({ rule, fallback }: Setting): string {
   return values.length === 0 ? "" : ` (${values.join("; ")})`;
 }
 
-/** The help for all commands, or for some of them with their flags. */
+/** The first words of the commands under each title. */
+export type HelpGroups = Readonly<Record<string, readonly string[]>>;
+
+/** The help for all commands in their groups, or for some of them with their flags. */
 export function subcommandHelp(
   program: string,
   commands: readonly Subcommand[],
   globalFlags: readonly Flag[],
   about: readonly Subcommand[],
+  groups?: HelpGroups,
 ): string {
   const isAll = about.length === commands.length;
   const { examples = [], sharedFlags } = about.length === 1 && about[0] || {};
@@ -65,12 +69,14 @@ export function subcommandHelp(
   return [
     `Usage: ${program} COMMAND [flags]`,
     "",
-    ...columns(about.flatMap((command) => [
-      [usageOf(command), command.help],
-      ...(isAll ? [] : command.flags ?? []).map((flag) =>
-        [`  ${flagText(flag)}`, flag.help] as const
-      ),
-    ])),
+    ...isAll && groups
+      ? grouped(commands, groups)
+      : columns(about.flatMap((command) => [
+        [usageOf(command), command.help],
+        ...(isAll ? [] : command.flags ?? []).map((flag) =>
+          [`  ${flagText(flag)}`, flag.help] as const
+        ),
+      ])),
     "",
     ...isAll
       ? [`"${program} help COMMAND" lists the flags of a command.`, ""]
@@ -94,6 +100,18 @@ export function subcommandHelp(
     `${exitCodes.configuration} not possible in the current state, 1 any other failure.`,
     "",
   ].join("\n");
+}
+
+function grouped(
+  commands: readonly Subcommand[],
+  groups: HelpGroups,
+): string[] {
+  const byWord = Map.groupBy(commands, ({ name }) => name.split(" ")[0]);
+  return Object.entries(groups).flatMap(([title, words]) => {
+    const rows = words.flatMap((word) => byWord.get(word) ?? [])
+      .map((command) => [usageOf(command), command.help] as const);
+    return rows.length > 0 ? ["", `${title}:`, ...columns(rows)] : [];
+  }).slice(1);
 }
 
 export function flagText({ name, short, value }: Flag): string {

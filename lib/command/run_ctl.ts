@@ -10,6 +10,7 @@ import { readCommandLine } from "../cli/subcommands.ts";
 import { passwordHider } from "../cli/typed_passwords.ts";
 import type { Call, Command } from "./command.ts";
 import { globalFlags, serviceFlags } from "./global_flags.ts";
+import { helpGroups } from "./help_groups.ts";
 import { load } from "./load.ts";
 import {
   type Findings,
@@ -48,7 +49,10 @@ export async function runCtl(
       case "help": {
         const isService = line.about.every((it) => it.name === "check-service");
         const flags = isService ? serviceFlags : globalFlags;
-        print("stdout", subcommandHelp(program, commands, flags, line.about));
+        print(
+          "stdout",
+          subcommandHelp(program, commands, flags, line.about, helpGroups),
+        );
         break;
       }
       case "version":
