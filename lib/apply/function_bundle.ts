@@ -163,6 +163,7 @@ async function runDeno(args: readonly string[], cwd: string): Promise<string> {
       NO_COLOR: "1",
       RUST_BACKTRACE: "0",
       DENO_NO_PACKAGE_JSON: "1",
+      DENO_NO_UPDATE_CHECK: "1",
       // Deno's own `require` would move the code away from its source map.
       NO_DENO_BUNDLE_HACK: "1",
     },

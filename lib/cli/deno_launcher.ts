@@ -45,6 +45,8 @@ export async function runInDeno(
   const packaged = packagedDeno();
   const pipes = words.flatMap((word) => descriptorPath.exec(word)?.[1] ?? [])
     .map(Number).filter((fd) => fd > 2 && existsSync(`/dev/fd/${fd}`));
+  // Deno would ask its makers for a newer version, and advise an upgrade that npm's copy cannot make.
+  process.env.DENO_NO_UPDATE_CHECK ??= "1";
   // Since version 22.15, Node.js can give its process to another program.
   if (packaged && !isWindows && pipes.length === 0) {
     process.execve?.(packaged, [packaged, ...args], process.env);

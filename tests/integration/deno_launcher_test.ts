@@ -8,7 +8,7 @@ import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 
 testOrSkip(
   await new Shell(checkout).lacks("node"),
-  "the launcher passes on the descriptors that zsh and bash give to a pipe",
+  "the launcher passes on the descriptors that zsh and bash give to a pipe, and turns off the check for updates",
   () =>
     inFolder(async (folder) => {
       await build({
@@ -24,10 +24,11 @@ testOrSkip(
       }).finally(stop);
       Deno.writeTextFileSync(
         `${folder}/print.js`,
-        "console.log(Deno.args.map((path) => Deno.readTextFileSync(path)).join())",
+        "console.log(Deno.args.map((path) => Deno.readTextFileSync(path)).join(), Deno.env.get('DENO_NO_UPDATE_CHECK'))",
       );
-      const line = "node launch.mjs /dev/fd/11 <(printf b) 11< <(printf a)";
+      const line =
+        "env -u DENO_NO_UPDATE_CHECK node launch.mjs /dev/fd/11 <(printf b) 11< <(printf a)";
       const output = await new Shell(folder).output(`bash -c '${line}'`);
-      assertEquals(output.trim(), "a,b");
+      assertEquals(output.trim(), "a,b 1");
     }),
 );
