@@ -258,7 +258,7 @@ async function seesServicesAndOffsets(
   await shows(page, "td[data-head=Partition]", `${partition}`);
   await shows(page, "td[data-head='Resumes at']", /^\d*[05]1$/);
   await page.keyboard.press("3");
-  await shows(page, "tr", /billing.*healthy.*s of /);
+  await shows(page, "tr", /billing.*healthy.*\/s0.*s of /);
 }
 
 async function replaysLetters(
@@ -326,6 +326,10 @@ async function fitsPhone(page: Page): Promise<void> {
     390,
   );
   await assertConditionIsClear(page);
+  const topOf = async (selector: string) =>
+    (await page.locator(selector).first().boundingBox())!.y;
+  assert(await topOf(".card .notice.bad") < await topOf(".graph"));
+  assert(await topOf(".graph") < await topOf(".plots"));
   const background = () =>
     page.evaluate("getComputedStyle(document.body).backgroundColor");
   const light = await background();

@@ -3,30 +3,12 @@
  */
 import { asConveyorError, quote } from "../../base/errors.ts";
 import { ServiceType } from "../../../proto/messages/common.ts";
-import {
-  type PipelineConfig,
-  StageType,
-} from "../../../proto/messages/router.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { type Selected, selectedBy } from "../../plan/selected_services.ts";
 import type { Call } from "../command.ts";
-
-/** A selected service: the place of its selector, its name and its type. */
-interface Selected {
-  readonly pipelineId: string;
-  /** Empty: the built-in store of dead letters. */
-  readonly stageId: string;
-  readonly place: string;
-  readonly name: string;
-  readonly type: ServiceType;
-}
 
 /** Largest number of places that a warning lists. */
 const placesNamedMax = 3;
-
-const typeOf: Readonly<Partial<Record<StageType, ServiceType>>> = {
-  [StageType.Transform]: ServiceType.Transform,
-  [StageType.Sink]: ServiceType.Sink,
-  [StageType.Lookup]: ServiceType.Lookup,
-};
 
 /**
  * Warns of each missing service of the pipelines. They are applied anyway, as services may start
@@ -97,26 +79,4 @@ async function outsideOfPods(
   return selected.filter(({ pipelineId, stageId }) =>
     !inPods.has(JSON.stringify([pipelineId, stageId]))
   );
-}
-
-/**
- * Sources may push without being registered. A sink stage whose records are pulled needs no
- * service.
- */
-function selectedBy({ id, stages, deadLetter }: PipelineConfig): Selected[] {
-  const selected = stages.flatMap(
-    ({ id: stageId, stageType, serviceSelector }): Selected[] => {
-      const type = typeOf[stageType];
-      const { serviceName = "", labels = {} } = serviceSelector ?? {};
-      const isPulled = labels["conveyor/delivery"] === "pull";
-      if (type === undefined || serviceName === "" || isPulled) return [];
-      const place = `stage ${quote(stageId)} of pipeline ${quote(id)}`;
-      return [{ pipelineId: id, stageId, place, name: serviceName, type }];
-    },
-  );
-  const name = deadLetter?.sinkService ?? "";
-  if (name === "") return selected;
-  const place = `the dead letters of pipeline ${quote(id)}`;
-  const type = ServiceType.Sink;
-  return [...selected, { pipelineId: id, stageId: "", place, name, type }];
 }

@@ -4,6 +4,8 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { changeText, earlierVersions } from "../../metadata/state/history.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { pathsOf } from "../../plan/mirror_paths.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import {
   readerSuffix,
@@ -38,28 +40,34 @@ export async function overview(
   const { traffic } = survey;
   const gaps = openGaps(state);
   const withGaps = new Set(gaps.map(({ pipelineId }) => pipelineId));
-  const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
+  const rankOf = (pipeline: Readonly<Pipeline>) => {
+    const { pipelineId, enabled } = pipeline;
     const known = traffic.pipelines.get(pipelineId);
     if (known?.isTroubled || withGaps.has(pipelineId)) return "troubled";
+    if (mirrorOf(state, pipeline).tablesLeftOut > 0) return "partial";
     return !enabled ? "disabled" : known ? "used" : "idle";
   };
   const found = state.pipelines.list().filter(({ pipelineId }) =>
     query.finds(pipelineId)
   );
-  const { troubled = [], used = [], idle = [], disabled = [] } = Object.groupBy(
-    found,
-    rankOf,
+  const { troubled = [], partial = [], used = [], idle = [], disabled = [] } =
+    Object.groupBy(
+      found,
+      rankOf,
+    );
+  const shown = troubled.concat(partial, used, idle, disabled).slice(
+    0,
+    rowsMax,
   );
-  const shown = troubled.concat(used, idle, disabled).slice(0, rowsMax);
   const graphs = [];
   for (const pipeline of shown.slice(0, overviewGraphsMax)) {
-    graphs.push(await graphOf(pipeline, survey, gaps, query));
+    graphs.push(await graphOf(state, pipeline, survey, gaps, query));
   }
   return {
     kind: "overview",
     trend: traffic.cluster.trend,
     pipelines: {
-      rows: shown.map((pipeline) => rowOf(pipeline, survey, gaps)),
+      rows: shown.map((pipeline) => rowOf(state, pipeline, survey, gaps)),
       total: found.length,
     },
     graphs,
@@ -79,7 +87,13 @@ export async function pipelineView(
   const traffic = survey.traffic.pipelines.get(id) ?? idlePipeline;
   const stageId = query.text("stage");
   const series = stageId === "" ? traffic : traffic.stages.get(stageId);
-  const graph = await graphOf(pipeline, survey, openGaps(state, id), query);
+  const graph = await graphOf(
+    state,
+    pipeline,
+    survey,
+    openGaps(state, id),
+    query,
+  );
   const readers = graph.stages.filter((stage) =>
     graph.buffer && stage.id.endsWith(readerSuffix)
   ).map((stage) => hostedName(id, stage.id));
@@ -128,11 +142,26 @@ export function letterCount(groups: readonly LetterGroup[]): number {
   return groups.reduce((sum, { count }) => sum + count, 0);
 }
 
+function mirrorOf(
+  state: State,
+  pipeline: Readonly<Pipeline>,
+): Pick<PipelineRow, "isMirror" | "tablesLeftOut"> {
+  const isMirror =
+    hostedPlans([pipeline]).flatMap((plan) => pathsOf(plan)).length > 0;
+  const tables = (isMirror ? copyReports(state, pipeline.pipelineId) : [])
+    .flatMap(({ tables }) => tables);
+  const tablesLeftOut =
+    tables.filter(({ phase }) => phase === "left out").length;
+  return { isMirror, tablesLeftOut };
+}
+
 function rowOf(
-  { pipelineId: id, enabled }: Readonly<Pipeline>,
+  state: State,
+  pipeline: Readonly<Pipeline>,
   { traffic, letters }: Survey,
   gaps: readonly OpenGaps[],
 ): PipelineRow {
+  const { pipelineId: id, enabled } = pipeline;
   const { figures, isTroubled, lags } = traffic.pipelines.get(id) ??
     idlePipeline;
   const deadLetters = letterCount(
@@ -142,6 +171,7 @@ function rowOf(
     id,
     enabled,
     isTroubled: isTroubled || gaps.some(({ pipelineId }) => pipelineId === id),
+    ...mirrorOf(state, pipeline),
     deadLetters,
     lags,
     ...figures,
@@ -149,6 +179,7 @@ function rowOf(
 }
 
 async function graphOf(
+  state: State,
   pipeline: Readonly<Pipeline>,
   survey: Survey,
   gaps: readonly OpenGaps[],
@@ -185,7 +216,7 @@ async function graphOf(
   const total = (name: keyof Totals) =>
     rows.reduce((sum, row) => sum + row[name], 0);
   return {
-    ...rowOf(pipeline, survey, gaps),
+    ...rowOf(state, pipeline, survey, gaps),
     ...shape,
     version,
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((

@@ -80,6 +80,9 @@ export interface PipelineRow extends Figures {
   readonly id: string;
   readonly enabled: boolean;
   readonly isTroubled: boolean;
+  readonly isMirror: boolean;
+  /** The number of tables that its mirrors leave out. */
+  readonly tablesLeftOut: number;
   readonly lags: readonly Amount[];
   readonly deadLetters: number;
 }
@@ -273,7 +276,7 @@ export interface DiscardTally {
 
 export interface ServicesView {
   readonly kind: "services";
-  /** Services and sidecars, the unhealthy ones first. */
+  /** Services and sidecars, the missing and unhealthy ones first. */
   readonly services: Rows<ServiceRow>;
 }
 
@@ -287,6 +290,10 @@ export interface ServiceRow {
   readonly leaseMs: number;
   /** Time of the last heartbeat, if known. */
   readonly heardAtMs: number | undefined;
+  /** The sums of the stages that select the service by name, for all its instances. */
+  readonly calls?:
+    | { readonly rate: number; readonly errors: number }
+    | undefined;
 }
 
 export interface NodesView {

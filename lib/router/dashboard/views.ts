@@ -3,7 +3,7 @@
  * dashboard also works while the cluster has no leader.
  */
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
-import type { Sidecar } from "../../../proto/messages/state.ts";
+import type { Pipeline, Sidecar } from "../../../proto/messages/state.ts";
 import { hostInUrl } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ConveyorError, invalidArgument } from "../../base/errors.ts";
@@ -15,6 +15,8 @@ import {
 import type { State } from "../../metadata/state/state.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
 import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
+import { type Selected, selectedBy } from "../../plan/selected_services.ts";
+import { configOf } from "../../plan/stored_plan.ts";
 import { reasonsMax, rowsMax } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";
@@ -66,7 +68,7 @@ async function viewOf(parts: ViewParts, query: Query): Promise<View> {
     case "letters":
       return lettersView(survey, query);
     case "services":
-      return servicesView(state, await places.heartbeats(), query);
+      return servicesView(state, survey, await places.heartbeats(), query);
     case "nodes":
       return nodesView(parts);
     case "source":
@@ -93,19 +95,80 @@ function lettersView({ letters }: Survey, query: Query): LettersView {
   return { kind: "letters", groups: firstRows(groups) };
 }
 
+/** The state replaces the object of a pipeline at each change. */
+const selections = new WeakMap<Readonly<Pipeline>, readonly Selected[]>();
+
+function selectionsOf(pipeline: Readonly<Pipeline>): readonly Selected[] {
+  const found = selections.get(pipeline) ??
+    (pipeline.enabled ? selectedBy(configOf(pipeline)) : []);
+  selections.set(pipeline, found);
+  return found;
+}
+
 function servicesView(
-  { services, sidecars }: State,
+  { services, sidecars, pipelines }: State,
+  survey: Survey,
   heartbeats: Heartbeats,
   query: Query,
 ): ServicesView {
   const rankOf = ({ health }: ServiceRow) => health === "healthy" ? 1 : 0;
-  const found = services.list({ includeUnhealthy: true }).map((service) =>
-    serviceRow(service, heartbeats)
-  )
-    .concat(sidecars.list().map(sidecarRow))
+  const keyOf = ({ type, name }: Pick<ServiceRow, "type" | "name">) =>
+    `${type} ${name}`;
+  const users = Map.groupBy(
+    pipelines.list().flatMap(selectionsOf),
+    ({ type, name }) => keyOf({ type: typeText(type), name }),
+  );
+  const registered = services.list({ includeUnhealthy: true })
+    .map((service) => serviceRow(service, heartbeats));
+  const known = new Set(registered.map(keyOf));
+  const inPods = new Set(
+    sidecars.list().flatMap(({ services }) =>
+      services.map(({ serviceName }) => serviceName)
+    ),
+  );
+  const missing = [...users]
+    .filter(([key, [first]]) => !known.has(key) && !inPods.has(first!.name))
+    .map(([, selected]) => missingRow(selected));
+  const calls = new Map(
+    [...users].map(([key, selected]) => [key, callsOf(selected, survey)]),
+  );
+  const found = [...missing, ...registered, ...sidecars.list().map(sidecarRow)]
+    .map((row) => ({ ...row, calls: calls.get(keyOf(row)) }))
     .filter(({ id, name }) => query.finds(id, name))
     .sort((a, b) => rankOf(a) - rankOf(b));
   return { kind: "services", services: firstRows(found) };
+}
+
+function callsOf(
+  selected: readonly Selected[],
+  { traffic }: Survey,
+): ServiceRow["calls"] {
+  const stages = selected.flatMap(({ pipelineId, stageId }) =>
+    traffic.pipelines.get(pipelineId)?.stages.get(stageId) ?? []
+  );
+  return {
+    rate: stages.reduce((sum, { figures }) => sum + figures.rate, 0),
+    errors: stages.reduce((sum, { errors }) => sum + errors, 0),
+  };
+}
+
+function missingRow([first, ...others]: readonly Selected[]): ServiceRow {
+  const { name, type, place } = first!;
+  const more = others.length > 0 ? ` and ${others.length} more` : "";
+  return {
+    id: "",
+    name,
+    type: typeText(type),
+    address: "",
+    health: "missing",
+    message: `Needed by ${place}${more}`,
+    leaseMs: 0,
+    heardAtMs: undefined,
+  };
+}
+
+function typeText(type: ServiceType): string {
+  return ServiceType[type]?.toLowerCase() ?? "";
 }
 
 function serviceRow(
@@ -116,7 +179,7 @@ function serviceRow(
   return {
     id: identity.serviceId,
     name: identity.name,
-    type: ServiceType[identity.serviceType]?.toLowerCase() ?? "",
+    type: typeText(identity.serviceType),
     address: endpoint ? `${hostInUrl(endpoint.host)}:${endpoint.port}` : "",
     health: healthText(service, health.status),
     message: health.message,

@@ -65,6 +65,12 @@ testOrSkip(
         await shows(page, "tr", /notesleft out.*it has no key/);
         await shows(
           page,
+          ".headline.bad b",
+          'Mirror "shop" leaves out 1 table.',
+        );
+        await shows(page, ".bar", /^shopmirror1 table left out/);
+        await shows(
+          page,
           ".bar",
           /Tables of stage read.*The slot holds .* of WAL/,
         );
@@ -121,7 +127,18 @@ async function seesLag(
       `Behind by ${messages} batches .* 500 records in flight. The oldest`,
     ),
   );
+  await shows(
+    page,
+    ".headline.bad",
+    /^Stage "out" of "visits" cannot work: .*"absent"/,
+  );
   await shows(page, ".stage", `${messages} batches`);
+  await page.keyboard.press("3");
+  await shows(
+    page,
+    "tr",
+    /^absent.*missing Needed by stage "out" of pipeline "visits"0\/s/,
+  );
   const shareOf = async (url: string): Promise<number> => {
     await using admin = await AdminClient.connect(url);
     return (await admin.metrics())[

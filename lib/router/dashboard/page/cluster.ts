@@ -6,7 +6,7 @@ import type {
   SourceView,
 } from "../types.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, count, duration } from "./format.ts";
+import { ago, count, duration, rate } from "./format.ts";
 import {
   badge,
   empty,
@@ -20,6 +20,7 @@ import {
 
 const tones: Readonly<Record<string, Tone>> = {
   healthy: "good",
+  missing: "bad",
   unhealthy: "bad",
   "lease expired": "bad",
 };
@@ -35,7 +36,7 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
       ? empty("No registered service was found.")
       : table(services.rows, [
         ["Service", (row) => h("b", {}, row.name)],
-        ["Instance", (row) => row.id],
+        ["Instance", (row) => row.id || "–"],
         ["Type", (row) => row.type],
         ["Address", (row) => row.address || "–"],
         [
@@ -44,15 +45,23 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
             { health, message },
           ) => [badge(tones[health] ?? "warn", health), ` ${message}`],
         ],
+        ["Rate", ({ calls }) => calls ? rate(calls.rate) : "–", "number"],
+        ["Errors", ({ calls }) => calls ? count(calls.errors) : "–", "number"],
         ["Heartbeat", (row) => ago(row.heardAtMs, nowMs)],
         ["Lease", (row) => lease(row, nowMs)],
       ]),
     leftOut(services),
+    services.total > 0 &&
+    h(
+      "p.dim",
+      {},
+      "Rate and errors are those of all instances of a service together.",
+    ),
   ];
 }
 
 function lease({ leaseMs, heardAtMs }: ServiceRow, nowMs: number): Child {
-  if (heardAtMs === undefined) return duration(leaseMs);
+  if (heardAtMs === undefined) return duration(leaseMs || null);
   const leftMs = Math.max(0, Math.min(leaseMs, heardAtMs + leaseMs - nowMs));
   return [
     h("meter", {

@@ -69,11 +69,15 @@ function edge(
   const condition = row.isConditional
     ? `, if ${row.condition || "a condition holds"}`
     : "";
+  const { base, corners } = arrow(points.at(-2)!, points.at(-1)!, width);
   return svg(
     row.rate > 0 ? "g.edge.flows" : "g.edge",
     {},
     svg("title", {}, `${row.from} → ${row.to}${condition}`),
-    svg("path", { d: curve(points), "stroke-width": width }),
+    svg("path", { d: curve(points.with(-1, base)), "stroke-width": width }),
+    svg("polygon", {
+      points: corners.map(({ x, y }) => `${x},${y}`).join(" "),
+    }),
     svg("rect", {
       x: label.x - 28,
       y: label.y - 10,
@@ -90,6 +94,22 @@ function edge(
         h("p.condition", { title: row.condition }, row.condition),
       ),
   );
+}
+
+/** The head of a line of this width. The line ends at its base. */
+function arrow(
+  from: Position,
+  tip: Position,
+  width: number,
+): { readonly base: Position; readonly corners: readonly Position[] } {
+  const angle = Math.atan2(tip.y - from.y, tip.x - from.x);
+  const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
+  const length = 8 + width / 2, half = 4 + width / 2;
+  const at = (side: number): Position => ({
+    x: tip.x - length * cos - side * sin,
+    y: tip.y - length * sin + side * cos,
+  });
+  return { base: at(0), corners: [tip, at(half), at(-half)] };
 }
 
 /** A line through the points, with round corners. */

@@ -124,7 +124,8 @@ function records(page: LetterPage, nowMs: number): Child {
         ),
       page.count > 0 && h("span.end", {}, download(live.route, "Download all")),
     ),
-    h("div.stack", {}, letters.map((each) => letterCard(each, nowMs))),
+    letters.length > 0 &&
+    h("div.card.letters", {}, letters.map((each) => letterRow(each, nowMs))),
     hasMore &&
     link({ ...live.route, before: letters.at(-1)!.id }, "Older dead letters"),
   ];
@@ -170,7 +171,7 @@ function button(
   }, text);
 }
 
-function letterCard(letter: Letter, nowMs: number): Element {
+function letterRow(letter: Letter, nowMs: number): Element {
   const { id, nodeId, pipeline, stage } = letter;
   const history = [
     ago(letter.failedAtMs, nowMs),
@@ -178,15 +179,18 @@ function letterCard(letter: Letter, nowMs: number): Element {
     `router ${nodeId}`,
   ];
   const selection = { pipeline, id, node: `${nodeId}` };
-  const fields = [...letter.fields, ["dead letter", id]];
+  const fields = [["failure", letter.code], ...letter.fields, [
+    "dead letter",
+    id,
+  ]];
   return h(
-    "article.card",
+    "article",
     { key: `${id}/${nodeId}` },
     h(
       "div.bar",
       {},
       h("b", {}, `${pipeline} / ${stage}`),
-      badge("warn", letter.code),
+      h("p", {}, letter.reason),
       h("span.dim.end", {}, history.join(" · ")),
       h(
         "span.actions",
@@ -200,12 +204,11 @@ function letterCard(letter: Letter, nowMs: number): Element {
         ),
       ),
     ),
-    h("p", {}, letter.reason),
     h("pre", {}, letter.payload || "(no payload)"),
     h(
       "details",
       {},
-      h("summary.dim", {}, "Identity and metadata"),
+      h("summary.dim", {}, "Details"),
       h(
         "dl",
         {},

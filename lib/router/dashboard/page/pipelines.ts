@@ -7,12 +7,12 @@ import type {
   PipelineGraph,
   PipelineRow,
   PipelineView,
-  Trend,
 } from "../types.ts";
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, count, duration, lag, plural, rate, size } from "./format.ts";
 import { graph, isCause, lateMs } from "./graph.ts";
+import { headline } from "./headline.ts";
 import { passingRecords } from "./passing_records.ts";
 import { pauseButton, pauseWarnings } from "./pause.ts";
 import { fileAndHistory } from "./pipeline_file.ts";
@@ -51,7 +51,8 @@ export function overview(
       badge("calm", count(pipelines.total)),
       searchField("find", "Find a pipeline"),
     ),
-    pipelines.total > 0 && headline(trend.lags, trend.now),
+    pipelines.total > 0 &&
+    headline(graphs, pipelines.rows, trend.lags, trend.now),
     plots(trend, nowMs),
     pipelines.total === 0 &&
     empty(
@@ -88,7 +89,7 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
     heading(pipeline, summary(shown), pauseButton(shown)),
     pauseWarnings(shown),
     // The lag of a disabled pipeline is not measured.
-    shown.enabled && headline(shown.lags, shown),
+    shown.enabled && headline([shown], [shown], shown.lags, shown),
     h(
       "section.card",
       {},
@@ -137,30 +138,6 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
     ),
     fileAndHistory(view, nowMs),
   ];
-}
-
-/** Answers the first question of an operator: how far behind is it? */
-function headline(
-  lags: Trend["lags"],
-  { waiting, oldestMs }: Figures,
-): Element {
-  const behind = lag(lags);
-  const parts = [
-    behind && `Behind by ${behind} at the sources.`,
-    waiting > 0 && `${plural(waiting, "record")} in flight.`,
-  ].filter(Boolean);
-  const tone = parts.length === 0
-    ? "good"
-    : oldestMs < lateMs
-    ? "calm"
-    : "warn";
-  return h(
-    `p.notice.headline.${tone}`,
-    {},
-    h("b", {}, parts[0] || "No record is known to wait."),
-    parts[1] && ` ${parts[1]}`,
-    oldestMs > 0 && ` The oldest record has waited ${duration(oldestMs)}.`,
-  );
 }
 
 const phaseTones = {
@@ -216,9 +193,10 @@ function lettersLink(letters: number, pipeline: string, stage = ""): Child {
 }
 
 function stateOf(
-  { isTroubled, enabled, rate, waiting, oldestMs }: PipelineRow,
+  { isTroubled, tablesLeftOut, enabled, rate, waiting, oldestMs }: PipelineRow,
 ): Child {
-  const trouble = isTroubled && badge("bad", "in trouble");
+  const trouble = isTroubled ? badge("bad", "in trouble") : tablesLeftOut > 0 &&
+    badge("bad", `${plural(tablesLeftOut, "table")} left out`);
   if (!enabled) return [trouble, " ", badge("calm", "paused")];
   if (trouble) return trouble;
   if (oldestMs >= lateMs) return badge("warn", "behind");
@@ -236,6 +214,7 @@ function summary(shown: PipelineGraph): Child {
     `version ${version}`,
   ];
   return [
+    shown.isMirror && badge("calm", "mirror"),
     stateOf(shown),
     deadLetters > 0 &&
     link(
