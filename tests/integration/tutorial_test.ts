@@ -1,0 +1,32 @@
+/**
+ * Goal: the tutorial works as written, and prints what it shows. Method: its blocks are typed into one shell, in an
+ * empty folder. Free ports replace those of the page, and the tests' Python replaces the one that pip would fill.
+ */
+import { python } from "../connectors/servers/grpc_python.ts";
+import { root, withCommand } from "../fixtures/manual/manual_blocks.ts";
+import { Recipe } from "../fixtures/manual/recipe.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+
+testOrSkip(
+  python.missing,
+  "the tutorial prints what it shows",
+  () =>
+    inFolder(async (folder) => {
+      const page = Deno.readTextFileSync(`${root}docs/tutorial.md`);
+      await using tutorial = new Recipe(page, folder, {
+        PATH: `${python.bin}:${withCommand.PATH}`,
+        NO_COLOR: "1",
+      });
+      for (const address of new Set(page.match(/127\.0\.0\.1:\d+/g))) {
+        const free = `127.0.0.1:${freePort()}`;
+        tutorial.replace(address, free);
+        if (address.endsWith(":50051")) tutorial.env.CONVEYOR_ROUTER = free;
+      }
+      tutorial.replace(/^python3 -m venv .*/m.exec(page)![0], "");
+      // As in a terminal, `kill` then reaches all processes of a job.
+      await tutorial.shell("set -m");
+      await tutorial.run();
+    }),
+);
