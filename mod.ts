@@ -1,9 +1,28 @@
 /**
- * Conveyor as a library. `runOnce` runs a pipeline to the end of its input, and `RouterServer` keeps
- * pipelines running. This module also has clients for the router, and for transforms, sinks and
- * lookups in any language. Clients of the router take one address or those of a cluster.
- * `@conveyor/grpc/clients` has only the clients, `@conveyor/grpc/router` only the router, and
- * `@conveyor/grpc/connector` turns TypeScript functions into services.
+ * Conveyor as a library. Most programs need only these names:
+ *
+ * **Run pipelines**
+ * - {@link runOnce} runs a pipeline to the end of its input.
+ * - {@link RouterServer} keeps pipelines running.
+ * - {@link Pipeline} is the type of a pipeline. {@link OnceStage} adds your own data and code.
+ *
+ * **Work with records**
+ * - {@link FunctionRecord} is a record with `json` and `text`. {@link ConveyorRecord} has only its fields.
+ * - {@link RecordFunction} is the type of a function that changes records.
+ *
+ * **Call a router**
+ * - {@link SourceClient} pushes records.
+ * - {@link AdminClient} applies and inspects pipelines.
+ * - {@link DeadLetterClient} lists and replays dead letters.
+ *
+ * **Call a service in any language**
+ * - {@link TransformClient}, {@link SinkClient} and {@link LookupClient}.
+ *
+ * A call that fails throws a {@link ConveyorError}. The other names are mostly options and messages.
+ *
+ * `@conveyor/grpc/connector` turns functions into services, with `serveTransform`, `serveSink`,
+ * `serveLookup` and `serveSource`. `@conveyor/grpc/clients` has only the clients, and
+ * `@conveyor/grpc/router` only the router.
  *
  * @example Transform a batch of records
  * ```ts
@@ -14,7 +33,7 @@
  *   (record) => ({ ...record, recordType: record.recordType.toUpperCase() }),
  *   { address: "127.0.0.1:0" },
  * );
- * await using client = await TransformClient.connect(`http://${server.address}`, "upper");
+ * await using client = await TransformClient.connect(server.url, "upper");
  * const { results } = await client.processBatch({
  *   records: [{ id: { sourceId: "orders", sequenceNumber: 1n }, recordType: "order" }],
  * });
@@ -33,6 +52,14 @@ export type {
   OnceStage,
   RunOnceOptions,
 } from "./lib/command/once/run_once.ts";
+export type {
+  FunctionRecord,
+  RecordFunction,
+  ReturnedRecord,
+  TransformContext,
+  TransformOutput,
+} from "./lib/kit/serve_transform.ts";
+export type { SinkContext } from "./lib/kit/serve_sink.ts";
 export { Sidecar } from "./lib/sidecar/sidecar.ts";
 export type { SidecarAddresses } from "./lib/sidecar/running_sidecar.ts";
 export type {

@@ -3,8 +3,6 @@ import { requiredString } from "../lib/base/options.ts";
 import { Channel } from "../lib/net/channel.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
-import type { MessageInit } from "../proto/codec.ts";
-import type { Record } from "../proto/messages/common.ts";
 import type {
   BatchLookupResponse,
   Capabilities,
@@ -12,6 +10,7 @@ import type {
 } from "../proto/messages/lookup.ts";
 import { lookupService } from "../proto/services.ts";
 import { Client } from "./client.ts";
+import { type RecordInit, withPayload, withPayloads } from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /**
@@ -31,7 +30,7 @@ import { UnansweredRecords } from "./unanswered_records.ts";
  *   (record) => ({ city: names.get(record.metadata.airport ?? "") ?? "unknown" }),
  *   { address: "127.0.0.1:0" },
  * );
- * await using client = await LookupClient.connect(`http://${server.address}`, "airports");
+ * await using client = await LookupClient.connect(server.url, "airports");
  * const answer = await client.lookup(
  *   { id: { sourceId: "flights", sequenceNumber: 1n }, metadata: { airport: "SEA" } },
  *   ["airport"],
@@ -63,7 +62,7 @@ export class LookupClient extends Client {
 
   /** Looks up one record by the metadata fields in `keyFields`. */
   async lookup(
-    record: MessageInit<Record>,
+    record: RecordInit,
     keyFields: readonly string[] = [],
     options?: CallOptions,
   ): Promise<LookupResponse> {
@@ -72,7 +71,7 @@ export class LookupClient extends Client {
     answered.send(record, "record");
     const request = {
       lookupId: this.#lookupId,
-      inputRecord: record,
+      inputRecord: withPayload(record),
       keyFields,
     };
     const message = await this.call(method, request, options);
@@ -82,14 +81,18 @@ export class LookupClient extends Client {
 
   /** Looks up many records in one call. Resolves with one result for each, in any order. `id.tag` tells equal ids apart. */
   async batchLookup(
-    records: readonly MessageInit<Record>[],
+    records: readonly RecordInit[],
     keyFields: readonly string[] = [],
     options?: CallOptions,
   ): Promise<BatchLookupResponse> {
     const method = lookupService.methods.batchLookup;
     const answered = new UnansweredRecords(method.path);
     answered.sendAll(records, "records");
-    const request = { lookupId: this.#lookupId, records, keyFields };
+    const request = {
+      lookupId: this.#lookupId,
+      records: withPayloads(records),
+      keyFields,
+    };
     const message = await this.call(method, request, options);
     for (const result of message.results) answered.settle(result.originalId);
     answered.finish();

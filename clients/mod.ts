@@ -21,9 +21,18 @@ export type { Client } from "./client.ts";
 export { TransformClient } from "./transform_client.ts";
 export type {
   ProcessStreamOptions,
+  ReceivedBatch,
+  ReceivedResult,
   TransformConfig,
 } from "./transform_client.ts";
 export type { Records } from "./record_stream.ts";
+export type {
+  ConveyorRecord,
+  ReceivedRecord,
+  RecordBatchInit,
+  RecordInit,
+} from "./records.ts";
+export type { PayloadViews } from "../lib/data/payload_views.ts";
 export { SinkClient } from "./sink_client.ts";
 export type { WriteStreamOptions } from "./sink_client.ts";
 export { LookupClient } from "./lookup_client.ts";

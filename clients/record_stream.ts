@@ -9,6 +9,7 @@ import { streamEndTimeoutMs } from "./limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import type { Method } from "../proto/service.ts";
+import type { RecordInit } from "./records.ts";
 import { RecordWindow } from "./record_window.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 
@@ -41,8 +42,8 @@ export interface StreamProtocol<I, O, R> {
 
 /** A source of records. */
 export type Records =
-  | AsyncIterable<MessageInit<Record>>
-  | Iterable<MessageInit<Record>>;
+  | AsyncIterable<RecordInit>
+  | Iterable<RecordInit>;
 
 /** State of the sender. */
 interface Sent {

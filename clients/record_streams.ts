@@ -15,6 +15,7 @@ import {
   type Records,
   type StreamProtocol,
 } from "./record_stream.ts";
+import { withPayload } from "./records.ts";
 import { Resent } from "./resent.ts";
 import { keyOf } from "./unanswered_records.ts";
 
@@ -118,7 +119,7 @@ export async function* streamRecords<I, O, R>(
 /** The bytes are copied, as the caller may fill them again for its next record. */
 async function* entriesOf(records: Records): AsyncGenerator<Entry> {
   for await (const given of records) {
-    const record = { ...given, id: { ...given?.id } };
+    const record = { ...withPayload(given), id: { ...given?.id } };
     for (const field of ["payload", "key"] as const) {
       const bytes = record[field];
       if (bytes instanceof Uint8Array) record[field] = new Uint8Array(bytes);

@@ -5,7 +5,6 @@ import { Channel } from "../lib/net/channel.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { RecordBatch } from "../proto/messages/common.ts";
 import type {
   CapacityResponse,
   FlushResponse,
@@ -18,6 +17,7 @@ import { sinkService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import type { Records, StreamAnswer } from "./record_stream.ts";
 import { streamRecords } from "./record_streams.ts";
+import { batchWithPayloads, type RecordBatchInit } from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Options of `SinkClient.writeStream`. */
@@ -43,7 +43,7 @@ export interface WriteStreamOptions extends CallOptions {
  * await using server = await serveSink((record) => void stored.push(record.payload), {
  *   address: "127.0.0.1:0",
  * });
- * await using client = await SinkClient.connect(`http://${server.address}`, "archive");
+ * await using client = await SinkClient.connect(server.url, "archive");
  * const { results } = await client.writeBatch({
  *   records: [{ id: { sourceId: "orders", sequenceNumber: 1n }, payload: new Uint8Array(3) }],
  * });
@@ -78,7 +78,7 @@ export class SinkClient extends Client {
    * applies to every record.
    */
   async writeBatch(
-    batch: MessageInit<RecordBatch>,
+    batch: RecordBatchInit,
     write: MessageInit<WriteOptions> = {},
     options?: CallOptions,
   ): Promise<WriteBatchResponse> {
@@ -88,7 +88,7 @@ export class SinkClient extends Client {
     requiredObject("write", write);
     const request = {
       sinkId: this.#sinkId,
-      batch,
+      batch: batchWithPayloads(batch),
       options: { requireAck: true, ...write },
     };
     const message = await this.call(method, request, options);

@@ -24,6 +24,7 @@ import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
 import { RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
+import { type RecordInit, withPayloads } from "./records.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
@@ -79,7 +80,7 @@ export interface PushSummary {
  *   await using source = await SourceClient.connect(url, "orders");
  *   const outcomes = await source.push(lines.map((line, at) => ({
  *     id: { sequenceNumber: BigInt(at + 1) },
- *     payload: new TextEncoder().encode(line),
+ *     text: line,
  *   })));
  *   return outcomes.filter(({ error }) => error === "").length;
  * }
@@ -96,7 +97,7 @@ export interface PushSummary {
  *   );
  *   await source.push(lines.map((line, at) => ({
  *     id: { sequenceNumber: BigInt(at + 1) },
- *     payload: new TextEncoder().encode(line),
+ *     text: line,
  *   })));
  * }
  * ```
@@ -199,9 +200,10 @@ export class SourceClient implements AsyncDisposable {
    * seen in their partition. A sidecar needs numbers.
    */
   async push(
-    records: readonly MessageInit<Record>[],
+    records: readonly RecordInit[],
   ): Promise<readonly RecordOutcome[]> {
-    return await (this.#numbers?.push(records) ?? this.#add(records));
+    const sent = withPayloads(records);
+    return await (this.#numbers?.push(sent) ?? this.#add(sent));
   }
 
   #add(

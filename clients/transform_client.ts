@@ -1,11 +1,10 @@
 /** Calls a transform service, and checks that it returns one result for each record. */
 import { requiredObject, requiredString } from "../lib/base/options.ts";
+import { withViews } from "../lib/data/plain_views.ts";
 import { requireCallOptions } from "../lib/net/call_options.ts";
 import { Channel } from "../lib/net/channel.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
-import type { MessageInit } from "../proto/codec.ts";
-import type { RecordBatch } from "../proto/messages/common.ts";
 import type {
   Capabilities,
   ProcessBatchResponse,
@@ -16,10 +15,27 @@ import { transformService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import type { Records, StreamAnswer } from "./record_stream.ts";
 import { streamRecords } from "./record_streams.ts";
+import {
+  batchWithPayloads,
+  type ReceivedRecord,
+  type RecordBatchInit,
+} from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Settings that a transform gets with its records. */
 export type TransformConfig = { readonly [name: string]: string };
+
+/** A `TransformResult` whose records have `json` and `text`. */
+export interface ReceivedResult extends TransformResult {
+  /** The records that replace the original. */
+  outputRecords: ReceivedRecord[];
+}
+
+/** A `ProcessBatchResponse` whose records have `json` and `text`. */
+export interface ReceivedBatch extends ProcessBatchResponse {
+  /** One result for each record. */
+  results: ReceivedResult[];
+}
 
 /** Options of `TransformClient.processStream`. */
 export interface ProcessStreamOptions extends CallOptions {
@@ -40,9 +56,9 @@ export interface ProcessStreamOptions extends CallOptions {
  * import { serveTransform } from "@conveyor/grpc/connector";
  *
  * await using server = await serveTransform((record) => record, { address: "127.0.0.1:0" });
- * await using client = await TransformClient.connect(`http://${server.address}`, "my-transform");
+ * await using client = await TransformClient.connect(server.url, "my-transform");
  * const { results } = await client.processBatch({
- *   records: [{ id: { sourceId: "orders", sequenceNumber: 1n }, payload: new Uint8Array(3) }],
+ *   records: [{ id: { sourceId: "orders", sequenceNumber: 1n }, json: { total: 3 } }],
  * });
  * console.log(results[0]?.status); // 1: TransformStatus.Success
  * ```
@@ -74,22 +90,22 @@ export class TransformClient extends Client {
 
   /** Transforms a batch. Resolves with one result for each record, in any order. `id.tag` tells equal ids apart. */
   async processBatch(
-    batch: MessageInit<RecordBatch>,
+    batch: RecordBatchInit,
     config: TransformConfig = {},
     options?: CallOptions,
-  ): Promise<ProcessBatchResponse> {
+  ): Promise<ReceivedBatch> {
     const method = transformService.methods.processBatch;
     const answered = new UnansweredRecords(method.path);
     answered.sendAll(requiredObject("batch", batch).records, "batch.records");
     const request = {
       transformId: this.#transformId,
-      inputBatch: batch,
+      inputBatch: batchWithPayloads(batch),
       transformConfig: config,
     };
     const message = await this.call(method, request, options);
     for (const result of message.results) answered.settle(result.originalId);
     answered.finish();
-    return message;
+    return { ...message, results: message.results.map(received) };
   }
 
   /**
@@ -100,7 +116,7 @@ export class TransformClient extends Client {
   processStream(
     records: Records,
     options: ProcessStreamOptions = {},
-  ): AsyncGenerator<TransformResult, void, void> {
+  ): AsyncGenerator<ReceivedResult, void, void> {
     const { config = {} } = requireCallOptions(options);
     const transformId = this.#transformId;
     return streamRecords(
@@ -124,10 +140,16 @@ export class TransformClient extends Client {
   }
 }
 
+function received(result: TransformResult): ReceivedResult {
+  return { ...result, outputRecords: result.outputRecords.map(withViews) };
+}
+
 function readAnswer(
   { ready, result, completed }: ProcessStreamResponse,
-): StreamAnswer<TransformResult> {
+): StreamAnswer<ReceivedResult> {
   if (ready) return { kind: "ready", credits: ready.bufferCapacity };
-  if (result) return { kind: "result", id: result.originalId, result };
+  if (result) {
+    return { kind: "result", id: result.originalId, result: received(result) };
+  }
   return { kind: completed ? "done" : "other" };
 }

@@ -158,3 +158,12 @@ function isTcp(text: string, portMin: number): boolean {
 function isHost(host: string): boolean {
   return (ipv6.test(host) || name.test(host)) && URL.canParse(`http://${host}`);
 }
+
+/** The URL at which this machine reaches a server that listens on `address`. */
+export function listenerUrl(address: string, hasTls: boolean): string {
+  if (address.startsWith("unix:")) return address;
+  // Windows cannot dial the address that stands for all interfaces.
+  const near = address.replace(/^0\.0\.0\.0:/, "127.0.0.1:")
+    .replace(/^\[::\]:/, "[::1]:");
+  return `${hasTls ? "https" : "http"}://${near}`;
+}

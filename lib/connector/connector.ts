@@ -14,7 +14,7 @@
  *   (record) => ({ ...record, recordType: record.recordType.toUpperCase() }),
  *   { address: "127.0.0.1:0" },
  * );
- * console.log(`transform on ${server.address}`);
+ * console.log(`transform on ${server.url}`);
  * ```
  *
  * @module
@@ -40,8 +40,9 @@ export type {
   RpcServerOptions,
   ServerTlsOptions,
 } from "../net/rpc/server_options.ts";
+export type { ConveyorRecord } from "../../clients/records.ts";
 export { serveTransform } from "../kit/serve_transform.ts";
-export type { PayloadViews } from "../function/payload_views.ts";
+export type { PayloadViews } from "../data/payload_views.ts";
 export type {
   FunctionRecord,
   RecordFunction,

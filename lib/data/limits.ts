@@ -15,3 +15,5 @@ export const layoutMissesMax = 64;
 export const layoutDocumentBytesMax = 16 * 1024;
 /** A text that is cut from a document keeps the document in memory. So a longer one is parsed whole. */
 export const slicedDocumentCharsMax = 2_048;
+/** A buffer for output that has grown beyond this size is freed after its use. */
+export const spareOutputBytesMax = 2 * 1024 * 1024;

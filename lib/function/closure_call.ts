@@ -5,7 +5,7 @@ import { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../data/function_answer.ts";
 import { functionBatchBytesMax, functionBatchMsMax } from "./sandbox/limits.ts";
-import { outputsOf, type ViewedRecord } from "./payload_views.ts";
+import { outputsOf, type ViewedRecord } from "../data/payload_views.ts";
 import { configOf, RecordCodec } from "./sandbox/record_codec.ts";
 
 type Closure = (

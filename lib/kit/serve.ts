@@ -5,6 +5,7 @@
  * deadline, and each can take all of the time.
  */
 import type { MethodTypes, Service } from "../../proto/service.ts";
+import { listenerUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
 import { messageOf } from "../base/errors.ts";
 import { log } from "../base/log.ts";
@@ -79,6 +80,8 @@ export interface ConnectorOptions extends RpcServerOptions {
 export interface Connector extends AsyncDisposable {
   /** The address to dial, with the actual port. */
   readonly address: string;
+  /** The URL for a client on this machine, such as `http://127.0.0.1:50051`. With TLS it has `https`. */
+  readonly url: string;
   /**
    * Resolves when the server has closed and the last call of its functions has ended. A function that
    * ignores its signal gets 5 s beyond `drainTimeoutMs`.
@@ -208,11 +211,13 @@ export async function serveHandlers<
     await stop();
     throw error;
   }
-  return connectorOf(bound, stop, running, signals);
+  const url = listenerUrl(bound, options.tls !== undefined);
+  return connectorOf(bound, url, stop, running, signals);
 }
 
 function connectorOf(
   address: string,
+  url: string,
   stop: () => Promise<void>,
   running: RunningWork,
   signals: boolean,
@@ -237,7 +242,7 @@ function connectorOf(
     return closing;
   };
   const stopListening = signals ? onEndSignal(() => void close()) : undefined;
-  return { address, finished, close, [Symbol.asyncDispose]: close };
+  return { address, url, finished, close, [Symbol.asyncDispose]: close };
 }
 
 /** Calls `onError`, and ignores what that throws. */

@@ -3,7 +3,7 @@
  * exactly one answer.
  */
 import type { MessageInit } from "../../proto/codec.ts";
-import type { Record } from "../../proto/messages/common.ts";
+import type { ConveyorRecord } from "../../clients/records.ts";
 import {
   type LookupResponse,
   type LookupServiceMethods,
@@ -13,6 +13,7 @@ import { lookupService } from "../../proto/services.ts";
 import { systemClock } from "../base/clock.ts";
 import { invalidArgument, messageOf, quote } from "../base/errors.ts";
 import { requiredFunction } from "../base/options.ts";
+import { withViews } from "../data/plain_views.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import { isOutage, workInOrder } from "./record_order.ts";
 import { requireId } from "./require_id.ts";
@@ -23,6 +24,7 @@ import {
   type ResolvedConnectorOptions,
   serveHandlers,
 } from "./serve.ts";
+import type { FunctionRecord } from "./serve_transform.ts";
 
 /** The data found, by name. `null` or `undefined` if nothing was found. */
 export type LookupOutput =
@@ -32,10 +34,10 @@ export type LookupOutput =
 
 /**
  * The function that `serveLookup` serves. `keyFields` are the metadata fields that the pipeline
- * looks up by.
+ * looks up by. With `FunctionRecord` as `R`, it can read `json` and `text`.
  */
-export type LookupFunction = (
-  record: Record,
+export type LookupFunction<R extends ConveyorRecord = ConveyorRecord> = (
+  record: R,
   keyFields: readonly string[],
   signal: AbortSignal,
 ) => LookupOutput | Promise<LookupOutput>;
@@ -55,11 +57,12 @@ export type LookupFunction = (
  *   const city = cities.get(record.metadata.airport ?? "");
  *   return city === undefined ? null : { city };
  * }, { address: "127.0.0.1:0" });
- * console.log(`lookup on ${server.address}`);
+ * console.log(`lookup on ${server.url}`);
  * ```
  */
-export async function serveLookup(
-  lookup: LookupFunction,
+// deno-lint-ignore no-explicit-any
+export async function serveLookup<Json = any>(
+  lookup: LookupFunction<FunctionRecord<Json>>,
   options: ConnectorOptions = {},
 ): Promise<Connector> {
   requiredFunction("lookup", lookup);
@@ -77,7 +80,7 @@ export async function serveLookup(
 }
 
 function handlersOf(
-  lookup: LookupFunction,
+  lookup: LookupFunction<FunctionRecord>,
   { id, concurrency, order }: ResolvedConnectorOptions,
 ): Handlers<LookupServiceMethods> {
   return {
@@ -125,8 +128,8 @@ type Answered = MessageInit<LookupResponse> & {
  * (`throwsOutage`).
  */
 async function answerOf(
-  lookup: LookupFunction,
-  record: Record,
+  lookup: LookupFunction<FunctionRecord>,
+  record: ConveyorRecord,
   keyFields: readonly string[],
   signal: AbortSignal,
   throwsOutage = false,
@@ -144,7 +147,7 @@ async function answerOf(
     ),
   });
   try {
-    const found = await lookup(record, keyFields, signal);
+    const found = await lookup(withViews(record), keyFields, signal);
     if (found === null || found === undefined) {
       return answered(LookupStatus.NotFound, {});
     }

@@ -1,6 +1,6 @@
 /** Serves a function that stores records as a sink. */
 import type { MessageInit } from "../../proto/codec.ts";
-import type { Record } from "../../proto/messages/common.ts";
+import type { ConveyorRecord } from "../../clients/records.ts";
 import type {
   CapacityResponse,
   WriteOptions,
@@ -15,6 +15,7 @@ import {
   resolveConnectorOptions,
   serveHandlers,
 } from "./serve.ts";
+import type { FunctionRecord } from "./serve_transform.ts";
 import { flushesOf, sinkHandlers } from "./sink_service.ts";
 
 /** What a sink function gets besides its records. */
@@ -25,16 +26,16 @@ export interface SinkContext {
   readonly signal: AbortSignal;
 }
 
-/** Stores one record. When it resolves, the record counts as written. */
-export type SinkFunction = (
-  record: Record,
+/** Stores one record. When it resolves, the record counts as written. With `FunctionRecord` as `R`, it can read `json` and `text`. */
+export type SinkFunction<R extends ConveyorRecord = ConveyorRecord> = (
+  record: R,
   context: SinkContext,
 ) => void | Promise<void>;
 
 /** A sink with more than one function. It has either `write` or `writeBatch`. */
-export interface SinkHandlers {
+export interface SinkHandlers<R extends ConveyorRecord = ConveyorRecord> {
   /** Stores one record. */
-  readonly write?: SinkFunction;
+  readonly write?: SinkFunction<R>;
   /**
    * Stores a whole batch. If only some records fail, resolve with one element per record:
    * `undefined` if it was written, an error if it failed, or `notTried` if it was held back because
@@ -43,7 +44,7 @@ export interface SinkHandlers {
    * batch in halves until it has found the bad record. `Unavailable`: it waits.
    */
   readonly writeBatch?: (
-    records: readonly Record[],
+    records: readonly R[],
     context: SinkContext,
   ) => Promise<readonly (Error | typeof notTried | undefined)[] | void>;
   /**
@@ -76,13 +77,14 @@ export interface SinkHandlers {
  *
  * const lines: string[] = [];
  * await using server = await serveSink((record) => {
- *   lines.push(new TextDecoder().decode(record.payload));
+ *   lines.push(record.text);
  * }, { address: "127.0.0.1:0" });
- * console.log(`sink on ${server.address}`);
+ * console.log(`sink on ${server.url}`);
  * ```
  */
-export async function serveSink(
-  sink: SinkFunction | SinkHandlers,
+// deno-lint-ignore no-explicit-any
+export async function serveSink<Json = any>(
+  sink: SinkFunction<FunctionRecord<Json>> | SinkHandlers<FunctionRecord<Json>>,
   options: ConnectorOptions = {},
 ): Promise<Connector> {
   const resolved = resolveConnectorOptions(options);

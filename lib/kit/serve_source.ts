@@ -1,6 +1,7 @@
 /** Serves a stream of records as a source that a router pulls from. */
 import type { MessageInit } from "../../proto/codec.ts";
-import type { Record, Watermark } from "../../proto/messages/common.ts";
+import type { ConveyorRecord } from "../../clients/records.ts";
+import type { Watermark } from "../../proto/messages/common.ts";
 import type { RecordAck } from "../../proto/messages/source.ts";
 import { sourceService } from "../../proto/services.ts";
 import { invalidArgument } from "../base/errors.ts";
@@ -52,7 +53,7 @@ export interface PullStart {
  */
 export type SourceFunction = (
   start: PullStart,
-) => AsyncIterable<MessageInit<Record>>;
+) => AsyncIterable<MessageInit<ConveyorRecord>>;
 
 /** A source with more than one function. */
 export interface SourceHandlers {

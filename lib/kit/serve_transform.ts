@@ -4,7 +4,7 @@
  * means that the service cannot work now.
  */
 import type { MessageInit } from "../../proto/codec.ts";
-import type { Record } from "../../proto/messages/common.ts";
+import type { ConveyorRecord } from "../../clients/records.ts";
 import {
   type ProcessStreamRequest,
   type ProcessStreamResponse,
@@ -25,11 +25,15 @@ import {
   type Output,
   outputsOf,
   type PayloadViews,
-} from "../function/payload_views.ts";
+} from "../data/payload_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import { encodableResults } from "./encodable_results.ts";
-import { type PlainRecord, withoutViews, withViews } from "./plain_views.ts";
+import {
+  type PlainRecord,
+  withoutViews,
+  withViews,
+} from "../data/plain_views.ts";
 import {
   heldBack,
   isOutage,
@@ -61,12 +65,17 @@ export interface TransformContext {
   readonly signal: AbortSignal;
 }
 
-/** A record as a transform gets it: with `json`, `text` and `bytes` as views of its payload. */
-export interface FunctionRecord extends Record, PayloadViews {}
+/** A record as a function, a sink or a lookup gets it: with `json`, `text` and `bytes` as views of its payload. */
+// deno-lint-ignore no-explicit-any
+export interface FunctionRecord<Json = any>
+  extends ConveyorRecord, PayloadViews<Json> {}
 
 /** A record as a transform returns it. A changed view becomes the payload; two are an error. */
-export interface ReturnedRecord
-  extends Omit<MessageInit<Record>, "key">, Partial<PayloadViews> {
+// deno-lint-ignore no-explicit-any
+export interface ReturnedRecord<Json = any>
+  extends
+    Omit<MessageInit<ConveyorRecord>, "key">,
+    Partial<PayloadViews<Json>> {
   /** The key. A string is sent as UTF-8. */
   readonly key?: Uint8Array | string | undefined;
 }
@@ -76,27 +85,33 @@ export interface ReturnedRecord
  * keeps the id of the original. Returning nothing, as a function without `return` does, is an
  * error: otherwise the record would be lost.
  */
-export type TransformOutput<Out = MessageInit<Record>> =
+export type TransformOutput<Out = MessageInit<ConveyorRecord>> =
   | Out
   | readonly Out[]
   | null;
 
 /** The function or object that `serveTransform` serves. */
 export type TransformFunction = (
-  record: Record,
+  record: ConveyorRecord,
   context: TransformContext,
 ) => TransformOutput | Promise<TransformOutput>;
 
-/** A `TransformFunction` that uses the views of the payload. A `function` stage exports one. */
-export type RecordFunction = (
-  record: FunctionRecord,
+/** A `TransformFunction` that uses the views of the payload. A `function` stage exports one. `In` and `Out` are the types of `json`. */
+// deno-lint-ignore no-explicit-any
+export type RecordFunction<In = any, Out = In> = (
+  record: FunctionRecord<In>,
   context: TransformContext,
-) => TransformOutput<ReturnedRecord> | Promise<TransformOutput<ReturnedRecord>>;
+) =>
+  | TransformOutput<ReturnedRecord<Out>>
+  | Promise<TransformOutput<ReturnedRecord<Out>>>;
 
 /**
  * A transform of whole batches, for models and stores that are faster with many records at once.
  */
-export interface TransformHandlers {
+export interface TransformHandlers<
+  R extends ConveyorRecord = ConveyorRecord,
+  Returned = MessageInit<ConveyorRecord>,
+> {
   /**
    * Returns one output for each record, in order. An `Error` fails its record. `notTried` means
    * that the record was held back because an earlier record of the same key failed. A throw, or a
@@ -105,9 +120,11 @@ export interface TransformHandlers {
    * halves until it has found the bad record. `Unavailable`: it waits.
    */
   readonly transformBatch: (
-    records: readonly Record[],
+    records: readonly R[],
     context: TransformContext,
-  ) => Promise<readonly (TransformOutput | Error | typeof notTried)[]>;
+  ) => Promise<
+    readonly (TransformOutput<Returned> | Error | typeof notTried)[]
+  >;
 }
 
 /** Options of `serveTransform`. */
@@ -132,11 +149,17 @@ export interface TransformOptions extends ConnectorOptions {
  *   if (record.payload.length === 0) return null; // filtered
  *   return { ...record, recordType: record.recordType.toUpperCase() };
  * }, { address: "127.0.0.1:0" });
- * console.log(`transform on ${server.address}`);
+ * console.log(`transform on ${server.url}`);
  * ```
  */
-export async function serveTransform(
-  transform: RecordFunction | TransformHandlers,
+// deno-lint-ignore no-explicit-any
+export async function serveTransform<In = any, Out = In>(
+  transform:
+    | RecordFunction<NoInfer<In>, NoInfer<Out>>
+    | TransformHandlers<
+      FunctionRecord<NoInfer<In>>,
+      ReturnedRecord<NoInfer<Out>>
+    >,
   options: TransformOptions = {},
 ): Promise<Connector> {
   const resolved = resolveConnectorOptions(options);
@@ -163,7 +186,7 @@ type Result = MessageInit<TransformResult>;
 
 /** One result for each record. Rejects only if the service cannot work at all. */
 type Work = (
-  records: readonly Record[],
+  records: readonly ConveyorRecord[],
   config: TransformContext["config"],
   call: CallContext,
   acceptsNotTried: boolean,
@@ -180,7 +203,7 @@ function oneByOne(
       { concurrency, order, acceptsNotTried, call },
       async (record) => {
         try {
-          const viewed = withViews({ ...record });
+          const viewed = withViews(record);
           return resultOf(record, await transform(viewed, context), viewed);
         } catch (error) {
           // The record is not to blame, so the router must wait instead of making it a dead letter.
@@ -194,19 +217,22 @@ function oneByOne(
   };
 }
 
-function together({ transformBatch }: TransformHandlers): Work {
+function together(
+  { transformBatch }: TransformHandlers<FunctionRecord, ReturnedRecord>,
+): Work {
   requiredFunction("transform.transformBatch", transformBatch);
   return async (records, config, { signal }, acceptsNotTried) => {
     try {
-      const outputs = await transformBatch(records, { config, signal });
-      if (outputs.length !== records.length) {
+      const viewed = records.map(withViews);
+      const outputs = await transformBatch(viewed, { config, signal });
+      if (outputs.length !== viewed.length) {
         throw new TypeError(
           `the transform returned ${outputs.length} outputs for ${records.length} records`,
         );
       }
-      return records.map((record, i) => {
+      return viewed.map((record, i) => {
         const output = outputs[i];
-        if (output !== notTried) return resultOf(record, output);
+        if (output !== notTried) return resultOf(record, output, record);
         return acceptsNotTried ? leftOut(record) : errorOf(record, heldBack);
       });
     } catch (error) {
@@ -277,9 +303,9 @@ function handlersOf(
 }
 
 function resultOf(
-  record: Record,
+  record: ConveyorRecord,
   output: unknown,
-  viewed?: PlainRecord,
+  viewed: PlainRecord,
 ): Result {
   try {
     const outputs = outputsOf(output);
@@ -287,7 +313,7 @@ function resultOf(
       originalId: record.id,
       status: statusOf(outputs.length),
       outputRecords: outputs.map((each) =>
-        withOrigin(viewed ? withoutViews(each, viewed) : each, record)
+        withOrigin(withoutViews(each, viewed), record)
       ),
     };
   } catch (error) {
@@ -295,11 +321,11 @@ function resultOf(
   }
 }
 
-function leftOut(record: Record): Result {
+function leftOut(record: ConveyorRecord): Result {
   return { originalId: record.id, notTried: true };
 }
 
-function errorOf(record: Record, error: unknown): Result {
+function errorOf(record: ConveyorRecord, error: unknown): Result {
   return {
     originalId: record.id,
     status: TransformStatus.Error,
@@ -308,12 +334,17 @@ function errorOf(record: Record, error: unknown): Result {
 }
 
 /** The codec checks the fields of the result. */
-function withOrigin(made: Output, origin: Record): MessageInit<Record> {
+function withOrigin(
+  made: Output,
+  origin: ConveyorRecord,
+): MessageInit<ConveyorRecord> {
   const { payload } = made;
   const cells = origin.cells && payload instanceof Uint8Array
     ? markAfter(origin.cells, origin.payload, payload)
     : origin.cells;
-  const record = (cells ? { cells, ...made } : made) as MessageInit<Record>;
+  const record = (cells ? { cells, ...made } : made) as MessageInit<
+    ConveyorRecord
+  >;
   return record.id?.sourceId ? record : { ...record, id: origin.id };
 }
 

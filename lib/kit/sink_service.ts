@@ -15,6 +15,7 @@ import {
 import { sinkService } from "../../proto/services.ts";
 import { ConveyorError, messageOf } from "../base/errors.ts";
 import { blame } from "../base/retry.ts";
+import { withViews } from "../data/plain_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import {
@@ -28,12 +29,13 @@ import {
 import { requireId } from "./require_id.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { SinkContext, SinkFunction, SinkHandlers } from "./serve_sink.ts";
+import type { FunctionRecord } from "./serve_transform.ts";
 import { SinkFlush } from "./sink_flush.ts";
 
 type Outcome = MessageInit<RecordWriteResult> & { readonly success: boolean };
 
 export function sinkHandlers(
-  sink: SinkHandlers,
+  sink: SinkHandlers<FunctionRecord>,
   { id, concurrency, order, report }: Pick<
     ResolvedConnectorOptions,
     "id" | "concurrency" | "order" | "report"
@@ -42,10 +44,11 @@ export function sinkHandlers(
   flushes: SinkFlush = flushesOf(sink, report),
 ): Handlers<SinkServiceMethods> {
   const write = (
-    records: readonly Record[],
+    given: readonly Record[],
     options: WriteOptions | undefined,
     call: CallContext,
   ): Promise<Outcome[]> => {
+    const records = given.map(withViews);
     const context = { options, signal: call.signal };
     if (sink.writeBatch) {
       return flushes.during(writeTogether(sink.writeBatch, records, context));
@@ -108,7 +111,7 @@ export function sinkHandlers(
 }
 
 export function flushesOf(
-  sink: SinkHandlers,
+  sink: Pick<SinkHandlers, "flush">,
   report: ResolvedConnectorOptions["report"],
 ): SinkFlush {
   return new SinkFlush(
@@ -118,8 +121,8 @@ export function flushesOf(
 }
 
 async function writeEach(
-  write: SinkFunction,
-  records: readonly Record[],
+  write: SinkFunction<FunctionRecord>,
+  records: readonly FunctionRecord[],
   context: SinkContext,
   how: BatchWork,
 ): Promise<Outcome[]> {
@@ -128,7 +131,7 @@ async function writeEach(
     how,
     async (record) => {
       try {
-        await write(record, context);
+        await write(record as FunctionRecord, context);
         return written(record);
       } catch (error) {
         // No record is to blame. Older routers understand that only for a whole batch.
@@ -142,8 +145,8 @@ async function writeEach(
 }
 
 async function writeTogether(
-  writeBatch: NonNullable<SinkHandlers["writeBatch"]>,
-  records: readonly Record[],
+  writeBatch: NonNullable<SinkHandlers<FunctionRecord>["writeBatch"]>,
+  records: readonly FunctionRecord[],
   context: SinkContext,
 ): Promise<Outcome[]> {
   try {

@@ -3,7 +3,6 @@ import { sinkService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
 import { systemScheduler } from "../base/scheduler.ts";
-import { withViews } from "../kit/plain_views.ts";
 import type { SinkContext } from "../kit/serve_sink.ts";
 import type { FunctionRecord, RecordFunction } from "../kit/serve_transform.ts";
 import { sinkHandlers } from "../kit/sink_service.ts";
@@ -33,8 +32,7 @@ export function sinkInstance(
 ): ServiceInstance<"sink"> {
   const { writeBatch } = sinkHandlers(
     {
-      write: async (record, context) =>
-        void await write(withViews({ ...record }), context),
+      write: async (record, context) => void await write(record, context),
     },
     { id, concurrency: 1, order: "key", report: () => {} },
     false,

@@ -4,6 +4,7 @@
  */
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
 import type { Applied } from "../../clients/pipeline_init.ts";
+import { listenerUrl } from "../base/address_forms.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
@@ -33,8 +34,8 @@ import { RunningRouter } from "./running_router.ts";
  *   httpAddr: "",
  *   dataDir,
  * });
- * const { grpc } = await router.start();
- * console.log(`a router on ${grpc}`);
+ * await router.start();
+ * console.log(`a router on ${router.url}`);
  * ```
  */
 export class RouterServer implements AsyncDisposable {
@@ -42,6 +43,7 @@ export class RouterServer implements AsyncDisposable {
   readonly #stopped = Promise.withResolvers<void>();
   readonly #stopping = new AbortController();
   #starting: Promise<RunningRouter> | undefined;
+  #url: string | undefined;
   #closing: Promise<void> | undefined;
   /** Why the node stopped by itself. */
   #failure: Error | undefined;
@@ -66,6 +68,8 @@ export class RouterServer implements AsyncDisposable {
     try {
       const running = await this.#starting;
       routerParts.set(this, running.parts);
+      const hasTls = this.#options.grpc.tls !== undefined;
+      this.#url = listenerUrl(running.addresses.grpc, hasTls);
       return running.addresses;
     } catch (error) {
       // Other errors of the start are consequences of this one.
@@ -93,6 +97,12 @@ export class RouterServer implements AsyncDisposable {
     );
     const context = { signal, metadata: {}, peer: "", caller: "RouterServer" };
     return await applyInside(parts, loaded, context);
+  }
+
+  /** The URL for a client on this machine, such as `http://127.0.0.1:50051`. The router must have started. */
+  get url(): string {
+    if (this.#url === undefined) throw this.#notRunning("get the URL");
+    return this.#url;
   }
 
   /** The coordinator of sidecars that this router serves. The router must have started. */

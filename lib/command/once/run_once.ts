@@ -24,23 +24,25 @@ import type {
 } from "../../../clients/forms/pipeline.ts";
 import { onceWaitMs } from "../../../clients/limits.ts";
 
-/** A `Pipeline` whose stages can also be data and code of the calling program. */
-export interface OncePipeline extends Omit<Pipeline, "stages"> {
+/** A `Pipeline` whose stages can also be data and code of the calling program. `Json` is the type of `json` in all of them. */
+// deno-lint-ignore no-explicit-any
+export interface OncePipeline<Json = any> extends Omit<Pipeline, "stages"> {
   /** The stages, with at least one source and one sink. */
-  stages?: ReadonlyArray<OnceStage> | undefined;
+  stages?: ReadonlyArray<OnceStage<Json>> | undefined;
 }
 
-/** A stage of a `OncePipeline`. Closures run in the calling process, on one record at a time in each lane. */
-export interface OnceStage
+/** A stage of a `OncePipeline`. Closures run in the calling process, on one record at a time in each lane. `In` is the type of the `json` that it gets, and `Out` of the one that it gives. */
+// deno-lint-ignore no-explicit-any
+export interface OnceStage<In = any, Out = In>
   extends Omit<PipelineStage, "source" | "function" | "sink"> {
   /** Each item becomes the JSON payload of a record. A throw ends the run after the earlier items. */
-  source?: PipelineStage["source"] | Iterable<unknown> | AsyncIterable<unknown>;
+  source?: PipelineStage["source"] | Iterable<Out> | AsyncIterable<Out>;
   /** If a closure throws, its record becomes a dead letter. */
-  function?: PipelineStage["function"] | RecordFunction;
+  function?: PipelineStage["function"] | RecordFunction<In, Out>;
   /** A record is written when the callback has returned. If it throws, the record is retried. */
   sink?:
     | PipelineStage["sink"]
-    | ((record: FunctionRecord, context: SinkContext) => unknown);
+    | ((record: FunctionRecord<In>, context: SinkContext) => unknown);
 }
 
 /** Options of `runOnce`. */
@@ -141,8 +143,9 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
  * }
  * ```
  */
-export async function runOnce(
-  given: OncePipeline | string,
+// deno-lint-ignore no-explicit-any
+export async function runOnce<Json = any>(
+  given: OncePipeline<NoInfer<Json>> | string,
   options: RunOnceOptions = {},
 ): Promise<OnceResult> {
   requireDeno("run a pipeline", "conveyor once");

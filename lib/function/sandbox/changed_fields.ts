@@ -6,7 +6,7 @@ import {
   type Output,
   requireBytes,
   requireText,
-} from "../payload_views.ts";
+} from "../../data/payload_views.ts";
 
 type Fields = { readonly [name: string]: unknown };
 

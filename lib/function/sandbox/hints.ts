@@ -5,7 +5,7 @@
 import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import { JsonParts, scanJson } from "../../data/json_scan.ts";
-import { defineField, ViewedRecord } from "../payload_views.ts";
+import { defineField, ViewedRecord } from "../../data/payload_views.ts";
 import { namedRecordsEvery, namedRecordsFirst } from "./limits.ts";
 import type { LoadedFunction } from "./load_function.ts";
 import { hintStart } from "./protocol.ts";

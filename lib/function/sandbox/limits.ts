@@ -14,8 +14,6 @@ export const functionBatchBytesMax = 4 * 1024 * 1024;
 export const functionResultBytesMax = 60 * 1024 * 1024;
 /** Time between two checks while a function has no records. A thread of its own could still run. */
 export const functionIdleWatchMs = 250;
-/** A buffer for output that has grown beyond this size is freed after its use. */
-export const functionSpareBytesMax = 2 * 1024 * 1024;
 /**
  * After requests of this many bytes, a process collects its garbage between two batches, when little is
  * alive. By itself V8 would keep 32 MiB of old requests.

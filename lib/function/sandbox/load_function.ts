@@ -2,7 +2,7 @@
 import { messageOf, quote } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { linesOf, originAt, type Span } from "../bundle_lines.ts";
-import type { ViewedRecord } from "../payload_views.ts";
+import type { ViewedRecord } from "../../data/payload_views.ts";
 import { withHints } from "./hints.ts";
 import { type FunctionSecrets, readFrame } from "./protocol.ts";
 import { reportRoundings } from "./rounding.ts";

@@ -18,7 +18,7 @@ import {
   type Output,
   type Payload,
   ViewedRecord,
-} from "../payload_views.ts";
+} from "../../data/payload_views.ts";
 import {
   writeChangedField,
   writeMetadata,

@@ -12,9 +12,9 @@ import {
   functionGarbageBytesMax,
   functionLoadTimeoutMs,
   functionResultBytesMax,
-  functionSpareBytesMax,
 } from "./limits.ts";
-import { outputsOf, type ViewedRecord } from "../payload_views.ts";
+import { spareOutputBytesMax } from "../../data/limits.ts";
+import { outputsOf, type ViewedRecord } from "../../data/payload_views.ts";
 import {
   describeError,
   type LoadedFunction,
@@ -129,7 +129,7 @@ function receive(limitMs: number): Uint8Array<ArrayBuffer> {
 
 function send(): void {
   sendFrame(out);
-  if (out.bytes.length > functionSpareBytesMax) out = new ByteWriter();
+  if (out.bytes.length > spareOutputBytesMax) out = new ByteWriter();
 }
 
 function msSince(watchedMs: number): number {

@@ -5,7 +5,7 @@ import { ByteWriter } from "../../../data/byte_writer.ts";
 import { writeJson } from "../../../data/json_writer.ts";
 import { functionCursorBytesMax } from "../limits.ts";
 import type { PageRequest, Reply } from "../../network_protocol.ts";
-import { isPlainObject } from "../../payload_views.ts";
+import { isPlainObject } from "../../../data/payload_views.ts";
 import { describeError } from "../load_function.ts";
 import { RecordCodec } from "../record_codec.ts";
 import { writeOutputs } from "./outputs.ts";

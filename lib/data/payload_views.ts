@@ -5,19 +5,19 @@
 import type { Record, RecordId } from "../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../proto/utf8.ts";
 import { quote } from "../base/errors.ts";
-import { ByteWriter, viewOf } from "../data/byte_writer.ts";
-import { UnwritableValue } from "../data/json_digits.ts";
-import { JsonDocument } from "../data/json_document.ts";
-import { syntaxFault } from "../data/json_reader.ts";
-import type { JsonSource } from "../data/json_scan.ts";
-import { writeJson } from "../data/json_writer.ts";
-import { functionSpareBytesMax } from "./sandbox/limits.ts";
+import { ByteWriter, viewOf } from "./byte_writer.ts";
+import { UnwritableValue } from "./json_digits.ts";
+import { JsonDocument } from "./json_document.ts";
+import { syntaxFault } from "./json_reader.ts";
+import type { JsonSource } from "./json_scan.ts";
+import { writeJson } from "./json_writer.ts";
+import { spareOutputBytesMax } from "./limits.ts";
 
 /** Three views of a payload. A view that a function changes becomes the payload. */
-export interface PayloadViews {
+// deno-lint-ignore no-explicit-any
+export interface PayloadViews<Json = any> {
   /** The payload as JSON. Integers beyond 2^53 are `bigint`. Reading throws if it is not JSON. */
-  // deno-lint-ignore no-explicit-any
-  json: any;
+  json: Json;
   /** The payload as text. Reading throws if it is not UTF-8. */
   text: string;
   /** The payload itself. */
@@ -202,7 +202,7 @@ function jsonPayload(
     const field = quote(["json", ...error.path].join("."));
     throw new TypeError(`${field} of a returned record ${error.message}`);
   } finally {
-    if (out.bytes.length > functionSpareBytesMax) spare.out = new ByteWriter();
+    if (out.bytes.length > spareOutputBytesMax) spare.out = new ByteWriter();
   }
 }
 

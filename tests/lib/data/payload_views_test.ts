@@ -1,9 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
-import {
-  type Output,
-  ViewedRecord,
-} from "../../../lib/function/payload_views.ts";
+import { type Output, ViewedRecord } from "../../../lib/data/payload_views.ts";
 import type { FunctionRecord } from "../../../lib/kit/serve_transform.ts";
 
 type Change = (record: FunctionRecord) => Output;

@@ -1,15 +1,15 @@
 /**
- * Gives the record of a served transform the views that a function stage has. The record stays a
+ * Gives the record of a service or a client the views that a function stage has. The record stays a
  * plain object, because programs pass it to libraries that refuse or skip instances of classes.
  */
 import type { Record } from "../../proto/messages/common.ts";
-import { ByteWriter } from "../data/byte_writer.ts";
+import { ByteWriter } from "./byte_writer.ts";
 import {
   defineField,
   type Output,
   type PayloadViews,
   ViewedRecord,
-} from "../function/payload_views.ts";
+} from "./payload_views.ts";
 
 const encoder = new TextEncoder();
 const views = Symbol("views");
@@ -22,8 +22,9 @@ const bytes = Object.getOwnPropertyDescriptor(ViewedRecord.prototype, "bytes")!;
 const text = accessorOf("text");
 const json = accessorOf("json");
 
-/** The views are not enumerable, so a copy or a comparison does not see them. */
-export function withViews(record: Record): PlainRecord {
+/** A copy of `given` with views. They are not enumerable, so a spread or a comparison does not see them. */
+export function withViews(given: Record): PlainRecord {
+  const record = { ...given };
   Object.defineProperty(record, views, { value: new ViewedRecord(record) });
   Object.defineProperty(record, "bytes", bytes);
   Object.defineProperty(record, "text", text);

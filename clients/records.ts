@@ -1,0 +1,95 @@
+/** Records as a program gives them to a client, and gets them back. */
+import { invalidArgument, notAccepted } from "../lib/base/errors.ts";
+import { log } from "../lib/base/log.ts";
+import { ByteWriter } from "../lib/data/byte_writer.ts";
+import { UnwritableValue } from "../lib/data/json_digits.ts";
+import { writeJson } from "../lib/data/json_writer.ts";
+import type { PayloadViews } from "../lib/data/payload_views.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { Record, RecordBatch } from "../proto/messages/common.ts";
+
+/** One unit of data on the way from a source to sinks. The same as `Record`, whose name hides a type of TypeScript. */
+export type ConveyorRecord = Record;
+
+/** A record to send. If it has no `payload`, its `json` or its `text` becomes the payload. */
+export interface RecordInit extends MessageInit<ConveyorRecord> {
+  /** The payload as a JSON value. A `bigint` keeps all digits. */
+  readonly json?: unknown;
+  /** The payload as text. It is sent as UTF-8. */
+  readonly text?: string | undefined;
+}
+
+/** A batch to send. */
+export interface RecordBatchInit
+  extends Omit<MessageInit<RecordBatch>, "records"> {
+  /** The records. */
+  readonly records?: readonly RecordInit[] | undefined;
+}
+
+/** A record that a client returns. It always has the views; they are optional so that a `ConveyorRecord` fits too. */
+export interface ReceivedRecord extends ConveyorRecord, Partial<PayloadViews> {}
+
+const encoder = new TextEncoder();
+const warned = { ofBoth: false };
+
+/** The record with the payload that its `json` or `text` stands for. Later checks report what is no record. */
+export function withPayload(record: RecordInit): RecordInit {
+  if (typeof record !== "object" || record === null) return record;
+  if (!("json" in record || "text" in record)) return record;
+  if (record.payload !== undefined) {
+    warnOfBoth(record);
+    return record;
+  }
+  const { json, text, ...rest } = record;
+  if (text === undefined) {
+    return json === undefined ? record : { ...rest, payload: jsonBytes(json) };
+  }
+  if (json !== undefined) {
+    throw notAccepted("record", 'it has both "json" and "text". Keep one');
+  }
+  if (typeof text !== "string" || !text.isWellFormed()) {
+    const rule = "must be a string of well-formed Unicode";
+    throw invalidArgument("record.text", rule, text);
+  }
+  return { ...rest, payload: encoder.encode(text) };
+}
+
+/** `withPayload` for each record. Later checks report what is no array. */
+export function withPayloads(
+  records: readonly RecordInit[],
+): readonly RecordInit[] {
+  return Array.isArray(records) ? records.map(withPayload) : records;
+}
+
+/** `withPayload` for each record of a batch. */
+export function batchWithPayloads(batch: RecordBatchInit): RecordBatchInit {
+  const { batchId, records, watermark } = batch;
+  return records
+    ? { ...batch, batchId, watermark, records: withPayloads(records) }
+    : batch;
+}
+
+/** Released programs may send other fields beside a payload, so the payload wins. */
+function warnOfBoth(record: RecordInit): void {
+  if (warned.ofBoth) return;
+  const ignored = Object.keys(record).find((name) =>
+    name === "json" || name === "text"
+  );
+  if (!ignored) return;
+  warned.ofBoth = true;
+  log.warn(
+    `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`,
+  );
+}
+
+function jsonBytes(json: unknown): Uint8Array {
+  const out = new ByteWriter();
+  try {
+    writeJson(out, json);
+  } catch (error) {
+    if (!(error instanceof UnwritableValue)) throw error;
+    const field = ["record.json", ...error.path].join(".");
+    throw notAccepted(field, `it ${error.message}`);
+  }
+  return out.bytes.slice(0, out.length);
+}

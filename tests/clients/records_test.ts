@@ -1,0 +1,181 @@
+/** `json` and `text` on the way from a client through a service and back, and their types. */
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { deepStrictEqual } from "node:assert";
+import { withPayload } from "../../clients/records.ts";
+import { listenerUrl } from "../../lib/base/address_forms.ts";
+import {
+  serveLookup,
+  serveSink,
+  serveTransform,
+} from "../../lib/connector/connector.ts";
+import {
+  configureLog,
+  ConveyorError,
+  type ConveyorRecord,
+  LookupClient,
+  type OnceStage,
+  RouterServer,
+  runOnce,
+  SinkClient,
+  SourceClient,
+  TransformClient,
+} from "../../mod.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+
+interface Order {
+  total: number;
+}
+
+const at = { address: "127.0.0.1:0", signals: false };
+const id = { sourceId: "shop", sequenceNumber: 1n };
+const order = { id, json: { total: 3 } };
+
+Deno.test("a sink reads the json and the text that a client sends", async () => {
+  const texts: string[] = [], totals: number[] = [];
+  await using each = await serveSink(({ text }) => void texts.push(text), at);
+  await using client = await SinkClient.connect(each.url, "s");
+  await client.writeBatch({ records: [{ id, json: { big: 2n ** 60n } }] });
+  await Array.fromAsync(
+    client.writeStream([{ id, text: "é" }, { id, json: null }]),
+  );
+  assertEquals(texts, ['{"big":1152921504606846976}', "é", "null"]);
+  await using whole = await serveSink<Order>({
+    writeBatch: (records) =>
+      Promise.resolve(
+        void totals.push(...records.map(({ json }) => json.total)),
+      ),
+  }, at);
+  await using batches = await SinkClient.connect(whole.url, "s");
+  await batches.writeBatch({ records: [order] });
+  assertEquals(totals, [3]);
+});
+
+Deno.test("a lookup reads json", async () => {
+  await using server = await serveLookup<Order>(
+    ({ json }) => ({ total: json.total.toFixed() }),
+    at,
+  );
+  await using client = await LookupClient.connect(server.url, "l");
+  const { results } = await client.batchLookup([order]);
+  for (const { lookupData } of [await client.lookup(order), results[0]!]) {
+    assertEquals(new TextDecoder().decode(lookupData.total), "3");
+  }
+});
+
+Deno.test("a batch transform changes json, and its client reads it", async () => {
+  await using server = await serveTransform<Order, number>({
+    transformBatch: (records) =>
+      Promise.resolve(
+        records.map((record) => ({ ...record, json: record.json.total * 2 })),
+      ),
+  }, at);
+  await using client = await TransformClient.connect(server.url, "t");
+  const { results } = await client.processBatch({ records: [order] });
+  results.push(...await Array.fromAsync(client.processStream([order])));
+  const records = results.flatMap(({ outputRecords }) => outputRecords);
+  assertEquals(records.map(({ json, text }) => [json, text]), [[6, "6"], [
+    6,
+    "6",
+  ]]);
+  const plain: ConveyorRecord = { ...records[0]! };
+  deepStrictEqual(records[0], plain);
+});
+
+Deno.test("a source pushes json to the url of a router", () =>
+  inFolder(async (dataDir) => {
+    await using router = new RouterServer({
+      grpcAddr: at.address,
+      httpAddr: "",
+      dataDir,
+    });
+    assertThrows(() => router.url, ConveyorError, "call start() first");
+    const { grpc } = await router.start();
+    assertEquals(router.url, `http://${grpc}`);
+    const arrived: unknown[] = [];
+    await using sink = await serveSink(({ json }) => void arrived.push(json), {
+      ...at,
+      register: {
+        router: router.url,
+        service: { serviceId: "a", name: "archive" },
+      },
+    });
+    assertEquals(sink.url, `http://${sink.address}`);
+    await router.apply({
+      id: "orders",
+      enabled: true,
+      stages: [{ id: "in", source: "shop" }, { id: "out", sink: "archive" }],
+      edges: ["in -> out"],
+    });
+    await using source = await SourceClient.connect(router.url, "shop");
+    const [outcome] = await source.push([order]);
+    assertEquals(outcome?.error, "");
+    assertEquals(arrived, [order.json]);
+  }));
+
+Deno.test("a url has the scheme of TLS, and a host that can be dialed", () => {
+  assertEquals(listenerUrl("0.0.0.0:1", false), "http://127.0.0.1:1");
+  assertEquals(listenerUrl("[::]:1", true), "https://[::1]:1");
+  assertEquals(listenerUrl("unix:/a.sock", false), "unix:/a.sock");
+});
+
+Deno.test("a client refuses a view that it cannot send", async () => {
+  await using server = await serveSink(() => {}, at);
+  await using client = await SinkClient.connect(server.url, "s");
+  const faults = [
+    [{ json: 1, text: "1" }, 'both "json" and "text"'],
+    [{ text: "\ud800" }, "record.text"],
+    [{ json: { a: NaN } }, "record.json.a"],
+  ] as const;
+  for (const [views, message] of faults) {
+    const records = [{ id, ...views }];
+    await assertRejects(
+      () => client.writeBatch({ records }),
+      ConveyorError,
+      message,
+    );
+    await assertRejects(
+      () => Array.fromAsync(client.writeStream(records)),
+      ConveyorError,
+      message,
+    );
+  }
+});
+
+Deno.test("a payload wins over json, with one warning whose advice works", () => {
+  const lines: string[] = [], both = { payload: Uint8Array.of(49), json: 2 };
+  configureLog({ level: "WARN", write: (line) => void lines.push(line) });
+  try {
+    assertEquals([both, both].map(withPayload), [both, both]);
+  } finally {
+    configureLog();
+  }
+  assertEquals(lines.length, 1);
+  assertEquals(withPayload({ ...both, payload: undefined }), {
+    payload: Uint8Array.of(50),
+  });
+});
+
+Deno.test("json keeps its type from an iterable through a closure to a callback", async () => {
+  const totals: number[] = [];
+  await runOnce<Order>({
+    id: "typed",
+    stages: [
+      { id: "in", source: [{ total: 3 }] },
+      {
+        id: "tax",
+        function: ({ json }) => ({ json: { total: json.total + 1 } }),
+      },
+      { id: "out", sink: ({ json }) => totals.push(json.total) },
+    ],
+    edges: ["in -> tax -> out"],
+  });
+  assertEquals(totals, [4]);
+  [
+    // @ts-expect-error: an item is no order
+    { id: "in", source: [{ sum: 3 }] },
+    // @ts-expect-error: the closure returns no order
+    { id: "tax", function: ({ json }) => ({ json: json.total }) },
+    // @ts-expect-error: an order has no such field
+    { id: "out", sink: ({ json }) => json.sum },
+  ] satisfies OnceStage<Order>[];
+});
