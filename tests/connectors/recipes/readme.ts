@@ -65,6 +65,7 @@ export async function followReadme(
 
 /** A file names itself in its first line. Other TypeScript is run. */
 function commandsOf(language: string, text: string): string {
+  if (language === "mermaid") return "true";
   if (language !== "sh") {
     const file = /^(?:#|\/\/) (\S+)\n/.exec(text)?.[1];
     return `${file ? `cat > ${file}` : "deno run -A -"} <<'END'\n${text}END`;
