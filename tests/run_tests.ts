@@ -9,7 +9,9 @@
  * Except in the last form, the files run in their jobs, whose servers are installed first.
  */
 import { statSync } from "node:fs";
-import { join } from "node:path";
+import { join } from "node:path/posix";
+import { thisSystem } from "../lib/base/platform.ts";
+import { withSlashes } from "../lib/base/systems.ts";
 import { testSeed } from "./fixtures/test_seed.ts";
 import { readJobs } from "./runner/job_list.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
@@ -48,7 +50,9 @@ function run(args: readonly string[]): Promise<number> {
     return runAll(withCommands(jobs).filter(({ tier }) => tier === "quick"));
   }
   const flagsAt = args.findIndex((arg, at) => at > 0 && arg.startsWith("-"));
-  const groups = (flagsAt < 0 ? args : args.slice(0, flagsAt)).map(filesOf);
+  const groups = (flagsAt < 0 ? args : args.slice(0, flagsAt)).map((word) =>
+    filesOf(withSlashes(word, thisSystem))
+  );
   return groups.every(({ length }) => length > 0)
     ? runAll(
       jobsFor(jobs, [...new Set(groups.flat())], args.slice(groups.length)),

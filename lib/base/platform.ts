@@ -4,11 +4,17 @@
  * `node:` modules, which both have. This file imports none, because Deno takes 50 ms to set them up.
  */
 import { Code, ConveyorError, messageOf } from "./errors.ts";
+import { type System, systemNamed } from "./systems.ts";
 
 /** The version of Deno, or undefined under Node.js. */
 export const denoVersion: string | undefined = globalThis.Deno?.version.deno;
 
 const isDeno = denoVersion !== undefined;
+
+/** The system that this process runs on. */
+export const thisSystem: System = systemNamed(
+  isDeno ? Deno.build.os : process.platform,
+);
 
 /** Throws FailedPrecondition under Node.js. `command` does the same as `action` from a shell. */
 export function requireDeno(action: string, command: string): void {
@@ -49,10 +55,9 @@ export function readVariable(name: string): string | undefined {
 }
 
 /** Windows has no SIGTERM. */
-const endSignals: readonly ("SIGINT" | "SIGTERM")[] =
-  (isDeno ? Deno.build.os === "windows" : process.platform === "win32")
-    ? ["SIGINT"]
-    : ["SIGINT", "SIGTERM"];
+const endSignals: readonly ("SIGINT" | "SIGTERM")[] = thisSystem === "windows"
+  ? ["SIGINT"]
+  : ["SIGINT", "SIGTERM"];
 
 /** Calls `listener` at each SIGINT and SIGTERM, until the returned function is called. */
 export function onEndSignal(listener: () => void): () => void {

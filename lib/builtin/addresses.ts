@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import { unescape } from "node:querystring";
 import { notAccepted } from "../base/errors.ts";
+import { driveOf, withSlashes } from "../base/systems.ts";
 import { formatOfName } from "../formats/format.ts";
 import type { Address, Surroundings } from "../connector/address.ts";
 import { serverOf } from "../connector/place.ts";
@@ -29,7 +30,11 @@ export function addressOf(
   given: Readonly<Record<string, unknown>> = {},
 ): Address {
   if (text === "-") return standardStreams;
-  if (seemsLogin.test(text) && around.fileAt(text).kind === undefined) {
+  const drive = driveOf(text, around.system ?? "unix");
+  if (
+    seemsLogin.test(text.slice(drive.length)) &&
+    around.fileAt(text).kind === undefined
+  ) {
     throw notAccepted("…", `it seems to have a login, but is none of ${forms}`);
   }
   const database = databaseAt(text, around);
@@ -69,8 +74,13 @@ const seemsLogin = /^(?![\w+:]+:\/\/|sqlite:).*(:.*@|(password|pwd)\s*=)/is;
 const forms =
   "a path, -, postgres://USER:PASSWORD@HOST/DATABASE, mysql://…, s3://BUCKET/KEY, https://… and kafka://HOST:PORT/TOPIC";
 
-function pathAt(path: string, { fileAt }: Surroundings): Address {
-  const { real: place, kind, start } = fileAt(path);
+function pathAt(
+  text: string,
+  { fileAt, system = "unix" }: Surroundings,
+): Address {
+  const path = withSlashes(text, system);
+  const { real, kind, start } = fileAt(path);
+  const place = withSlashes(real, system);
   const isPipe = kind === "file" && start === "";
   const name = place.split("/").findLast((part) => /^[^*.]/.test(part));
   const file = { ...files, place, source: { path }, name };
@@ -85,7 +95,9 @@ function pathAt(path: string, { fileAt }: Surroundings): Address {
       ...oneFile(path, { path }),
     };
   }
-  const folder = path.replace(/(?<=.)\/+$/, "");
+  const trimmed = path.replace(/(?<=.)\/+$/, "");
+  // "D:" alone is the current folder of that drive.
+  const folder = trimmed === driveOf(path, system) ? `${trimmed}/.` : trimmed;
   return {
     ...file,
     source: { path: `${folder}/`, ...mustMatch },

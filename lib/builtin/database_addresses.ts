@@ -5,6 +5,7 @@ import { serverOf } from "../connector/place.ts";
 import { identifier } from "../sql/clauses.ts";
 import { databasesOf } from "./postgres/definition.ts";
 import { withVariables } from "./postgres/login/variables.ts";
+import { withSlashes } from "../base/systems.ts";
 
 const postgres: Database = {
   schemas: "kept",
@@ -61,7 +62,7 @@ function only(column: string, value: string | undefined): string {
 /** Undefined if the text names no database. */
 export function databaseAt(
   text: string,
-  { fileAt, variables }: Surroundings,
+  { fileAt, variables, system = "unix" }: Surroundings,
 ): Address | undefined {
   const at = (
     connector: string,
@@ -77,11 +78,12 @@ export function databaseAt(
     return at("mysql", mysql, serverOf(text, 3306), { url: text });
   }
   const { path, warning } = sqlitePath(text, fileAt);
-  if (/:\/\/|\*|\/$/.test(path)) return undefined;
+  if (/:\/\/|\*|\/$/.test(withSlashes(path, system))) return undefined;
   const { real, kind, start } = fileAt(path);
   const isNamed = kind !== "folder" && /\.(db3?|sqlite3?)$/i.test(path);
+  const place = withSlashes(real, system);
   return path !== text || isNamed || start.startsWith("SQLite format 3\0")
-    ? { ...at("sqlite", sqlite, real, { path }), warning, hasLooseTypes: true }
+    ? { ...at("sqlite", sqlite, place, { path }), warning, hasLooseTypes: true }
     : undefined;
 }
 

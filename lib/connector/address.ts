@@ -1,4 +1,5 @@
 /** What the commands `copy` and `peek` know about an argument such as a path or the URL of a database. */
+import type { System } from "../base/systems.ts";
 
 export interface Address {
   readonly connector: string;
@@ -63,6 +64,8 @@ export type AwsProfiles = Readonly<
 export interface Surroundings {
   readonly variables: Readonly<Record<string, string>>;
   readonly awsProfiles?: AwsProfiles;
+  /** It decides how paths are written. @default "unix" */
+  readonly system?: System;
   /** `real` is absolute, and has no links. `start` has the first bytes of a plain file. */
   readonly fileAt: (path: string) => {
     readonly real: string;

@@ -5,9 +5,11 @@
 import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
 import { memoryBounds } from "../base/memory_limit.ts";
-import { processPermits } from "../base/permissions.ts";
+import { permittedVariable, processPermits } from "../base/permissions.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { secretHider } from "../base/secret_hider.ts";
+import { thisSystem } from "../base/platform.ts";
+import { childVariables, unusableFolder } from "../base/systems.ts";
 import { functionMemoryMib } from "../records/limits.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import { functionSilenceMsMax } from "./limits.ts";
@@ -231,7 +233,7 @@ function spawn(
     );
   }
   // Deno writes caches and web storage without any permission, so they get no usable folder.
-  const nowhere = Deno.build.os === "windows" ? "\\\\.\\NUL" : "/dev/null";
+  const nowhere = unusableFolder(thisSystem, Deno.execPath());
   const youngMib = Math.min(16, Math.ceil(memoryMib / 32));
   try {
     return new Deno.Command(command, {
@@ -254,6 +256,7 @@ function spawn(
       clearEnv: true,
       env: {
         ...env,
+        ...childVariables(thisSystem, permittedVariable),
         DENO_DIR: nowhere,
         TMPDIR: nowhere,
         TMP: nowhere,

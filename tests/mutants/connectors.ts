@@ -168,7 +168,7 @@ export const connectorMutants: readonly Mutant[] = [{
   filter: "during a flush",
   edits: [{
     file: "lib/builtin/file/append.ts",
-    from: "await file.syncData();",
+    from: "await flushed(file.syncData(), system);",
     to: "await file.syncData().catch(() => {});",
   }],
 }, {

@@ -4,7 +4,7 @@
  * imports of a file say what it needs, and a test checks the list of jobs against them.
  */
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join } from "node:path/posix";
 
 /** The names of the scripts of `.ci/servers` that these files need, in alphabetical order. */
 export function neededServers(...files: readonly string[]): string[] {

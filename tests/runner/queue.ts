@@ -3,7 +3,7 @@
  * Runs jobs side by side in a few lanes. `deno test --parallel` is not used: it runs files as threads of one
  * process, and signals would reach all of them.
  */
-import { dirname } from "node:path";
+import { delimiter, dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { laneCount } from "./limits.ts";
 import { type Result, resultLine, summaryOf } from "./report.ts";
@@ -11,7 +11,7 @@ import { runFolderVariable, runJob } from "./run_job.ts";
 import type { Runnable } from "./test_files.ts";
 
 /** In a job or an install, `deno` is the Deno of this process. */
-const PATH = `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`;
+const PATH = [dirname(Deno.execPath()), Deno.env.get("PATH")].join(delimiter);
 
 export interface QueueOptions {
   /** The value of the variable `SEED` for a job. */

@@ -1,5 +1,7 @@
 /** Finds the test files of a job, and the command that runs them. */
 import { globSync } from "node:fs";
+import { thisSystem } from "../../lib/base/platform.ts";
+import { withSlashes } from "../../lib/base/systems.ts";
 import type { Job } from "./job_list.ts";
 import { quoted } from "./run_job.ts";
 
@@ -12,7 +14,9 @@ export const denoTest: readonly string[] = [
 ];
 
 export function allTestFiles(): string[] {
-  return globSync("tests/**/*_test.ts").sort();
+  return globSync("tests/**/*_test.ts").map((file) =>
+    withSlashes(file, thisSystem)
+  ).sort();
 }
 
 /** The job with the name of this file, or else of its nearest folder. */

@@ -5,19 +5,17 @@
 import { dirname } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { pause } from "../../base/pause.ts";
+import { flushed } from "../../base/flush.ts";
+import { syncFolder } from "../../base/folders.ts";
+import { thisSystem } from "../../base/platform.ts";
+import { appendMode, type System } from "../../base/systems.ts";
 import { compressionOf, magicBytes } from "../../formats/compression.ts";
 import { type Compression, compressionOfName } from "../../formats/format.ts";
 import { type Header, withHead } from "../../formats/row_writer.ts";
 import type { WriteCall } from "../../connector/contract.ts";
 import { publishedName } from "./drafts/options.ts";
 import type { Members } from "./compressed_members.ts";
-import {
-  openToWrite,
-  readAt,
-  syncFolder,
-  writeAll,
-  writeAllSync,
-} from "./disk.ts";
+import { openToWrite, readAt, writeAll, writeAllSync } from "./disk.ts";
 import { headerFault } from "./file_header.ts";
 import { directWriteBytesMax, fileLockPollMsMax } from "./limits.ts";
 
@@ -28,11 +26,13 @@ export async function append(
   rows: Uint8Array,
   call: WriteCall,
   header?: Header,
+  system: System = thisSystem,
 ): Promise<void> {
   const members = await membersFor(path);
   let member = await members?.memberOf(rows);
+  const mode = appendMode(system);
   // Closing the file releases the lock.
-  using file = openToWrite(path, { read: true, append: true });
+  using file = openToWrite(path, { read: true, ...mode });
   if (!file.tryLockSync(true)) await lock(file, call);
   const info = file.statSync();
   if (!info.isFile) throw new Error("it is not a file");
@@ -48,8 +48,9 @@ export async function append(
     [start, rows] = [new Uint8Array(0), member!(size)];
   }
   // Later writers rely on the first writer for the name of the file.
-  if (size === 0) await syncFolder(dirname(path));
+  if (size === 0) await syncFolder(dirname(path), system);
   try {
+    if ("write" in mode) file.seekSync(size, Deno.SeekMode.Start);
     writeAllSync(file, start);
     if (rows.length <= directWriteBytesMax) writeAllSync(file, rows);
     else await writeAll(file, rows);
@@ -59,7 +60,7 @@ export async function append(
   }
   file.unlockSync();
   try {
-    await file.syncData();
+    await flushed(file.syncData(), system);
   } catch (error) {
     // If another writer has appended since, the rows stay, and the retry repeats them.
     const isLast = file.tryLockSync(true) &&

@@ -53,13 +53,6 @@ export function writeAllSync(file: Deno.FsFile, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
 }
 
-/** Makes the name of a new file durable. Windows cannot open a folder. */
-export async function syncFolder(folder: string): Promise<void> {
-  if (Deno.build.os === "windows") return;
-  using handle = Deno.openSync(folder);
-  await handle.sync();
-}
-
 /** A file that replaces another must not be open to more users. */
 export function keepRights(path: string, draft: string): void {
   const { mode, uid, gid } = ifFound(() => Deno.statSync(path)) ?? {};

@@ -2,6 +2,8 @@
 import { basename, dirname, join } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { nextTurn } from "../../base/pause.ts";
+import { flushed } from "../../base/flush.ts";
+import { syncFolder } from "../../base/folders.ts";
 import type { BinaryInput } from "../../formats/binary_format.ts";
 import { extensionOf } from "../../formats/format.ts";
 import type { StageContext } from "../../connector/contract.ts";
@@ -18,14 +20,7 @@ import {
 import { fileCompression } from "../../connector/files/format_options.ts";
 import { grantedPath } from "../../connector/files/granted_path.ts";
 import { type FileSinkOptions, sinkFolder, sinkFormat } from "./definition.ts";
-import {
-  ifFound,
-  keepRights,
-  openToWrite,
-  readAt,
-  syncFolder,
-  writeAll,
-} from "./disk.ts";
+import { ifFound, keepRights, openToWrite, readAt, writeAll } from "./disk.ts";
 import { withLock } from "./file_lock.ts";
 import { listedFilesAtOnce } from "./limits.ts";
 
@@ -211,7 +206,7 @@ export class SinkFolder implements FolderStore {
         signal?.throwIfAborted();
         await writeAll(file, chunk);
       }
-      await file.sync();
+      await flushed(file.sync());
       signal?.throwIfAborted();
       return draft;
     } catch (error) {

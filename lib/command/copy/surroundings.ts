@@ -9,6 +9,7 @@ import {
 } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { thisSystem } from "../../base/platform.ts";
 import { needsAwsProfiles } from "../../builtin/addresses.ts";
 import type { Surroundings } from "../../connector/address.ts";
 import { awsUserLogins } from "../../connector/login/aws_run_keys.ts";
@@ -24,7 +25,7 @@ export async function surroundings(
   const awsProfiles = hasProfiles
     ? await (await awsUserLogins()).awsProfiles()
     : {};
-  return { variables, awsProfiles, fileAt };
+  return { variables, awsProfiles, system: thisSystem, fileAt };
 }
 
 /** Gives this process the new variables, until the result is disposed. */

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { flushed } from "../../base/flush.ts";
 import type { Makers } from "../../plan/replay_start.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
@@ -81,7 +82,7 @@ async function writeLetters(
     text = "";
   }
   await file.writeFile(text);
-  await file.sync();
+  await flushed(file.sync());
 }
 
 /** Throws InvalidArgument at a line that is no dead letter of the pipeline. */

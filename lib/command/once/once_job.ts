@@ -2,6 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { Warn } from "../../base/log.ts";
+import { removeTemporary } from "../../base/folders.ts";
 import type { CallOptions } from "../../net/transport.ts";
 import { removalFaults } from "../../plan/once_checks.ts";
 import { cursorFaults, replayFaults } from "../../plan/replace_checks.ts";
@@ -178,6 +179,6 @@ async function temporaryFolder(
     },
   );
   borrowed.push(`the folder "${folder}"`);
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  stack.defer(() => removeTemporary(folder));
   return folder;
 }

@@ -3,6 +3,8 @@ import { Buffer } from "node:buffer";
 import { getCACertificates } from "node:tls";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { permittedVariable, processPermits } from "../../base/permissions.ts";
+import { thisSystem } from "../../base/platform.ts";
+import { childVariables } from "../../base/systems.ts";
 import { misfit, serverOf } from "../../builtin/postgres/database.ts";
 import type { ServerOptions } from "../../builtin/postgres/definition.ts";
 import { cutoverDumpBytesMax, cutoverLockTimeoutMs } from "./limits.ts";
@@ -146,7 +148,11 @@ function spawn(
       args,
       signal,
       clearEnv: true,
-      env: { ...variables, ...path && { PATH: path } },
+      env: {
+        ...childVariables(thisSystem, permittedVariable),
+        ...variables,
+        ...path && { PATH: path },
+      },
       stdin: "null",
       stdout: "piped",
       stderr: "piped",

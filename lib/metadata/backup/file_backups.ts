@@ -7,6 +7,8 @@ import { privateFileMode, privateFolderMode } from "../store/private_files.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { backupPieceBytes } from "../limits.ts";
 import { log } from "../../base/log.ts";
+import { flushed } from "../../base/flush.ts";
+import { syncFolder } from "../../base/folders.ts";
 import { usable } from "../store/kv_file.ts";
 import { BackupReader } from "./backup_format.ts";
 import {
@@ -72,7 +74,7 @@ export class FileBackups implements BackupStore {
     try {
       const info = await written(id, part, bytes);
       await Deno.rename(part, this.#path(id));
-      await madeDurable(this.#folder);
+      await syncFolder(this.#folder);
       this.#kept.set(id, info);
       return info;
     } catch (error) {
@@ -162,15 +164,9 @@ async function written(
       at += await file.write(piece.subarray(at));
     }
   }
-  await file.syncData();
+  await flushed(file.syncData());
   const { commitIndex, term, createdAtMs } = reader.head;
   return { id, sizeBytes, commitIndex, term, createdAtMs };
-}
-
-/** Flushes the folder, which makes the file name durable. */
-async function madeDurable(folder: string): Promise<void> {
-  using handle = await Deno.open(folder);
-  await handle.sync();
 }
 
 /** Reads the header of a file; undefined if it is not a backup that this version can read. */

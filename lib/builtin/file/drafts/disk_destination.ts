@@ -5,10 +5,11 @@ import type { BinaryInput } from "../../../formats/binary_format.ts";
 import { realPath } from "../../../connector/files/granted_path.ts";
 import { hasPlaceholder } from "../../../connector/names/template.ts";
 import { type FileSinkOptions, fixedFolder } from "../definition.ts";
-import { diskError, ifFound, keepRights, readAt, syncFolder } from "../disk.ts";
+import { diskError, ifFound, keepRights, readAt } from "../disk.ts";
 import { namedPaths } from "../named_paths.ts";
 import type { Destination, NewFile } from "./destination.ts";
 import { draftEnding } from "./options.ts";
+import { syncFolder } from "../../../base/folders.ts";
 
 const sticky = 0o1000;
 

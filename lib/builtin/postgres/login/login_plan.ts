@@ -1,6 +1,8 @@
 // Pure
 /** Decides from the options of a stage which servers it dials, and how it secures each connection. */
 import { quote } from "../../../base/errors.ts";
+import { thisSystem } from "../../../base/platform.ts";
+import type { System } from "../../../base/systems.ts";
 import { connectionIdleMs } from "../../../connector/connection/limits.ts";
 import { UrlFault } from "../../../connector/login/url_fault.ts";
 import { postgresConnectTimeoutMs, postgresKeepAliveMs } from "../limits.ts";
@@ -41,12 +43,18 @@ export interface Server {
 }
 
 const defaultPort = 5432;
-const socketFolder = "/var/run/postgresql";
+/** For a URL without a host: where the usual build of the server listens. */
+const localHosts: Readonly<Record<System, string>> = {
+  unix: "/var/run/postgresql",
+  macos: "/tmp",
+  windows: "localhost",
+};
 
 /** `tls` is the option of that name. Throws `UrlFault`. */
 export function loginPlanOf(
   url: string,
   tls?: { readonly ca?: string | undefined },
+  system: System = thisSystem,
 ): LoginPlan {
   const parameters = sorted(parametersOf(url)), { known } = parameters;
   const spacedUrl = withSpacedLogin(url);
@@ -63,7 +71,7 @@ export function loginPlanOf(
     spaced: spacedUrl === url
       ? undefined
       : loginOf(sorted(parametersOf(spacedUrl)).known),
-    servers: serversOf(known),
+    servers: serversOf(known, system),
     settings: settingsOf(parameters),
     ...securityOf(known, tls !== undefined, Boolean(root ?? tls?.ca)),
     files: [root, sslcert, sslkey, passfile].filter((each) =>
@@ -90,7 +98,10 @@ function loginOf(known: Parameters["known"]): NonNullable<LoginPlan["spaced"]> {
   return { known, user, database };
 }
 
-function serversOf({ host, hostaddr, port }: Parameters["known"]): Server[] {
+function serversOf(
+  { host, hostaddr, port }: Parameters["known"],
+  system: System,
+): Server[] {
   const names = host?.split(","), addresses = hostaddr?.split(",");
   const ports = port?.split(",") ?? [""];
   const { length } = addresses ?? names ?? [""];
@@ -100,7 +111,7 @@ function serversOf({ host, hostaddr, port }: Parameters["known"]): Server[] {
     );
   }
   return Array.from({ length }, (_, n) => {
-    const host = addresses?.[n] || names?.[n] || socketFolder;
+    const host = addresses?.[n] || names?.[n] || localHosts[system];
     const port = Number((ports[n] ?? ports[0]) || defaultPort);
     if (port < 1 || port > 65_535) {
       throw new UrlFault(`must have a port from 1 to 65535, found ${port}`);

@@ -1,3 +1,4 @@
+import { win32 } from "node:path";
 import { assertEquals, assertThrows } from "@std/assert";
 import { commands } from "../../../../lib/command/commands.ts";
 import {
@@ -7,25 +8,26 @@ import {
 import { globalFlags } from "../../../../lib/command/global_flags.ts";
 import { readFlags } from "../../../../lib/cli/flags.ts";
 import { addressOf } from "../../../../lib/builtin/addresses.ts";
+import type { Surroundings } from "../../../../lib/connector/address.ts";
 
 const pg = "postgres://ada:x@localhost/shop", my = "mysql://host/shop";
 
-function copy(line: string): Copy {
+const unix: Surroundings = {
+  variables: {},
+  fileAt: (path) => ({
+    real: `/${path.replace(/\/$/, "")}`,
+    kind: undefined,
+    start: "",
+  }),
+};
+
+function copy(line: string, around = unix): Copy {
   const known = commands.find(({ name }) => name === "copy")!.flags!;
   const { words, flags } = readFlags(
     [...known, ...globalFlags],
     line.split(" "),
   );
-  const [from, to] = words.map((word) =>
-    addressOf(word, {
-      variables: {},
-      fileAt: (path) => ({
-        real: `/${path.replace(/\/$/, "")}`,
-        kind: undefined,
-        start: "",
-      }),
-    })
-  );
+  const [from, to] = words.map((word) => addressOf(word, around));
   return copyOf(from!, to!, flags);
 }
 
@@ -96,4 +98,39 @@ Deno.test("copy refuses to read its own output, and flags that it would ignore",
   for (const [line, text] of Object.entries(refusals)) {
     assertThrows(() => copy(line), Error, text, line);
   }
+});
+
+Deno.test("copy understands the paths of Windows", () => {
+  const windows: Surroundings = {
+    variables: {},
+    system: "windows",
+    fileAt: (path) => {
+      const real = win32.resolve("C:\\work", path);
+      const kind = real === "C:\\work\\orders" ? "folder" : undefined;
+      return { real, kind, start: "" };
+    },
+  };
+  for (
+    const from of [
+      "orders",
+      ".\\orders\\",
+      "C:\\work\\orders\\*.csv",
+      "C:\\a@b\\orders.csv",
+    ]
+  ) {
+    assertEquals(copy(`${from} a.db`, windows).table, ["orders"], from);
+  }
+  for (
+    const line of [
+      "orders orders\\all.csv",
+      "orders orders\\a.db",
+      "orders\\*.csv orders\\all.csv",
+      "out\\a.csv out\\",
+    ]
+  ) {
+    assertThrows(() => copy(line, windows), Error, "contains the other");
+  }
+  const folderOf = (to: string) =>
+    copy(`a.csv ${to}`, windows).sink.options.folder;
+  assertEquals(["out\\", "D:\\"].map(folderOf), ["out", "D:/."]);
 });

@@ -50,3 +50,14 @@ Deno.test("loginPlanOf() refuses parameters that contradict each other", () => {
     assertThrows(() => planOf(rest), UrlFault);
   }
 });
+
+Deno.test("a URL without a host names the local server of each system", () => {
+  const servers = (["unix", "macos", "windows"] as const).map((system) =>
+    loginPlanOf("postgres:///shop", undefined, system).servers[0]!
+  );
+  assertEquals(servers.map(({ path, host }) => path ?? host), [
+    "/var/run/postgresql/.s.PGSQL.5432",
+    "/tmp/.s.PGSQL.5432",
+    "localhost",
+  ]);
+});
