@@ -7,7 +7,11 @@
  *   bit(1)          bigint          boolean
  *   time(3)         text            time(3), or interval(3) if a row has 25:00:00
  */
-import { typeNamed, withSize } from "../../../table/postgres_types.ts";
+import {
+  nameOfType,
+  typeNamed,
+  withSize,
+} from "../../../table/postgres_types.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { typeId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
@@ -26,7 +30,7 @@ export interface TypeRules {
   allRows(table: TablePair, condition: string): Promise<boolean>;
 }
 
-const clock = "time without time zone";
+const clock = nameOfType({ kind: "time", form: "clock", digits: 6 });
 const clockForm = "^([01][0-9]|2[0-3]):";
 
 /** The table as it will be. A type that a user has chosen stays. */

@@ -189,6 +189,6 @@ function isNarrower({ source, target, plainType }: Column): boolean {
       type.length !== source.size;
   }
   return /^(decimal|double)$/.test(source.type) &&
-    /^(real|numeric\()/.test(target.type) &&
+    (type.kind === "float" || type.kind === "decimal") &&
     !columnHolds(target.type, plainType);
 }

@@ -1,5 +1,6 @@
 // Pure
 /** The changes that keep an object in place. All others drop it, and create it from the source's definition. */
+import { typeNamed } from "../../../table/postgres_types.ts";
 import { groupsOf, lastName, topLevel } from "./sql_text.ts";
 import type { Column, SchemaObject } from "./types.ts";
 
@@ -85,8 +86,10 @@ export function addedColumns(
 /** A type of the user may have been replaced, so its values pass as text. The mirror has stored local times as UTC. */
 function castSql(name: string, from: string, to: string): string {
   if (from === to && !to.includes(".")) return name;
-  const isInstant = (type: string) =>
-    /^timestamp\S* with time zone$/.test(type);
+  const isInstant = (sql: string) => {
+    const type = typeNamed(sql);
+    return type.kind === "time" && type.form === "instant";
+  };
   const isTime = (type: string) => /^(date|timestamp.* zone)$/.test(type);
   if (isInstant(from) === isInstant(to) || !isTime(from) || !isTime(to)) {
     return `${name}::text::${to}`;
