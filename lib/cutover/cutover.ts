@@ -228,7 +228,7 @@ function doubts(proof: Standing | undefined): MessageInit<CutoverResponse>[] {
       ? "the proof is of an earlier version, which notices no write to the target"
       : isGuarded(guard.tables[name])
       ? "others may have written them at the target since the proof"
-      : "they get no guard until the mirror's user owns them at the target";
+      : "they get no guard until the mirror's user owns them at the target, and no subscription fills them";
   return Array.from(Map.groupBy(doubted, whyOf), ([why, names]) => ({
     warning:
       `The switch verifies these tables whole, because ${why}: ${

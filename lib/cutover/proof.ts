@@ -57,7 +57,7 @@ export function breachOf(
   );
   return broken.length === 0
     ? undefined
-    : `its triggers at the target were dropped or disabled on ${
+    : `its triggers at the target were dropped, disabled or bypassed by a subscription on ${
       listed(broken.map(([name]) => name))
     }`;
 }
@@ -66,7 +66,7 @@ export function isGuarded(table: GuardedTable | undefined): boolean {
   return table !== undefined && !Object.values(table.triggers).includes("");
 }
 
-/** The tables of which the guard cannot say that only the mirror has written them. */
+/** The tables that have no guard, or that another writer has changed. */
 export function doubtedTables(
   names: readonly string[],
   before: Guard | undefined,

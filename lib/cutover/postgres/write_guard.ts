@@ -21,6 +21,9 @@ import type { TargetSide } from "./target_side.ts";
 const events = { insert: "new", update: "new", delete: "old", truncate: "" };
 const routersSql =
   `select pid from pg_locks where locktype = 'advisory' and classid = hashtext('conveyor mirror')::oid`;
+/** The writes of a logical subscription fire no statement trigger, so its table `m` counts as unguarded. */
+const isSubscribed =
+  "exists(select from pg_subscription_rel where srrelid = m.oid)";
 
 export class WriteGuard {
   readonly #target: TargetSide;
@@ -38,10 +41,10 @@ export class WriteGuard {
     this.#membersSql = `
       select array_to_string(parse_ident(source), '.') as name, m.oid, m.relfilenode,
         format('%s.%I', m.relnamespace::regnamespace, m.relname) as "sqlName",
-        m.relkind <> 'f' and pg_has_role(m.relowner, 'usage') as "mayGuard", coalesce((
+        m.relkind <> 'f' and pg_has_role(m.relowner, 'usage') and not ${isSubscribed} as "mayGuard", coalesce((
           select md5(string_agg(concat_ws(' ', g.oid, g.xmin, f.xmin), ',' order by g.oid))
           from pg_trigger g join pg_proc f on f.oid = tgfoid
-          where tgrelid = m.oid and tgenabled = 'A' and tgfoid = to_regprocedure(${
+          where not ${isSubscribed} and tgrelid = m.oid and tgenabled = 'A' and tgfoid = to_regprocedure(${
       literal(`${this.#name}()`)
     })
           having count(*) = ${Object.keys(events).length}

@@ -189,9 +189,24 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
     const prepare = () => lent.cutover(0, "--prepare", "--no-owner", ...before);
     assertMatch(
       (await prepare()).warnings.join(),
-      /until the mirror's user owns them at the target: public.calm/,
+      /until the mirror's user owns them at the target, and no subscription fills them: public.calm/,
     );
     await lent.targetAdmin`alter table calm owner to mover`;
+    assertEquals((await prepare()).since_proof!.doubted, []);
+  });
+
+  await t.step("a table that a subscription fills gets no guard", async () => {
+    await using fed = await proven("fed", "calm");
+    const prepare = () => fed.cutover(0, "--prepare", ...before);
+    await fed.sourceAdmin`create publication other for table calm`;
+    await fed.targetAdmin.unsafe(
+      `create subscription other connection '${fed.sourceUrl}' publication other
+      with (slot_name = none, create_slot = false, enabled = false)`,
+    );
+    const { stderr } = await router.ctl("cutover", "fed", "--check", ...before);
+    assertMatch(stderr, /void.*subscription.*public.calm/);
+    assertEquals((await prepare()).since_proof!.doubted, ["public.calm"]);
+    await fed.targetAdmin`drop subscription other`;
     assertEquals((await prepare()).since_proof!.doubted, []);
   });
 

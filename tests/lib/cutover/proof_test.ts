@@ -42,7 +42,7 @@ const guardOf = (change: Partial<GuardedTable> = {}): Guard => ({
 Deno.test("breachOf() takes a changed trigger for a breach, but no new partition", () => {
   assertEquals(
     breachOf(guardOf(), guardOf({ triggers: { 1: "" } })),
-    "its triggers at the target were dropped or disabled on orders",
+    "its triggers at the target were dropped, disabled or bypassed by a subscription on orders",
   );
   assertEquals(
     breachOf(guardOf(), guardOf({ triggers: { 1: "on", 2: "" } })),
