@@ -31,7 +31,7 @@ export class Lane extends ChangeCursor {
 }
 
 /**
- * Writes the records from the cursor on in lanes, up to the first one that `mustWait`, and moves the cursor there.
+ * Writes the records from the cursor on in lanes, up to the first record that `mustWait`, and moves the cursor there.
  * `mustWait` is asked for the first record of each table, and for notices. If `write` leaves a lane unfinished, the
  * cursor stays. Resolves with the positions of the copies that have begun. After an error, the cursor is at its record.
  */

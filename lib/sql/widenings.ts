@@ -37,7 +37,7 @@ export function wideningFor(
 
 /**
  * The first record after `from` that turns a column into text. The records before it are stored in the old
- * type, so the borders of batches do not decide which values the database spells anew.
+ * type, so the borders of batches do not decide which values the database rewrites.
  */
 export function textBorder(
   rows: Rows,

@@ -1,6 +1,6 @@
 /**
  * Goal: the tutorial works as written, and prints what it shows. Method: its blocks are typed into one shell, in an
- * empty folder. Free ports replace those of the page, and the tests' Python replaces the one that pip would fill.
+ * empty folder. Free ports replace the page's ports, and the tests' Python replaces the page's virtual environment.
  */
 import { python } from "../connectors/servers/grpc_python.ts";
 import { root, withCommand } from "../fixtures/manual/manual_blocks.ts";

@@ -66,7 +66,7 @@ export const drawsSql = `${defaultsSql}
 
 /**
  * The sequences of columns, and the source's own. Each goes past all values, also where the source has no counter.
- * With `keepsIncrement` it stays a whole increment away, because Hibernate uses the numbers below the one that it draws.
+ * With `keepsIncrement` a sequence stays a whole increment away, because Hibernate also uses the numbers below a drawn number.
  */
 export async function sequencesOf(
   sql: Sql,

@@ -31,7 +31,10 @@ export interface OncePipeline<Json = any> extends Omit<Pipeline, "stages"> {
   stages?: ReadonlyArray<OnceStage<Json>> | undefined;
 }
 
-/** A stage of a `OncePipeline`. Closures run in the calling process, on one record at a time in each lane. `In` is the type of the `json` that it gets, and `Out` of the one that it gives. */
+/**
+ * A stage of a `OncePipeline`. Closures run in the calling process, on one record at a time in each lane.
+ * `In` is the type of the input's `json`, and `Out` is the type of the output's.
+ */
 // deno-lint-ignore no-explicit-any
 export interface OnceStage<In = any, Out = In>
   extends Omit<PipelineStage, "source" | "function" | "sink"> {

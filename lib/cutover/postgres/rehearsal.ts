@@ -61,7 +61,7 @@ export async function rehearseSource(
 
 /**
  * Fills the views, and takes that back. The mirror goes on meanwhile. The `copies` have no rows until the switch,
- * so those that a view can read get them for this transaction.
+ * so this transaction fills each copy that a view can read.
  */
 export function rehearseViews(
   source: SourceSide,

@@ -136,7 +136,7 @@ export function compareRoles(
   };
 }
 
-/** The logins that the target must have. One that the user moves without a membership or a setting may differ. */
+/** The logins that the target must have. A login may differ if the user moves it without a membership or a setting. */
 export function loginsOf({ choices, roles }: Selection): string[] {
   const { source, target, hasOwners, leaveOut } = choices;
   return [...hasOwners ? roles : []].filter((name) => {

@@ -36,7 +36,7 @@ interface Kind {
   readonly spec: Spec<unknown>;
   readonly start: () => Promise<Distant>;
   readonly tables: number;
-  /** The most round trips of each step, without those that connect. */
+  /** The most round trips of each step, without the trips of a login. */
   readonly trips: Readonly<Record<Step, number>>;
   /** The server takes one table a request. Then `trips` are those of each table, and tables must overlap. */
   readonly isByTable?: true;

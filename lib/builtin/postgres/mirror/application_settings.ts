@@ -33,7 +33,7 @@ export function changesResults(name: string): boolean {
   return name in styles || ofViews.test(name) || ofFunctions.test(name);
 }
 
-/** With `pg_catalog` first, no object of the application hides one that the router's SQL names. */
+/** `pg_catalog` comes first, so the application's objects cannot hide the built-in objects that the router uses. */
 function settingsFor(use: SettingsUse, all: Settings): Settings {
   if (use === "views") return all;
   return {

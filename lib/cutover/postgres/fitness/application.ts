@@ -156,7 +156,7 @@ export class Application {
     };
   }
 
-  /** The mirror keeps its rights, so the gifts need not wait for the seal. The seal names one that fails. */
+  /** The mirror keeps its rights, so grants and new owners need not wait for the seal. The seal names a statement that fails. */
   async #giveAhead(): Promise<void> {
     // The seal can still have to create a routine.
     const gifts = this.fitness.gifts
