@@ -4,7 +4,6 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
-import { referencePages } from "./fixtures/manual/reference_pages.ts";
 import { builtins } from "../lib/builtin/connectors.ts";
 import { namesOf } from "../lib/connector/definition.ts";
 import { root, type Source, sources, sourcesIn } from "./fixtures/sources.ts";
@@ -140,7 +139,9 @@ Deno.test("architecture every file has a layer, and imports nothing from above",
 });
 
 Deno.test("architecture the picture in the manual has the layers in their order", () => {
-  const pictured = readText("docs/architecture.md").matchAll(/^│ (\S+)/gm);
+  const pictured = readText("docs/how-it-works/architecture.md").matchAll(
+    /^│ (\S+)/gm,
+  );
   const folders = layers.map((layer) => /^\w+\/(\w+\/)?/.exec(layer)![0]);
   assertEquals(Array.from(pictured, ([, folder]) => folder), [
     ...new Set(folders),
@@ -371,57 +372,12 @@ Deno.test("architecture the clock and random numbers are read in one place", () 
   );
 });
 
-Deno.test("architecture every file and heading that the manual names exists", () => {
-  const pages = ["docs", "docs/connectors"].flatMap((folder) =>
-    [...Deno.readDirSync(new URL(folder, root))]
-      .map(({ name }) => `${folder}/${name}`).filter((path) =>
-        path.endsWith(".md")
-      )
-  );
-  const texts = new Map(
-    ["README.md", ...pages].map((page) => [
-      page,
-      readText(page),
-    ]),
-  );
-  const missing: string[] = [];
-  for (const [page, text] of texts) {
-    const paths = text.matchAll(/`((?:lib|proto|clients|tests)\/[\w./]*)`/g);
-    for (const [, path] of paths) {
-      if (!isThere(new URL(path!, root))) missing.push(`${page}: ${path}`);
-    }
-    for (const [, link] of text.matchAll(/\]\((?!https?:)([^)]+)\)/g)) {
-      const { href, hash } = new URL(link!, new URL(page, root));
-      const path = href.slice(root.href.length, href.length - hash.length);
-      const headings = texts.get(path)?.matchAll(/^#+ (.*)$/gm) ?? [];
-      const isFound = hash === ""
-        ? isThere(new URL(path, root))
-        : [...headings].some(([, heading]) =>
-          `#${anchorOf(heading!)}` === hash
-        );
-      if (!isFound) missing.push(`${page}: ${link}`);
-    }
-  }
-  assertEquals(missing, []);
-});
-
-Deno.test("architecture the manual has the commands and the limits of the code", async () => {
-  for (const [page, text] of await referencePages()) {
-    assertEquals(Deno.readTextFileSync(page), text, "run: deno task options");
-  }
-});
-
 function isThere(file: URL): boolean {
   try {
     return Deno.statSync(file).isFile || Deno.statSync(file).isDirectory;
   } catch {
     return false;
   }
-}
-
-/** The anchor that GitHub creates for a heading. */
-function anchorOf(heading: string): string {
-  return heading.toLowerCase().replace(/[^\w\- ]/g, "").replaceAll(" ", "-");
 }
 
 Deno.test("architecture only released_texts.ts matches the product's own sentences", () => {

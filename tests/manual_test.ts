@@ -1,18 +1,58 @@
 /** Rules for the README and the manual as a whole. */
+import { existsSync } from "node:fs";
+import { posix } from "node:path";
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
 import { checkout, filesAt, readSource } from "../lib/pack/package_files.ts";
+import { referencePages } from "./fixtures/manual/reference_pages.ts";
 
-const generated = ["docs/commands.md", "docs/limits.md"];
-const pages = ["docs", "docs/connectors"]
-  .flatMap((folder) =>
-    Array.from(
-      Deno.readDirSync(`${checkout}/${folder}`),
-      ({ name }) => `${folder}/${name}`,
-    )
-  )
-  .filter((path) => path.endsWith(".md") && !generated.includes(path))
+const allPages = filesAt("docs").filter((path) => path.endsWith(".md"))
   .concat("README.md");
+const generated = ["docs/reference/commands.md", "docs/reference/limits.md"];
+const pages = allPages.filter((path) => !generated.includes(path));
+
+Deno.test("each file and heading that the manual names exists", () => {
+  const missing = allPages.flatMap((page) => {
+    const text = readSource(page);
+    const paths = text.match(
+      /(?<=`)(?:lib|proto|clients|tests|docs)\/[\w./-]*(?=`)/g,
+    );
+    return [
+      ...(paths ?? []).filter((path) => !existsSync(`${checkout}/${path}`)),
+      ...linksIn(text).filter((link) => !leadsSomewhere(page, link)),
+    ].map((name) => `${page}: ${name}`);
+  });
+  assertEquals(missing, []);
+});
+
+function linksIn(text: string): string[] {
+  return text.match(/(?<=\]\()(?!https?:)[^)]+(?=\))/g) ?? [];
+}
+
+/** The path in the checkout that a link of this page names, and its anchor. */
+function targetOf(page: string, link: string): [path: string, anchor: string] {
+  const [path, anchor = ""] = link.split("#");
+  return [path ? posix.join(posix.dirname(page), path) : page, anchor];
+}
+
+function leadsSomewhere(page: string, link: string): boolean {
+  const [path, anchor] = targetOf(page, link);
+  if (!existsSync(`${checkout}/${path}`)) return false;
+  if (anchor === "") return true;
+  const prose = readSource(path).replace(/^ *```.*?^ *```$/gms, "");
+  return (prose.match(/(?<=^#+ ).*/gm) ?? []).map(anchorOf).includes(anchor);
+}
+
+/** The anchor that GitHub creates for a heading. */
+function anchorOf(heading: string): string {
+  return heading.toLowerCase().replace(/[^\w\- ]/g, "").replaceAll(" ", "-");
+}
+
+Deno.test("the manual has the commands and the limits of the code", async () => {
+  for (const [page, text] of await referencePages()) {
+    assertEquals(Deno.readTextFileSync(page), text, "run: deno task options");
+  }
+});
 
 Deno.test("the manual names the libraries of deno.json, its tarball, and the Deno of the gate", () => {
   const imports: Record<string, string> = {
@@ -48,18 +88,18 @@ function wordsIn(...paths: string[]): number {
 }
 
 Deno.test("the page of limits has at most 2,500 words", () => {
-  assert(wordsIn("docs/limits.md") <= 2_500);
+  assert(wordsIn("docs/reference/limits.md") <= 2_500);
 });
 
 Deno.test("the manual calls the command conveyor, except in the upgrade notes", () => {
   assertEquals(
     pages.filter((page) => /(?<![\w/])ctl\b/.test(readSource(page))),
-    ["docs/upgrade.md"],
+    ["docs/tasks/upgrade.md"],
   );
 });
 
 Deno.test("the page of recipes shows the pipeline of each recipe", () => {
-  const page = readSource("docs/recipes.md");
+  const page = readSource("docs/tasks/recipes.md");
   assertEquals(
     filesAt("docs/recipes").filter((path) =>
       /(?<!\.test)\.yaml$/.test(path) && !page.includes(readSource(path))

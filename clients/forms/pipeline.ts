@@ -431,7 +431,7 @@ export type PipelineConnector = {
     headers?: { [name: string]: string } | undefined;
     /** For a URL: `all` also reads [its next pages](#pipes-and-downloads). Default: `all`, unless the URL chooses a page. */
     pages?: "all" | "first" | undefined;
-    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
+    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../../tasks/copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
     /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
@@ -561,9 +561,9 @@ export type PipelineConnector = {
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
-    /** [Replaces the files](../once.md#replace-files) at the end of a run of `once`. @default false */
+    /** [Replaces the files](../../tasks/once.md#replace-files) at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | undefined;
   /** Makes records from a template. */
@@ -1184,13 +1184,13 @@ export type PipelineConnector = {
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `database.table.column`. It needs `existing_rows`. */
     exclude_columns?: ReadonlyArray<string> | undefined;
-    /** New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). */
+    /** New columns that are sent although they [look like excluded ones](../../tasks/mirror.md#excluded-columns). */
     include_columns?: ReadonlyArray<string> | undefined;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
     /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
-    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source. Default: `false`. */
+    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
@@ -1259,9 +1259,9 @@ export type PipelineConnector = {
     tombstones?: "dead_letter" | "delete" | undefined;
     /** What happens to a field without a column. @default "warn" */
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
-    /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    /** [Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
@@ -1483,11 +1483,11 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Tables that the patterns in `tables` or `snapshot` do not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** Also copies the rows that the tables have, for a [mirror](../mirror.md). @default false */
+    /** Also copies the rows that the tables have, for a [mirror](../../tasks/mirror.md). @default false */
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`. */
     exclude_columns?: ReadonlyArray<string> | undefined;
-    /** New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). */
+    /** New columns that are sent although they [look like excluded ones](../../tasks/mirror.md#excluded-columns). */
     include_columns?: ReadonlyArray<string> | undefined;
     /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`, in a new mirror. */
     renames?: "follow" | "copy" | undefined;
@@ -1503,7 +1503,7 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
-    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source. Default: `false`. */
+    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
@@ -1566,15 +1566,15 @@ export type PipelineConnector = {
     tinyint1?: "boolean" | undefined;
     /** The type for MySQL's `bigint unsigned`, `bit(64)` and `decimal(20,0)`. Default: `numeric(20,0)`. */
     unsigned_bigint?: "bigint" | undefined;
-    /** The [zone](../mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`. */
+    /** The [zone](../../tasks/mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`. */
     time_zone?: string | undefined;
-    /** Writes bytes as their text in UTF-8 if [your column](../mirror.md#your-own-tables) is one for texts. @default false */
+    /** Writes bytes as their text in UTF-8 if [your column](../../tasks/mirror.md#your-own-tables) is one for texts. @default false */
     bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
     dropped_rules?: "drop" | "keep" | undefined;
-    /** With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../cutover.md#from-mysql-and-mariadb). Default: `keep`. */
+    /** With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../../tasks/cutover.md#from-mysql-and-mariadb). Default: `keep`. */
     foreign_keys?: "keep" | "at_switch" | undefined;
     /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
@@ -1596,9 +1596,9 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** Removes the zero bytes of a text, which PostgreSQL cannot store. Otherwise its record is a dead letter. Default: `false`. */
     remove_zero_bytes?: boolean | undefined;
-    /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    /** [Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
@@ -1836,7 +1836,7 @@ export type PipelineConnector = {
     suffix?: string | undefined;
     /** The pause between listings. @default "10s" */
     poll?: string | undefined;
-    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
+    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../../tasks/copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
     /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
@@ -2015,9 +2015,9 @@ export type PipelineConnector = {
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
-    /** [Replaces the files](../once.md#replace-files) at the end of a run of `once`. @default false */
+    /** [Replaces the files](../../tasks/once.md#replace-files) at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
     /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
     part_bytes?: number | `\${${string}}` | undefined;
@@ -2034,7 +2034,7 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
-    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source. Default: `false`. */
+    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
@@ -2100,9 +2100,9 @@ export type PipelineConnector = {
     tombstones?: "dead_letter" | "delete" | undefined;
     /** What happens to a field without a column. @default "warn" */
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
-    /** [Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    /** [Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** The file of the database. */

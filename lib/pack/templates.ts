@@ -8,7 +8,7 @@ import { checkout, filesAt, readSource, writeFile } from "./package_files.ts";
 export const templatesPath = "lib/command/init/templates.ts";
 
 export function templatesModule(): string {
-  const sections = readSource("docs/recipes.md").split(/^## /m).slice(1);
+  const sections = readSource("docs/tasks/recipes.md").split(/^## /m).slice(1);
   const templates = sections.map((section) => {
     const [, name, steps] = /^conveyor init (\w+)\n([^]*?)\n```/m.exec(
       section,
@@ -22,7 +22,7 @@ export function templatesModule(): string {
   });
   return [
     "// deno-fmt-ignore-file",
-    '// Written by "deno task options", from docs/recipes.md and docs/recipes/. Do not edit.',
+    '// Written by "deno task options", from docs/tasks/recipes.md and docs/recipes/. Do not edit.',
     "export type Template = Record<'name' | 'title' | 'steps', string> & { files: Record<string, string> };",
     `export const functionTypes: string = ${
       JSON.stringify(readSource("docs/recipes/conveyor.d.ts"))

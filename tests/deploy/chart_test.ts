@@ -52,7 +52,7 @@ test("kubernetes.yaml is current; if not, run: deno task manifest", () => {
 });
 
 test("The chart passes Helm's lint, also with the values of the manual", () => {
-  const manual = Deno.readTextFileSync("docs/deploy.md");
+  const manual = Deno.readTextFileSync("docs/tasks/deploy.md");
   const example = parse(/^# shop\.yaml[^`]+/m.exec(manual)![0]);
   for (const values of [example, everything]) {
     helm(["lint", "--strict"], values);

@@ -162,7 +162,9 @@ edges: [clock -> wall]`,
     ) => all(/\b((?:conveyor|process)_\w+)/g, text));
     assert(named.length > 0);
     assertEquals(named.filter((name) => !metrics.has(name)), []);
-    const manual = Deno.readTextFileSync(new URL("docs/metrics.md", root));
+    const manual = Deno.readTextFileSync(
+      new URL("docs/reference/metrics.md", root),
+    );
     const listed = all(/`(\w+)`/g, manual.match(/^(- | {2}).*/gm)!.join(""));
     const ofRouter = all(/^# HELP conveyor_(\w+)/gm, await get("/metrics"));
     assertEquals(

@@ -27,7 +27,7 @@ Deno.test("the page of examples works as written", () =>
     );
     const shell = new Shell(folder, withCommand);
     await shell.output(
-      blocksOf("docs/examples.md", "sh").join("")
+      blocksOf("docs/tasks/examples.md", "sh").join("")
         .replace("https://", "http://")
         .replaceAll("api.example.com", `127.0.0.1:${api.addr.port}`),
     );
@@ -52,9 +52,13 @@ Deno.test("the case of the manual passes, and its routing rules choose one way",
   inFolder(async (folder) => {
     const write = (name: string, text: string) =>
       Deno.writeTextFileSync(`${folder}/${name}`, text);
-    write("orders.yaml", blocksOf("docs/functions.md", "yaml")[0]!);
-    write("orders.test.yaml", blocksOf("docs/testing.md", "yaml")[0]!);
-    const rules = await blockUnder("docs/pipelines.md", "Conditions", "yaml");
+    write("orders.yaml", blocksOf("docs/tasks/functions.md", "yaml")[0]!);
+    write("orders.test.yaml", blocksOf("docs/tasks/testing.md", "yaml")[0]!);
+    const rules = await blockUnder(
+      "docs/tasks/pipelines.md",
+      "Conditions",
+      "yaml",
+    );
     write(
       "rules.yaml",
       `id: rules

@@ -35,7 +35,7 @@ async function push(
 }
 
 Deno.test("the example of the manual works as written", async () => {
-  const page = await Deno.readTextFile(`${root}docs/functions.md`);
+  const page = await Deno.readTextFile(`${root}docs/tasks/functions.md`);
   const [yaml, script, printed] = Array.from(
     page.matchAll(/```\w+\n(.*?)```/gs),
     ([, text]) => text!,

@@ -1,4 +1,4 @@
-/** The programs of docs/library.md, each in a folder outside the checkout. library_test.ts runs the first. */
+/** The programs of docs/tasks/library.md, each in a folder outside the checkout. library_test.ts runs the first. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import {
@@ -12,7 +12,7 @@ import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 
-const [, load, router, clients] = blocksOf("docs/library.md", "ts");
+const [, load, router, clients] = blocksOf("docs/tasks/library.md", "ts");
 
 function outputOf(folder: string, program: string): Promise<string> {
   Deno.writeTextFileSync(`${folder}/main.ts`, program);

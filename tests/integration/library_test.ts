@@ -33,8 +33,8 @@ const input = '{"id":1}\n{"id":2}\n';
 
 Deno.test("the manual's program runs outside the checkout, with the permissions that the manual names", () =>
   inFolder(async (folder) => {
-    const [program] = blocksOf("docs/library.md", "ts");
-    const command = blocksOf("docs/library.md", "sh")[0]!.replace(
+    const [program] = blocksOf("docs/tasks/library.md", "ts");
+    const command = blocksOf("docs/tasks/library.md", "sh")[0]!.replace(
       "run",
       `run --config ${checkout}/deno.json`,
     );

@@ -28,7 +28,7 @@ import {
 } from "../fixtures/routers/router_setup.ts";
 
 Deno.test("the settings in the manual exist", async () => {
-  const yaml = await blockUnder("docs/operations.md", "Settings", "yaml");
+  const yaml = await blockUnder("docs/tasks/operations.md", "Settings", "yaml");
   const values = readConfigFile(serverSettings, "conveyor.yaml", yaml);
   const config = new Configuration(serverSettings, [values]);
   resolveRouterOptions(
@@ -41,7 +41,7 @@ Deno.test("a router runs with the permissions in the manual", async () => {
   const [grpc, http] = freePorts(2);
   const folder = await Deno.makeTempDir();
   // Loopback replaces all interfaces, and the host of the services.
-  const command = (await blockUnder("docs/operations.md", "Permissions"))
+  const command = (await blockUnder("docs/tasks/operations.md", "Permissions"))
     .replace(
       "0.0.0.0:50051,0.0.0.0:9464",
       `127.0.0.1:${grpc},127.0.0.1:${http}`,
@@ -92,7 +92,7 @@ Deno.test("the pipeline in the manual is valid", async () => {
   const file = await Deno.makeTempFile({ suffix: ".yaml" });
   await Deno.writeTextFile(
     file,
-    await blockUnder("docs/pipelines.md", "Pipelines", "yaml"),
+    await blockUnder("docs/tasks/pipelines.md", "Pipelines", "yaml"),
   );
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [
@@ -119,7 +119,7 @@ Deno.test("the stage and the edges in the manual are valid parts of a pipeline",
   const folder = await clone();
   await Deno.writeTextFile(
     `${folder}/pipeline.ts`,
-    `${await blockUnder("docs/pipelines.md", "In a program", "ts")}
+    `${await blockUnder("docs/tasks/pipelines.md", "In a program", "ts")}
      import { AdminClient } from "@conveyor/grpc";
      await using admin = await AdminClient.connect(${
       JSON.stringify(setup.url)
@@ -165,7 +165,7 @@ Deno.test("the operator commands in the manual do what it says", async () => {
   const folder = await clone();
   const file = `${folder}/greetings.yaml`;
   await Deno.writeTextFile(file, await greetings());
-  const commands = await blockUnder("docs/operations.md", "From a shell");
+  const commands = await blockUnder("docs/tasks/operations.md", "From a shell");
   const said = await operated(setup.url, folder, commands);
   assertEquals(said.filter((line) => line.startsWith("pipeline")), [
     'pipeline "greetings" is valid',
@@ -183,9 +183,9 @@ Deno.test("the commands in the manual for dead letters and backups restore the e
   const admin = await setup.admin();
   await admin.createPipeline(line("store"));
   const folder = await clone();
-  const letters = await blockUnder("docs/operations.md", "Dead letters");
+  const letters = await blockUnder("docs/tasks/operations.md", "Dead letters");
   const [create, download, restore] =
-    (await blockUnder("docs/operations.md", "Backup")).split("\n");
+    (await blockUnder("docs/tasks/operations.md", "Backup")).split("\n");
   const run = (...commands: string[]): Promise<string[]> =>
     operated(setup.url, folder, commands.join("\n"));
   await run(letters, create!, download!);
@@ -224,7 +224,7 @@ async function runUntil(
 Deno.test("a second router joins with the command in the manual", async () => {
   const [first, second, grpc] = freePorts(3);
   const dataDir = await Deno.makeTempDir();
-  const block = await blockUnder("docs/cluster.md", "Fixed members");
+  const block = await blockUnder("docs/tasks/cluster.md", "Fixed members");
   const join = block.split("\n").find((line) => line.includes("--join"))!;
   {
     await using router = new RouterServer({
@@ -252,7 +252,7 @@ Deno.test("a second router joins with the command in the manual", async () => {
 Deno.test("a sidecar registers with the command in the manual", async () => {
   await using setup = await RouterSetup.start();
   const [grpc, service] = freePorts(2);
-  const start = await blockUnder("docs/sidecar.md", "Start one");
+  const start = await blockUnder("docs/tasks/sidecar.md", "Start one");
   await runUntil(
     "The sidecar is ready",
     start.replace(/CLUSTER_ENDPOINT=\S+/, `CLUSTER_ENDPOINT=${setup.url}`)

@@ -174,7 +174,7 @@ async function mirrorMySql(user: Shell, node: string): Promise<void> {
     user,
     `env MYSQL_URL='${source.url}' TARGET_URL='${target.url}' CONVEYOR_DATA_DIR=mirror ${node}`,
   );
-  const [mirror] = blocksOf("docs/connectors/mysql.md", "yaml");
+  const [mirror] = blocksOf("docs/reference/connectors/mysql.md", "yaml");
   await user.output(
     `${node} ${conveyor} apply -f <(cat <<'END'\n${mirror}END\n)`,
   );
@@ -319,8 +319,8 @@ END
 }
 
 async function useLibrary(user: Shell, node: string): Promise<void> {
-  const [program] = blocksOf("docs/library.md", "ts");
-  const [command] = blocksOf("docs/library.md", "sh");
+  const [program] = blocksOf("docs/tasks/library.md", "ts");
+  const [command] = blocksOf("docs/tasks/library.md", "sh");
   await user.output(`cat > convert.ts <<'END'\n${program}END
     printf 'id\n7\n' > orders.csv; cp convert.ts convert.js`);
   assertEquals(

@@ -1,5 +1,5 @@
 /**
- * Goal: retried records keep the order that docs/promises.md names: that of their partition if stages have
+ * Goal: retried records keep the order that docs/how-it-works/promises.md names: that of their partition if stages have
  * one lane, that of their key if stages have several. Method: a router in this process, a transform that
  * fails single records and a sink that fails whole calls, at random. Both are made with the connector kit
  * and run over loopback.

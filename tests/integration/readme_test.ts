@@ -95,7 +95,7 @@ Deno.test("the router of the README works as written, without a warning", async 
 
 Deno.test("the pipeline with services works as written, and its source continues when it runs again", async () => {
   const { stdout } = await walkThrough(
-    "docs/services.md",
+    "docs/tasks/services.md",
     "A pipeline with services",
     "deno run -A push.ts",
   );
@@ -109,7 +109,7 @@ Deno.test("the pipeline with services works as written, and its source continues
 
 Deno.test("a project can use the package as the manual says", async () => {
   const manifest = JSON.parse(
-    await blockUnder("docs/services.md", "A project of your own", "json"),
+    await blockUnder("docs/tasks/services.md", "A project of your own", "json"),
   );
   assertEquals(manifest.links, ["../conveyor"]);
   // With these packages, and with versions from the lock, no registry is asked: it may not answer.
@@ -138,7 +138,7 @@ Deno.test("a project can use the package as the manual says", async () => {
   );
   await Deno.writeTextFile(
     `${folder}/main.ts`,
-    await blockUnder("docs/library.md", "Use it as a library", "ts"),
+    await blockUnder("docs/tasks/library.md", "Use it as a library", "ts"),
   );
   await Deno.writeTextFile(`${folder}/orders.csv`, "id\n7\n");
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {

@@ -14,7 +14,7 @@ testOrSkip(
   "the tutorial prints what it shows",
   () =>
     inFolder(async (folder) => {
-      const page = Deno.readTextFileSync(`${root}docs/tutorial.md`);
+      const page = Deno.readTextFileSync(`${root}docs/learn/tutorial.md`);
       await using tutorial = new Recipe(page, folder, {
         PATH: `${python.bin}:${withCommand.PATH}`,
         NO_COLOR: "1",

@@ -29,7 +29,7 @@ import {
 import { resultsOf } from "./results/results.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const manual = Deno.readTextFileSync(`${root}docs/upgrade.md`);
+const manual = Deno.readTextFileSync(`${root}docs/tasks/upgrade.md`);
 const missing = postgresMissing ?? await releaseMissing(lastRelease);
 
 /** The results of the releases in the cases of a level, and last those of this version. */
@@ -51,7 +51,7 @@ function assertNoted(release: string, old: Results, own: Results): void {
     faults.length === 0,
     `${
       faults.join("\n")
-    }\nMend the change, or write a note in docs/upgrade.md and name it in tests/releases/results/allowed.ts`,
+    }\nMend the change, or write a note in docs/tasks/upgrade.md and name it in tests/releases/results/allowed.ts`,
   );
 }
 

@@ -130,7 +130,7 @@ const columnPatterns = list(
 const migrationFields = {
   include_columns: optional(
     columnPatterns,
-    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns).",
+    "New columns that are sent although they [look like excluded ones](../../tasks/mirror.md#excluded-columns).",
     { since: 4 },
   ),
   renames: optional(
@@ -180,7 +180,7 @@ const sourceOptions = group(
     ),
     existing_rows: optional(
       flag,
-      "Also copies the rows that the tables have, for a [mirror](../mirror.md).",
+      "Also copies the rows that the tables have, for a [mirror](../../tasks/mirror.md).",
       { default: false, since: 3 },
     ),
     exclude_columns: optional(

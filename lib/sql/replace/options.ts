@@ -11,13 +11,13 @@ export interface ReplaceOptions extends TableOptions {
 
 export const replaceField: Field<boolean> = optional(
   flag,
-  "[Replaces the rows](../once.md#replace-a-table) of the table at the end of a run of `once`.",
+  "[Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`.",
   { default: false, since: 4 },
 );
 
 export const requireEmptyField: Field<boolean | undefined> = optional(
   flag,
-  "Refuses a [target with data](../once.md#the-second-run), and writes all records or none. `false` adds without a warning.",
+  "Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning.",
   { since: 5 },
 );
 

@@ -1,5 +1,5 @@
 /**
- * `deno task kills buffer`: runs the pipeline of docs/buffer.md on three routers and three NATS
+ * `deno task kills buffer`: runs the pipeline of docs/tasks/buffer.md on three routers and three NATS
  * servers, and kills each part under load. The source forgets a record at its ack. Every record must
  * become exactly one row, in the order of its key.
  */
@@ -26,7 +26,7 @@ if (missing) throw new Error(missing);
 await using stack = new AsyncDisposableStack();
 const nats = await NatsServer.cluster(stack);
 await using database = await PostgresServer.start();
-await database.sql.unsafe(pageExample("../buffer", {}, "sql"));
+await database.sql.unsafe(pageExample("../../tasks/buffer", {}, "sql"));
 await database.sql`alter table orders add arrival bigserial`;
 const routerOptions = { deno: onLoopback, env: { PG_URL: database.url } };
 await using routers = await RouterCluster.start(3, routerOptions);
@@ -100,7 +100,7 @@ console.log(
 
 async function apply(): Promise<void> {
   await routers.apply(
-    pageExample("../buffer", { 4222: 4222, 8222: 8222 })
+    pageExample("../../tasks/buffer", { 4222: 4222, 8222: 8222 })
       .replace(
         '["127.0.0.1:4222"]',
         JSON.stringify(nats.map((each) => each.address)),

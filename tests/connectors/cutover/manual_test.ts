@@ -7,7 +7,8 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { scriptOf } from "./moving.ts";
 
 function blocksOf(page: string, language: string): string[] {
-  return scriptOf(`../../../docs/${page}`).split(`\`\`\`${language}\n`).slice(1)
+  return scriptOf(`../../../docs/tasks/${page}`).split(`\`\`\`${language}\n`)
+    .slice(1)
     .map((rest) => rest.split("```")[0]!.trim());
 }
 

@@ -48,7 +48,9 @@ testOrSkip(
     await python(`${import.meta.dirname}/workbooks.py`, path);
 
     await test.step("into a table, as the manual shows", async () => {
-      const manual = Deno.readTextFileSync("docs/connectors/excel.md");
+      const manual = Deno.readTextFileSync(
+        "docs/reference/connectors/excel.md",
+      );
       folder.write("p.yaml", /```yaml\n(.*?)```/s.exec(manual)![1]!);
       await folder.once();
       using database = new DatabaseSync(`${path}/sales.db`);

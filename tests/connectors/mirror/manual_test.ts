@@ -10,7 +10,7 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
 testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
   await using server = await PostgresServer.start();
-  const setup = blocksOf("docs/mirror.md", "sql").slice(0, 2).join("");
+  const setup = blocksOf("docs/tasks/mirror.md", "sql").slice(0, 2).join("");
   for (
     const each of `create role app; create database shop owner app; ${setup}`
       .split(";")
@@ -40,7 +40,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
       TARGET_URL: `postgres://writer:${at}/shop_copy`,
     },
   });
-  const [file, ...stages] = blocksOf("docs/mirror.md", "yaml");
+  const [file, ...stages] = blocksOf("docs/tasks/mirror.md", "yaml");
   const mask = stages.find((stage) => stage.startsWith("- id: mask"));
   const sums = "select count(*), sum(total) from orders";
   const holds = (query: string, rows: unknown) =>

@@ -18,8 +18,13 @@ testOrSkip(missing, "the manual's page of MySQL", async (t) => {
       TARGET_URL: target.url,
     },
   });
-  const [mirror, changes] = blocksOf("docs/connectors/mysql.md", "yaml");
-  await source.client(blocksOf("docs/connectors/mysql.md", "sql")[0]!);
+  const [mirror, changes] = blocksOf(
+    "docs/reference/connectors/mysql.md",
+    "yaml",
+  );
+  await source.client(
+    blocksOf("docs/reference/connectors/mysql.md", "sql")[0]!,
+  );
   const hasSum = (wanted: string) =>
     until(() =>
       target.sql`select sum(total) from shop.orders`

@@ -14,7 +14,7 @@ export function example(
   broker: string,
 ): Example {
   const text = Deno.readTextFileSync(
-    new URL(`../../../docs/connectors/${page}.md`, import.meta.url),
+    new URL(`../../../docs/reference/connectors/${page}.md`, import.meta.url),
   );
   const [, sql, yaml] =
     [...text.matchAll(/```sql\n(.*?)```.*?```yaml\n(.*?)```/gs)]

@@ -73,7 +73,7 @@ for (const seed of seeds) {
       );
       const pipeline = parse(
         await blockUnder(
-          "docs/connectors/query.md",
+          "docs/reference/connectors/query.md",
           "A query as a source",
           "yaml",
         ),

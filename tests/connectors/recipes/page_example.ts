@@ -5,7 +5,7 @@ export function pageExample(
   language = "yaml",
 ): string {
   const page = new URL(
-    `../../../docs/connectors/${connector}.md`,
+    `../../../docs/reference/connectors/${connector}.md`,
     import.meta.url,
   );
   const [, rest] = Deno.readTextFileSync(page).split(`\`\`\`${language}\n`);

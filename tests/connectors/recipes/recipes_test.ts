@@ -1,5 +1,5 @@
 /**
- * Goal: the README and each recipe of `docs/recipes.md` work as written, for a new user. Method: the tarball is
+ * Goal: the README and each recipe of `docs/tasks/recipes.md` work as written, for a new user. Method: the tarball is
  * packed and installed once. Each recipe runs in an empty folder with an empty HOME, and a file of `checks/` checks
  * what arrived. This needs npm's registry.
  *
@@ -33,7 +33,7 @@ import { followReadme } from "./readme.ts";
 
 const developer = new Shell(checkout);
 const sections = sectionsOf(
-  Deno.readTextFileSync(`${checkout}/docs/recipes.md`),
+  Deno.readTextFileSync(`${checkout}/docs/tasks/recipes.md`),
 );
 const checks: RecipeChecks = {
   ...avro,

@@ -7,7 +7,7 @@ import { weatherSteps } from "./weather_steps.ts";
 
 testOrSkip(go.missing, "the four services in Go", async (t) => {
   using project = new LanguageProject(go);
-  const commands = await blockUnder("docs/languages.md", "Go");
+  const commands = await blockUnder("docs/tasks/languages.md", "Go");
   await project.shell.output(
     commands.replace(`${go.command("transform")} `, "# "),
   );

@@ -17,7 +17,7 @@ testOrSkip(java.missing, "the four services in Java", async (t) => {
       project.read("pom.xml").replace(/<includes>.*<\/includes>/s, ""),
     );
   }
-  const commands = await blockUnder("docs/languages.md", "Java");
+  const commands = await blockUnder("docs/tasks/languages.md", "Java");
   await project.shell.output(commands.replace(java.command("transform"), "#"));
   await weatherSteps(t, project);
 });

@@ -21,7 +21,7 @@ async function block(
   language: string,
   port: number,
 ): Promise<string> {
-  const text = await blockUnder("docs/languages.md", heading, language);
+  const text = await blockUnder("docs/tasks/languages.md", heading, language);
   return text.replaceAll("50061", `${port}`);
 }
 
@@ -38,7 +38,7 @@ test("the manual's transform has 15 lines, runs on the README's file, and passes
   );
   const [counts] = /\d+ read.*refused/.exec(printed)!;
   assertStringIncludes(
-    Deno.readTextFileSync(`${root}docs/languages.md`),
+    Deno.readTextFileSync(`${root}docs/tasks/languages.md`),
     counts,
   );
   assertStringIncludes(printed, "0 wrong, 0 unchecked");

@@ -41,7 +41,10 @@ export const checks: RecipeChecks = {
         });
       const hasRows = (count: number) =>
         until(async () => await database.count("orders") === count);
-      const page = new URL("../../../../docs/recipes.md", import.meta.url);
+      const page = new URL(
+        "../../../../docs/tasks/recipes.md",
+        import.meta.url,
+      );
       await sql.unsafe(
         /^create table orders .*receipt.*$/m.exec(
           Deno.readTextFileSync(page),

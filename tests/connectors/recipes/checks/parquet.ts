@@ -49,7 +49,10 @@ export const checks: RecipeChecks = {
           (await minio.ask("GET", "lake?list-type=2")).matchAll(/<Key>(.*?)</g),
           ([, key]) => key!,
         );
-      const page = new URL("../../../../docs/recipes.md", import.meta.url);
+      const page = new URL(
+        "../../../../docs/tasks/recipes.md",
+        import.meta.url,
+      );
       const sql = /^select date, count[^;]*/m.exec(
         Deno.readTextFileSync(page),
       )![0].replace("s3://lake/", "");

@@ -29,7 +29,7 @@ export const checks: RecipeChecks = {
       const count = async (condition: string) =>
         Number(await sql(`select count() from events where ${condition}`));
       const page = Deno.readTextFileSync(
-        new URL("../../../../docs/recipes.md", import.meta.url),
+        new URL("../../../../docs/tasks/recipes.md", import.meta.url),
       );
       assertEquals(await sql(/^create table events [^;]*/m.exec(page)![0]), "");
       // Merges would hide the repeats that this test wants to see.
