@@ -300,7 +300,7 @@ export type PipelineConnector = {
     compression?: "gzip" | "zstd" | undefined;
     /** The database of the table. @default "default" */
     database?: string | undefined;
-    /** An existing table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}_{{table}}`. */
+    /** An existing table. It can have placeholders: `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}_{{table}}`. */
     table?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
     mirror?: boolean | undefined;
@@ -338,7 +338,7 @@ export type PipelineConnector = {
     password?: string | undefined;
     /** Compresses the body of each request, and sets `Content-Encoding`. */
     compression?: "gzip" | undefined;
-    /** An index, alias or data stream. It can have [placeholders](../connectors.md#placeholders): `logs-{{date}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    /** An index, alias or data stream. It can have placeholders: `logs-{{date}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
     index?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
     mirror?: boolean | undefined;
@@ -378,7 +378,7 @@ export type PipelineConnector = {
     password?: string | undefined;
     /** Compresses the body of each request, and sets `Content-Encoding`. */
     compression?: "gzip" | undefined;
-    /** An index, alias or data stream. It can have [placeholders](../connectors.md#placeholders): `logs-{{date}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    /** An index, alias or data stream. It can have placeholders: `logs-{{date}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
     index?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
     mirror?: boolean | undefined;
@@ -399,7 +399,7 @@ export type PipelineConnector = {
   } | undefined;
   /** Follows files or reads them once, and writes files. */
   file?: {
-    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. Or a [pipe or URL](#pipes-and-downloads). */
+    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. Or a pipe or URL. */
     path: string;
     /** Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path. */
     exclude?: ReadonlyArray<string> | undefined;
@@ -429,17 +429,17 @@ export type PipelineConnector = {
     } | undefined;
     /** For a URL: headers such as `Authorization`. No other origin gets them. */
     headers?: { [name: string]: string } | undefined;
-    /** For a URL: `all` also reads [its next pages](#pipes-and-downloads). Default: `all`, unless the URL chooses a page. */
+    /** For a URL: `all` also reads its next pages. Default: `all`, unless the URL chooses a page. */
     pages?: "all" | "first" | undefined;
-    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../../tasks/copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
+    /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
+    /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
-    /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
+    /** Also reads the markers and leftovers of Spark and its kin, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
-    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
+    /** The types that the target has already, by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
     target_types?: { [name: string]: string } | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
@@ -482,20 +482,20 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
     sheet?: string | undefined;
-    /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
+    /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: `false`, in a new pipeline. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`, in a new pipeline. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
-    /** Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have [placeholders](../connectors.md#placeholders). */
+    /** Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have placeholders. */
     folder?: string | undefined;
-    /** Each batch is appended to this file, which may be rotated. It can be [one Parquet file](parquet.md#one-file). */
+    /** Each batch is appended to this file, which may be rotated. It can be one Parquet file. */
     path?: string | undefined;
     /** The format of the files. Default: `jsonl`, or by the name in `path`. */
     format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
@@ -544,26 +544,26 @@ export type PipelineConnector = {
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
     } | undefined;
-    /** [Folders as Hive names them](parquet.md#partitions), such as `[date, json.country]`. */
+    /** Folders as Hive names them, such as `[date, json.country]`. */
     partition_by?: ReadonlyArray<string> | undefined;
-    /** For `parquet`: [replaces small files by large ones](parquet.md#large-files). */
+    /** For `parquet`: replaces small files by large ones. */
     merge?: {
       /** Files are merged when they have this size together. @default 67108864 */
       bytes?: number | `\${${string}}` | undefined;
       /** They are also merged when the first has this age. @default "15m" */
       after?: string | undefined;
     } | undefined;
-    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
-    /** For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder). Default: in a new folder, up to 1 GiB. */
+    /** For `parquet`: gives the sink's earlier files the new columns. Default: in a new folder, up to 1 GiB. */
     rewrite?: boolean | undefined;
-    /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
+    /** For `parquet`: the files of a new folder also have the fields of `partition_by`. pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
-    /** [Replaces the files](../../tasks/once.md#replace-files) at the end of a run of `once`. @default false */
+    /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | undefined;
   /** Makes records from a template. */
@@ -613,7 +613,7 @@ export type PipelineConnector = {
     } | undefined;
     /** Requests with the same value of this header and the same path get the same idempotency keys. @default "Idempotency-Key" */
     id_header?: string | undefined;
-    /** A request with a known id is a repeat only if its body is the same too. Default: `false` for the id of a [signed event](#signatures), else `true`. */
+    /** A request with a known id is a repeat only if its body is the same too. Default: `false` for the id of a signed event, else `true`. */
     id_with_body?: boolean | undefined;
     /** Headers to copy into the metadata, in lower case. */
     keep_headers?: ReadonlyArray<string> | undefined;
@@ -656,11 +656,11 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
     sheet?: string | undefined;
-    /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
+    /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: `false`, in a new pipeline. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`, in a new pipeline. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -683,7 +683,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -799,7 +799,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -938,7 +938,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1063,7 +1063,7 @@ export type PipelineConnector = {
         token_file?: string | undefined;
       } | undefined;
     } | undefined;
-    /** The topic. It can have [placeholders](../connectors.md#placeholders): `shop.{{json.kind}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    /** The topic. It can have placeholders: `shop.{{json.kind}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
     topic?: string | undefined;
     /** The key of the message, such as `json.customer`. Default: the record's key. */
     key?: string | undefined;
@@ -1106,7 +1106,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1172,25 +1172,25 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    /** The size of the pool that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
     /** The tables whose changes are read. `*` stands for any text. A name without a database is in that of the URL. */
     tables?: ReadonlyArray<string> | undefined;
     /** Tables that `tables` or `snapshot` does not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** What to do with tables that a [foreign key changes](#cascades). Default: by the target. */
+    /** What to do with tables that a foreign key changes. Default: by the target. */
     cascades?: "copy" | "ignore" | undefined;
-    /** Also copies the rows that the tables have, for a [mirror](#as-the-source-of-a-mirror). @default false */
+    /** Also copies the rows that the tables have, for a mirror. @default false */
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `database.table.column`. It needs `existing_rows`. */
     exclude_columns?: ReadonlyArray<string> | undefined;
-    /** New columns that are sent although they [look like excluded ones](../../tasks/mirror.md#excluded-columns). */
+    /** New columns that are sent although they look like excluded ones. */
     include_columns?: ReadonlyArray<string> | undefined;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
-    /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
+    /** The tables that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
-    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source. Default: `false`. */
+    /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
@@ -1200,7 +1200,7 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
-    /** [Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
+    /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -1237,15 +1237,15 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    /** The size of the pool that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
-    /** The table, or `database.table`. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. */
+    /** The table, or `database.table`. It can have placeholders: `orders_{{json.country}}`. */
     table: string;
     /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
-    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
@@ -1259,9 +1259,9 @@ export type PipelineConnector = {
     tombstones?: "dead_letter" | "delete" | undefined;
     /** What happens to a field without a column. @default "warn" */
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
-    /** [Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
@@ -1275,7 +1275,7 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    /** The size of the pool that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
     /** A `select` that finds at most one row. `$1`, `$2`, … are the values of `lookup.key_fields`. */
     query: string;
@@ -1326,7 +1326,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1372,7 +1372,7 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The subject of the messages, which can have [placeholders](../connectors.md#placeholders). A stream must have it. */
+    /** The subject of the messages, which can have placeholders. A stream must have it. */
     subject: string;
     /** Follows `subject` after a dot: `type`, `json.country`. */
     subject_suffix?: string | undefined;
@@ -1395,7 +1395,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1475,7 +1475,7 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    /** The size of the pool that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
     /** The connections that read or write a large table at once. The stage uses fewer if the server or `max_connections` allows no more. Default: `4`. */
     connections?: number | `\${${string}}` | undefined;
@@ -1483,11 +1483,11 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Tables that the patterns in `tables` or `snapshot` do not stand for. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** Also copies the rows that the tables have, for a [mirror](../../tasks/mirror.md). @default false */
+    /** Also copies the rows that the tables have, for a mirror. @default false */
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`. */
     exclude_columns?: ReadonlyArray<string> | undefined;
-    /** New columns that are sent although they [look like excluded ones](../../tasks/mirror.md#excluded-columns). */
+    /** New columns that are sent although they look like excluded ones. */
     include_columns?: ReadonlyArray<string> | undefined;
     /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`, in a new mirror. */
     renames?: "follow" | "copy" | undefined;
@@ -1501,9 +1501,9 @@ export type PipelineConnector = {
     slot?: string | undefined;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
-    /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
+    /** The tables that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
-    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source. Default: `false`. */
+    /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
@@ -1513,7 +1513,7 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
-    /** [Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
+    /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -1550,11 +1550,11 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    /** The size of the pool that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
     /** The connections that read or write a large table at once. The stage uses fewer if the server or `max_connections` allows no more. Default: `4`. */
     connections?: number | `\${${string}}` | undefined;
-    /** The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
+    /** The table. It can have placeholders: `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}.{{table}}`. */
     table?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
     mirror?: boolean | undefined;
@@ -1566,21 +1566,21 @@ export type PipelineConnector = {
     tinyint1?: "boolean" | undefined;
     /** The type for MySQL's `bigint unsigned`, `bit(64)` and `decimal(20,0)`. Default: `numeric(20,0)`. */
     unsigned_bigint?: "bigint" | undefined;
-    /** The [zone](../../tasks/mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`. */
+    /** The zone of MySQL's `datetime`, which becomes `timestamptz`. */
     time_zone?: string | undefined;
-    /** Writes bytes as their text in UTF-8 if [your column](../../tasks/mirror.md#your-own-tables) is one for texts. @default false */
+    /** Writes bytes as their text in UTF-8 if your column is one for texts. @default false */
     bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
     /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
     dropped_rules?: "drop" | "keep" | undefined;
-    /** With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../../tasks/cutover.md#from-mysql-and-mariadb). Default: `keep`. */
+    /** With `at_switch`, keys that would act on the mirror's writes are dropped until the cutover. Default: `keep`. */
     foreign_keys?: "keep" | "at_switch" | undefined;
     /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
-    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
@@ -1596,9 +1596,9 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** Removes the zero bytes of a text, which PostgreSQL cannot store. Otherwise its record is a dead letter. Default: `false`. */
     remove_zero_bytes?: boolean | undefined;
-    /** [Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
@@ -1612,7 +1612,7 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The size of the [pool](../connectors.md#connections) that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
+    /** The size of the pool that stages with the same `url`, `tls` and size share. Default: the URL's `connection_limit`, or 10. */
     max_connections?: number | `\${${string}}` | undefined;
     /** A `select` that finds at most one row. `$1`, `$2`, … are the values of `lookup.key_fields`. */
     query: string;
@@ -1623,7 +1623,7 @@ export type PipelineConnector = {
     url: string;
     /** Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down. */
     nodes?: ReadonlyArray<string> | undefined;
-    /** `url` and `nodes` name [Sentinels](#sentinel). Its login is theirs. */
+    /** `url` and `nodes` name Sentinels. Its login is theirs. */
     sentinel?: {
       /** The name under which the Sentinels know the primary. */
       master: string;
@@ -1668,7 +1668,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1699,7 +1699,7 @@ export type PipelineConnector = {
     url: string;
     /** Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down. */
     nodes?: ReadonlyArray<string> | undefined;
-    /** `url` and `nodes` name [Sentinels](#sentinel). Its login is theirs. */
+    /** `url` and `nodes` name Sentinels. Its login is theirs. */
     sentinel?: {
       /** The name under which the Sentinels know the primary. */
       master: string;
@@ -1752,7 +1752,7 @@ export type PipelineConnector = {
       username?: string | undefined;
       /** The password of the user. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       password?: string | undefined;
-      /** The names of [rules](schemas.md#rules) that cause no refusal and no warning. */
+      /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
     /** The schema of the values. */
@@ -1828,7 +1828,7 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** An object, a folder or a pattern, as the `path` of a [file source](file.md#source). */
+    /** An object, a folder or a pattern, as the `path` of a file source. */
     path?: string | undefined;
     /** In its place: only keys that begin with this text are read. */
     prefix?: string | undefined;
@@ -1836,21 +1836,21 @@ export type PipelineConnector = {
     suffix?: string | undefined;
     /** The pause between listings. @default "10s" */
     poll?: string | undefined;
-    /** Under `once`: reads these [tables of a folder, a workbook or a JSON document](../../tasks/copy.md#sets-of-tables), such as `["*"]`. Default: all rows are one table. */
+    /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Adds each [folder such as `year=2026`](lakes.md#columns-in-folders) to the records as a field. Default: unless the sink refuses the fields. */
+    /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
-    /** Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables. @default false */
+    /** Also reads the markers and leftovers of Spark and its kin, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
-    /** The types that the [target has already](types.md#one-decision-for-a-run), by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
+    /** The types that the target has already, by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
     target_types?: { [name: string]: string } | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
     /** `{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name. Default: `false`. */
     flatten?: boolean | undefined;
-    /** The format of the files. With `auto`, [their content decides](formats.md#reading). Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
+    /** The format of the files. With `auto`, their content decides. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
     encoding?: string | undefined;
@@ -1887,11 +1887,11 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** The sheet of a [workbook](excel.md). `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
     sheet?: string | undefined;
-    /** Patterns of the files in a [zip](excel.md#zip) to read, such as `["*.csv"]`. Default: all data files. */
+    /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values). Default: `false`, in a new pipeline. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`, in a new pipeline. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -1947,7 +1947,7 @@ export type PipelineConnector = {
       /** The key of `cert`, as PEM text. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       key?: string | undefined;
     } | undefined;
-    /** The start of each key. It can have [placeholders](../connectors.md#placeholders): `logs/{{date}}/`. */
+    /** The start of each key. It can have placeholders: `logs/{{date}}/`. */
     prefix?: string | undefined;
     /** In its place: one object, whose name gives the format. It needs `replace` or `require_empty`. */
     key?: string | undefined;
@@ -1998,26 +1998,26 @@ export type PipelineConnector = {
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
     } | undefined;
-    /** [Folders as Hive names them](parquet.md#partitions), such as `[date, json.country]`. */
+    /** Folders as Hive names them, such as `[date, json.country]`. */
     partition_by?: ReadonlyArray<string> | undefined;
-    /** For `parquet`: [replaces small files by large ones](parquet.md#large-files). */
+    /** For `parquet`: replaces small files by large ones. */
     merge?: {
       /** Files are merged when they have this size together. @default 67108864 */
       bytes?: number | `\${${string}}` | undefined;
       /** They are also merged when the first has this age. @default "15m" */
       after?: string | undefined;
     } | undefined;
-    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
-    /** For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder). Default: in a new folder, up to 1 GiB. */
+    /** For `parquet`: gives the sink's earlier files the new columns. Default: in a new folder, up to 1 GiB. */
     rewrite?: boolean | undefined;
-    /** For `parquet`: the files of a new folder also have the fields of [`partition_by`](parquet.md#partitions). pyarrow refuses that. @default false */
+    /** For `parquet`: the files of a new folder also have the fields of `partition_by`. pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
-    /** [Replaces the files](../../tasks/once.md#replace-files) at the end of a run of `once`. @default false */
+    /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
     /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
     part_bytes?: number | `\${${string}}` | undefined;
@@ -2032,9 +2032,9 @@ export type PipelineConnector = {
     path: string;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
-    /** The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text. */
+    /** The tables that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
-    /** With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source. Default: `false`. */
+    /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
@@ -2044,7 +2044,7 @@ export type PipelineConnector = {
     every?: string | undefined;
     /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
-    /** [Types](types.md#json-and-databases) for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
+    /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -2074,7 +2074,7 @@ export type PipelineConnector = {
   } | {
     /** The file of the database. */
     path: string;
-    /** The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}_{{table}}`. */
+    /** The table. It can have placeholders: `orders_{{json.country}}`. Default: required; for a mirror `{{schema}}_{{table}}`. */
     table?: string | undefined;
     /** Keeps a copy of all tables of a source with `existing_rows: true`. @default false */
     mirror?: boolean | undefined;
@@ -2084,9 +2084,9 @@ export type PipelineConnector = {
     keep_text?: boolean | undefined;
     /** Creates a missing table and its schema, and adds a column for each new field. @default false */
     create?: boolean | undefined;
-    /** Gives new columns the [most useful type](types.md). With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target [into text](types.md#widening). `copy` sets it if it adds rows. Default: `false`. */
+    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
     /** The value of each column. Default: the payload's fields, by name. */
     columns?: { [name: string]: string } | undefined;
@@ -2100,9 +2100,9 @@ export type PipelineConnector = {
     tombstones?: "dead_letter" | "delete" | undefined;
     /** What happens to a field without a column. @default "warn" */
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
-    /** [Replaces the rows](../../tasks/once.md#replace-a-table) of the table at the end of a run of `once`. @default false */
+    /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning. */
+    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** The file of the database. */

@@ -10,7 +10,7 @@ import { type Fields, unknownName } from "../../connector/option.ts";
 import type { Form } from "../../../clients/forms/write_form.ts";
 import type { Call } from "../command.ts";
 import { type Findings, rowsOf } from "../output.ts";
-import { optionHelp } from "./option_help.ts";
+import { optionHelp, withoutLinks } from "./option_help.ts";
 
 export function describe({ words: [name], show }: Call): void {
   show(name === undefined ? overview() : optionsOf(name));
@@ -82,7 +82,7 @@ function fieldForms(fields: Fields): Form {
       required,
       ...field.default !== undefined && { default: field.default },
       secret,
-      help,
+      help: withoutLinks(help),
       ...type.kind === "choice" && { choices: type.names },
       ...type.kind === "group" && { options: fieldForms(type.fields) },
     };
@@ -93,8 +93,8 @@ function optionRows(fields: Fields): string[][] {
   return optionHelp(fields).flatMap(({ name, type, default: value, help }) => {
     const unset = value === "required" ? value : `default: ${value}`;
     return [
-      ...wrapped(`  ${name}`, help),
-      ...wrapped("", `(${type}; ${unset})`.replaceAll("`", "")),
+      ...wrapped(`  ${name}`, withoutLinks(help)),
+      ...wrapped("", withoutLinks(`(${type}; ${unset})`).replaceAll("`", "")),
     ];
   });
 }

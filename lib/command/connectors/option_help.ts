@@ -1,7 +1,7 @@
 /** Describes the options of connectors in words, for `conveyor connectors` and for the manual. */
 import type { Field, Fields, OptionType } from "../../connector/option.ts";
 
-/** The texts have code in backticks. */
+/** The texts have code in backticks, and links as in Markdown. */
 export interface OptionHelp {
   /** An option inside a group has a path: `tls.ca`. */
   readonly name: string;
@@ -26,6 +26,11 @@ export function optionHelp(fields: Fields, prefix = ""): OptionHelp[] {
       ...type.kind === "group" ? optionHelp(type.fields, `${name}.`) : [],
     ];
   });
+}
+
+/** A link leads to a page of the manual, so terminals and editors show only its text. */
+export function withoutLinks(text: string): string {
+  return text.replace(/\[([^[\]]+)\]\([^)]+\)/g, "$1");
 }
 
 function defaultText(field: Field): string {

@@ -8,6 +8,7 @@ import type { Field, OptionType } from "../../connector/option.ts";
 import { plainFieldNames } from "../../data/field.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { durationPattern } from "../../../proto/time_text.ts";
+import { withoutLinks } from "../connectors/option_help.ts";
 
 export interface JsonSchema {
   readonly type?: string | readonly string[];
@@ -71,11 +72,13 @@ function needsNoOptions(connector: Connector): boolean {
 function fieldSchema(field: Field): JsonSchema {
   const schema = typeSchema(field.type);
   return {
-    description: [
-      field.help,
-      field.unset && `Default: ${field.unset}.`,
-      field.secret && "Write this secret as `${env:NAME}` or `${file:PATH}`.",
-    ].filter(Boolean).join(" "),
+    description: withoutLinks(
+      [
+        field.help,
+        field.unset && `Default: ${field.unset}.`,
+        field.secret && "Write this secret as `${env:NAME}` or `${file:PATH}`.",
+      ].filter(Boolean).join(" "),
+    ),
     ...field.default !== undefined && { default: field.default },
     ...field.required ? schema : orNull(schema),
   };

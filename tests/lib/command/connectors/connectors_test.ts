@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import type { Call } from "../../../../lib/command/command.ts";
 import { describe } from "../../../../lib/command/connectors/connectors.ts";
 import type { Output } from "../../../../lib/command/output.ts";
+import { pipelineSchema } from "../../../../lib/command/pipeline_file/pipeline_schema.ts";
 import { render } from "../../../../lib/command/render.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { builtins } from "../../../../lib/builtin/connectors.ts";
@@ -45,6 +46,15 @@ Deno.test("ctl connectors NAME prints the options of each role in 80 columns", (
     help: "Records a second.",
   });
   assertThrows(() => printed("kafak"), ConveyorError, 'did you mean "kafka"');
+});
+
+Deno.test("the command and the schema show only the text of a link to the manual", () => {
+  assertMatch(printed("mysql", "json"), /It can have placeholders: `orders_/);
+  const texts = builtins.flatMap((
+    { name },
+  ) => [printed(name), printed(name, "json")]);
+  texts.push(JSON.stringify(pipelineSchema()));
+  assertEquals(texts.join().match(/\]\((#|[\w./]+\.md).{0,30}/g), null);
 });
 
 Deno.test("the manual has each table of connectors and options once, and it is current", () => {
