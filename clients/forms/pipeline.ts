@@ -486,7 +486,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`, in a new pipeline. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -557,7 +557,7 @@ export type PipelineConnector = {
     infer_types?: boolean | undefined;
     /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
-    /** For `parquet`: gives the sink's earlier files the new columns. Default: in a new folder, up to 1 GiB. */
+    /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of `partition_by`. pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
@@ -660,7 +660,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`, in a new pipeline. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -700,7 +700,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -816,7 +816,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -955,7 +955,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -976,7 +976,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1123,7 +1123,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1144,7 +1144,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1343,7 +1343,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1412,7 +1412,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1489,11 +1489,11 @@ export type PipelineConnector = {
     exclude_columns?: ReadonlyArray<string> | undefined;
     /** New columns that are sent although they look like excluded ones. */
     include_columns?: ReadonlyArray<string> | undefined;
-    /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`, in a new mirror. */
+    /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`. */
     renames?: "follow" | "copy" | undefined;
     /** With `copy`, each new column makes the source send all rows of its table again. Default: `fill`. */
     new_columns?: "fill" | "copy" | undefined;
-    /** What a mirror does with the rows of a partition that is dropped or detached. Default: `remove`, in a new mirror. */
+    /** What a mirror does with the rows of a partition that is dropped or detached. Default: `remove`. */
     old_partitions?: "remove" | "keep" | undefined;
     /** An existing publication, which must be older than the slot. Set either `tables` or `publication`. */
     publication?: string | undefined;
@@ -1572,7 +1572,7 @@ export type PipelineConnector = {
     bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
-    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`, in a new mirror. */
+    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`. */
     dropped_rules?: "drop" | "keep" | undefined;
     /** With `at_switch`, keys that would act on the mirror's writes are dropped until the cutover. Default: `keep`. */
     foreign_keys?: "keep" | "at_switch" | undefined;
@@ -1685,7 +1685,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1769,7 +1769,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`, in a new pipeline. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1891,7 +1891,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`, in a new pipeline. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -2011,7 +2011,7 @@ export type PipelineConnector = {
     infer_types?: boolean | undefined;
     /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
-    /** For `parquet`: gives the sink's earlier files the new columns. Default: in a new folder, up to 1 GiB. */
+    /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
     /** For `parquet`: the files of a new folder also have the fields of `partition_by`. pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;

@@ -136,7 +136,7 @@ const migrationFields = {
   renames: optional(
     choice("follow", "copy"),
     "With `copy`, a renamed table or column is a new one, and the table is copied again.",
-    { unset: "`follow`, in a new mirror", since: 4 },
+    { unset: "`follow`", since: 4 },
   ),
   new_columns: optional(
     choice("fill", "copy"),
@@ -146,7 +146,7 @@ const migrationFields = {
   old_partitions: optional(
     choice("remove", "keep"),
     "What a mirror does with the rows of a partition that is dropped or detached.",
-    { unset: "`remove`, in a new mirror", since: 4 },
+    { unset: "`remove`", since: 4 },
   ),
 };
 

@@ -121,7 +121,7 @@ export const readFields = {
   avro_base64: optional(
     flag,
     "Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` [as Base64](schemas.md#values).",
-    { unset: "`false`, in a new pipeline", since: 4 },
+    { unset: "`false`", since: 4 },
   ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",

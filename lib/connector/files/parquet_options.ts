@@ -36,7 +36,10 @@ export const parquetFields = {
   rewrite: optional(
     flag,
     "For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder).",
-    { unset: "in a new folder, up to 1 GiB", since: 4 },
+    {
+      unset: "on, if the sink began the folder and it has at most 1 GiB",
+      since: 4,
+    },
   ),
   keep_partition_fields: optional(
     flag,

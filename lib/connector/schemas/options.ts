@@ -68,7 +68,7 @@ const schema = group({
   base64: optional(
     flag,
     "Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64.",
-    { unset: "`false`, in a new pipeline", since: 4 },
+    { unset: "`false`", since: 4 },
   ),
   first_branch: firstBranch,
   unpack: optional(

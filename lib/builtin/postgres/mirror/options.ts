@@ -17,7 +17,7 @@ export const targetFields = {
   dropped_rules: optional(
     choice("drop", "keep"),
     "With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row.",
-    { unset: "`drop`, in a new mirror", since: 4 },
+    { unset: "`drop`", since: 4 },
   ),
   foreign_keys: optional(
     choice("keep", "at_switch"),

@@ -5,8 +5,11 @@ import type { Output } from "../../../../lib/command/output.ts";
 import { pipelineSchema } from "../../../../lib/command/pipeline_file/pipeline_schema.ts";
 import { render } from "../../../../lib/command/render.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
-import { builtins } from "../../../../lib/builtin/connectors.ts";
+import { builtins, connectors } from "../../../../lib/builtin/connectors.ts";
+import { optionHelp } from "../../../../lib/command/connectors/option_help.ts";
+import { rolesOf } from "../../../../lib/connector/definition.ts";
 import {
+  pageOf,
   pages,
   tablePattern,
   tables,
@@ -71,5 +74,22 @@ Deno.test("the manual has each table of connectors and options once, and it is c
       unpadded(withTables(page)),
       `run "deno task options" for ${page}`,
     );
+  }
+});
+
+Deno.test("a connector's page has each option of each role", () => {
+  for (const connector of connectors) {
+    const found = [...pages.get(pageOf(connector))!.matchAll(tablePattern)];
+    for (const role of rolesOf(connector)) {
+      const title = `${connector.name} ${role}`;
+      const [table = ""] = found.find(([, name]) => name === title) ?? [];
+      assertEquals<unknown>(
+        table.match(/(?<=^\| `)[^`]+/gm),
+        optionHelp(connector[role]!.options.type.fields).map(({ name }) =>
+          name
+        ),
+        title,
+      );
+    }
   }
 });
