@@ -1,9 +1,8 @@
 /**
- * Goal: the first steps in the README and in docs/ work as written. Method: they run in their own
+ * Goal: the first steps in docs/ work as written. Method: they run in their own
  * processes. Only the ports are changed, so that another router on this machine does not interfere.
  */
-import { DatabaseSync } from "node:sqlite";
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
 import {
   blockUnder,
@@ -12,9 +11,7 @@ import {
   root,
   withCommand,
 } from "../fixtures/manual/manual_blocks.ts";
-import { weatherCsv as csv } from "../fixtures/manual/weather.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
-import { inFolder } from "../fixtures/process/in_folder.ts";
 import {
   type Ended,
   ServerProcess,
@@ -50,48 +47,6 @@ async function walkThrough(
   assertEquals(output.code, 0, stderr);
   return { code: 0, stdout: new TextDecoder().decode(output.stdout), stderr };
 }
-
-Deno.test("the first pipeline of the README works as written, from the command and from a program", () =>
-  inFolder(async (cwd) => {
-    const script = `curl() { cp "${csv}" .; }
-      ${await blockUnder("README.md", "Copy data")}
-      ${await blockUnder("README.md", "Your first pipeline")}
-      deno run -A --config "${root}deno.json" program.ts`;
-    Deno.writeTextFileSync(
-      `${cwd}/program.ts`,
-      await blockUnder("README.md", "In a program", "ts"),
-    );
-    const { code, stdout, stderr } = await new Deno.Command("bash", {
-      args: ["-ec", script],
-      cwd,
-      env: withCommand,
-    }).output();
-    const printed = new TextDecoder().decode(stderr);
-    assertEquals(code, 0, printed);
-    const counts = printed.match(/\d+ read.*refused/g)!.at(-1)!;
-    assert(Deno.readTextFileSync(`${root}README.md`).includes(counts), printed);
-    assertEquals(
-      new TextDecoder().decode(stdout),
-      '{"wind":9.5}\n{"date":"2015-03-15","mm":55.9}\n',
-    );
-    using database = new DatabaseSync(`${cwd}/weather.db`);
-    const [found] = database
-      .prepare("select count(*), max(precipitation) from rain").all();
-    assertEquals(Object.values(found!), [623, 55.9]);
-  }));
-
-Deno.test("the router of the README works as written, without a warning", async () => {
-  const { stderr } = await walkThrough(
-    "README.md",
-    "Keep it running",
-    `head -n 20 "${csv}" | conveyor push people`,
-  );
-  const days = Deno.readTextFileSync(csv).split("\n", 20);
-  assertEquals(stderr.match(/payload=.*|.*warn.*/gi), [
-    "payload=HELLO",
-    ...days.map((day) => `payload=${day.toUpperCase()}`),
-  ]);
-});
 
 Deno.test("the pipeline with services works as written, and its source continues when it runs again", async () => {
   const { stdout } = await walkThrough(

@@ -2,11 +2,14 @@
  * Goal: the tutorial works as written, and prints what it shows. Method: its blocks are typed into one shell, in an
  * empty folder. Free ports replace the page's ports, and the tests' Python replaces the page's virtual environment.
  */
+import { assertEquals } from "@std/assert";
 import { python } from "../connectors/servers/grpc_python.ts";
 import { root, withCommand } from "../fixtures/manual/manual_blocks.ts";
+import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { Recipe } from "../fixtures/manual/recipe.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
+import { Shell } from "../fixtures/process/shell.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 
 testOrSkip(
@@ -30,3 +33,14 @@ testOrSkip(
       await tutorial.run();
     }),
 );
+
+Deno.test("the pipeline of the page on concepts drops the small orders", () =>
+  inFolder(async (folder) => {
+    const [pipeline] = blocksOf("docs/learn/concepts.md", "yaml");
+    Deno.writeTextFileSync(`${folder}/large.yaml`, pipeline!);
+    Deno.writeTextFileSync(`${folder}/orders.csv`, "id,price\n1,8\n2,25\n");
+    assertEquals(
+      await new Shell(folder, withCommand).output("conveyor once large.yaml"),
+      '{"id":2,"price":25}',
+    );
+  }));

@@ -2,7 +2,8 @@
 export const jobOfFeature: Readonly<Record<string, string>> = {
   "the demo": "integration/demo",
   "the installed package": "integration/npm_package",
-  "the first pipeline, a function, serve and push": "integration/readme",
+  "the first pipeline, a function, serve and push":
+    "connectors/recipes/recipes+readme",
   "the library": "integration/library",
   "the sidecar": "integration/sidecar",
   "services in another language": "integration/languages/python",

@@ -55,7 +55,7 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
   await t.step(
     "copies and follows, and the status says what it waits for",
     async () => {
-      const [ofReadme] = blocksOf("README.md", "yaml");
+      const ofReadme = blocksOf("README.md", "yaml").at(-1);
       assertEquals(parse(ofReadme!), parse(file!));
       assertStringIncludes(
         await router.apply(ofReadme!),

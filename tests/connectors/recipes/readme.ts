@@ -1,6 +1,6 @@
 /**
  * Carries out each block of the README in order, in a copy of the checkout, with an empty HOME and without a Deno on
- * the PATH. Servers listen on loopback, and `curl` copies its file from npm's package.
+ * the PATH. The folders' names have a space and an accent. `curl` copies its file from npm's package.
  */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertStringIncludes } from "@std/assert";
@@ -17,8 +17,9 @@ export async function followReadme(
   folder: string,
   npm: Record<string, string>,
 ): Promise<void> {
-  await new Shell(checkout).output(`mkdir ${folder}/{clone,home,tools}
-    git ls-files -z | xargs -0 cp --parents -t ${folder}/clone
+  const clone = `${folder}/mes données`, home = `${folder}/José Díaz`;
+  await new Shell(checkout).output(`mkdir "${clone}" "${home}" ${folder}/tools
+    git ls-files -z | xargs -0 cp --parents -t "${clone}"
     for each in \${PATH//:/ }; do ln -s $each/* ${folder}/tools 2>/dev/null || true; done
     rm -f ${folder}/tools/{deno,conveyor}`);
   await using server = await PostgresServer.start();
@@ -27,15 +28,12 @@ export async function followReadme(
   await server.sql`alter table orders add primary key (id)`;
   await using copy = new AsyncDisposableStack();
   const target = copy.adopt(server.clientOf("copy"), (sql) => sql.end());
-  const [grpc, raft, http] = freePorts(3);
-  await using user = new Recipe("", `${folder}/clone`, {
+  const [grpc, http] = freePorts(2);
+  await using user = new Recipe("", clone, {
     ...npm,
     PATH: `${npm.NPM_CONFIG_PREFIX}/bin:${folder}/tools`,
-    HOME: `${folder}/home`,
-    DENO_DIR: `${folder}/home/.cache/deno`,
-    CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
-    CONVEYOR_RAFT_ADDR: `127.0.0.1:${raft}`,
-    CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
+    HOME: home,
+    DENO_DIR: `${home}/.cache/deno`,
     CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
     SOURCE_URL: server.url,
     TARGET_URL: server.url.replace(/\/\w+$/, "/copy"),
@@ -48,41 +46,39 @@ export async function followReadme(
   ) {
     printed += await user.shell(commandsOf(language!, text!));
   }
-  for (
-    const text of [
-      "sums agree",
-      '{"date":"2015-03-15","mm":55.9}',
-      "payload=HELLO",
-    ]
-  ) assertStringIncludes(printed, text);
-  assertEquals(printed.match(/The router is ready/g)!.length, 3, printed);
-  using database = new DatabaseSync(`${user.folder}/weather.db`);
-  assertEquals(database.prepare("select * from rain").all().length, 623);
   await until(() =>
     target`select id from orders`.then(([row]) => row?.id === 7, () => false)
   );
+  // The router also accepts the pipeline that `once` has run. Then comes Ctrl-C.
+  printed += await user.shell(`conveyor apply -f rain.yaml
+    kill -INT -- -$!; wait`);
+  for (
+    const text of [
+      "sums agree",
+      "\nGOOD MORNING\n",
+      '{"wind":9.5}',
+      /(?<=`)\d+ read.*refused/.exec(readme)![0],
+      "payload=HELLO",
+    ]
+  ) assertStringIncludes(printed, text);
+  assertEquals(printed.match(/.* WARN .*/g), null);
+  using database = new DatabaseSync(`${clone}/weather.db`);
+  const rain = database.prepare(
+    "select count(*), max(precipitation) from rain",
+  );
+  assertEquals(Object.values(rain.get()!), [623, 55.9]);
 }
 
-/** A file names itself in its first line. Other TypeScript is run. */
+/** A file names itself in its first line. */
 function commandsOf(language: string, text: string): string {
   if (language === "mermaid") return "true";
   if (language !== "sh") {
-    const file = /^(?:#|\/\/) (\S+)\n/.exec(text)?.[1];
-    return `${file ? `cat > ${file}` : "deno run -A -"} <<'END'\n${text}END`;
+    const [, file] = /^(?:#|\/\/) (\S+)\n/.exec(text)!;
+    return `cat > ${file} <<'END'\n${text}END`;
   }
   return text
     // The gate runs the whole suite.
     .replace("task test", "task test tests/manual_test.ts")
-    // Ctrl-C signals the whole group. The pipe ends when all its processes have.
-    .replaceAll(
-      /^deno run .*server\.ts$/gm,
-      (command) =>
-        `setsid sh -c 'echo $$; exec ${command}' 2>&1 | {
-          read group
-          while read -r line; do
-            echo "$line"
-            if [[ $line = *"The router is ready"* ]]; then kill -INT -- -$group; fi
-          done
-        }`,
-    );
+    // The router runs as in a terminal of its own.
+    .replace(/^.* server\.ts .*$/m, "set -m; $& & set +m");
 }
