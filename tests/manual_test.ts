@@ -91,10 +91,10 @@ Deno.test("the page of limits has at most 2,500 words", () => {
   assert(wordsIn("docs/reference/limits.md") <= 2_500);
 });
 
-Deno.test("the manual calls the command conveyor, except in the upgrade notes", () => {
+Deno.test("the manual calls the command conveyor, except in the list of changes", () => {
   assertEquals(
     pages.filter((page) => /(?<![\w/])ctl\b/.test(readSource(page))),
-    ["docs/tasks/upgrade.md"],
+    ["docs/reference/changes.md"],
   );
 });
 

@@ -192,6 +192,8 @@ Deno.test("the commands in the manual for dead letters and backups restore the e
   await admin.deletePipeline("line", true);
   await run(restore!);
   assertEquals((await admin.listPipelines()).map(({ id }) => id), ["line"]);
+  await run(await blockUnder("docs/tasks/upgrade.md", "The steps"));
+  assert((await Deno.stat(`${folder}/before-upgrade.snapshot`)).size > 0);
   await Deno.remove(folder, { recursive: true });
 });
 

@@ -1,5 +1,5 @@
 /**
- * Goal: a pipeline gives the results that it gave with the last release, unless an upgrade note says otherwise.
+ * Goal: a pipeline gives the results that it gave with the last release, unless the list of changes says otherwise.
  * Method: both versions run the same cases, and the targets are read after each run. The argument `long` also runs
  * the fourth release, to show that the comparison finds what the fifth has changed.
  */
@@ -29,7 +29,7 @@ import {
 import { resultsOf } from "./results/results.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const manual = Deno.readTextFileSync(`${root}docs/tasks/upgrade.md`);
+const manual = Deno.readTextFileSync(`${root}docs/reference/changes.md`);
 const missing = postgresMissing ?? await releaseMissing(lastRelease);
 
 /** The results of the releases in the cases of a level, and last those of this version. */
@@ -51,7 +51,7 @@ function assertNoted(release: string, old: Results, own: Results): void {
     faults.length === 0,
     `${
       faults.join("\n")
-    }\nMend the change, or write a note in docs/tasks/upgrade.md and name it in tests/releases/results/allowed.ts`,
+    }\nMend the change, or write a note in docs/reference/changes.md and name it in tests/releases/results/allowed.ts`,
   );
 }
 
@@ -90,7 +90,8 @@ if (Deno.args.includes("long")) {
 
 Deno.test("an allowance needs its difference, its new result and its note", () => {
   const old = new Map([["a", "1"], ["b", "1"]]), own = new Map([["a", "2"]]);
-  const notes = "\n## From new\nNow it\nis 2.\n## From old\nOther words";
+  const notes =
+    "\n## After 2 (new)\nNow it\nis 2.\n## After 1 (old)\nOther words";
   const faults = (change: Partial<Allowance>) =>
     faultsOf(old, own, [{
       release: "new",

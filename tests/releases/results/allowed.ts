@@ -1,4 +1,4 @@
-/** The results that differ from those of a release on purpose, each with its note in docs/tasks/upgrade.md. */
+/** The results that differ from those of a release on purpose, each with its note in docs/reference/changes.md. */
 import {
   fifthRelease,
   fourthRelease,

@@ -1,4 +1,4 @@
-/** Compares the results of two versions, and ties each difference to an upgrade note. */
+/** Compares the results of two versions, and ties each difference to a note in the list of changes. */
 
 /** What each run has changed, under names such as "prices 2: postgres prices types". */
 export type Results = ReadonlyMap<string, string>;
@@ -45,6 +45,6 @@ export function faultsOf(
 
 function sectionOf(manual: string, release: string): string {
   return (manual.split("\n## ").find((it) =>
-    it.startsWith(`From ${release}`)
+    it.split("\n")[0]!.endsWith(`(${release})`)
   ) ?? "").replace(/\s+/g, " ");
 }
