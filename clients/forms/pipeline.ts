@@ -74,7 +74,7 @@ export type Pipeline = {
       id_metadata?: boolean | undefined;
       /** Sources wait, and the stages empty the stream. @default false */
       drain?: boolean | undefined;
-      /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+      /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
       on_gap?: "stop" | "continue" | undefined;
     } | undefined;
   } | undefined;
@@ -413,7 +413,7 @@ export type PipelineConnector = {
     multiline?: {
       /** An RE2 expression for the lines that begin an event, such as `^\d{4}-`. */
       first_line?: string | undefined;
-      /** In its place: an expression for the lines that continue an event, such as `^\s`. */
+      /** In place of `first_line`: an expression for the lines that continue an event, such as `^\s`. */
       next_line?: string | undefined;
       /** An event ends after this time without a further line. @default "2s" */
       timeout?: string | undefined;
@@ -422,7 +422,7 @@ export type PipelineConnector = {
     when_done?: {
       /** `true` deletes the file. @default false */
       delete?: boolean | undefined;
-      /** In its place: a folder on the same file system that gets the file. */
+      /** In place of `delete`: a folder on the same file system that gets the file. */
       move_to?: string | undefined;
       /** The file must not have changed for this time. @default "5s" */
       after?: string | undefined;
@@ -435,7 +435,7 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
-    /** Also reads the markers and leftovers of Spark and its kin, and ignores the logs of tables. @default false */
+    /** Also reads the markers and leftovers of Spark and similar tools, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
@@ -461,7 +461,7 @@ export type PipelineConnector = {
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -490,7 +490,7 @@ export type PipelineConnector = {
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** Each batch becomes a new file in this folder. Set either `folder` or `path`. Both can have placeholders. */
@@ -499,7 +499,7 @@ export type PipelineConnector = {
     path?: string | undefined;
     /** The format of the files. Default: `jsonl`, or by the name in `path`. */
     format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
-    /** Compresses each new file, or the pages of `parquet`. Only these can have `snappy`. Default: none; `zstd` for `parquet`. */
+    /** Compresses each new file, or the pages of `parquet`. `snappy` is only for `parquet`. Default: none; `zstd` for `parquet`. */
     compression?: "gzip" | "zstd" | "snappy" | undefined;
     /** The same as `compression: gzip`. @default false */
     gzip?: boolean | undefined;
@@ -578,7 +578,7 @@ export type PipelineConnector = {
     key?: string | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | undefined;
   /** Receives webhooks, and sends requests to a URL. */
@@ -635,7 +635,7 @@ export type PipelineConnector = {
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -983,7 +983,7 @@ export type PipelineConnector = {
       /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
       unpack?: boolean | undefined;
     } | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The `host:port` of brokers. One of them must answer. */
@@ -1176,7 +1176,7 @@ export type PipelineConnector = {
     max_connections?: number | `\${${string}}` | undefined;
     /** The tables whose changes are read. `*` stands for any text. A name without a database is in that of the URL. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Tables that `tables` or `snapshot` does not stand for. */
+    /** Tables to leave out of `tables` or `snapshot`. */
     exclude?: ReadonlyArray<string> | undefined;
     /** What to do with tables that a foreign key changes. Default: by the target. */
     cascades?: "copy" | "ignore" | undefined;
@@ -1223,7 +1223,7 @@ export type PipelineConnector = {
     } | string } | string | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
@@ -1350,7 +1350,7 @@ export type PipelineConnector = {
       /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
       unpack?: boolean | undefined;
     } | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The `host:port` of each server. The connector dials no others. */
@@ -1481,7 +1481,7 @@ export type PipelineConnector = {
     connections?: number | `\${${string}}` | undefined;
     /** The source creates a publication for these tables. `*` stands for any text. The user must own them, and have `CREATE` on the database. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Tables that the patterns in `tables` or `snapshot` do not stand for. */
+    /** Tables to leave out of the patterns in `tables` or `snapshot`. */
     exclude?: ReadonlyArray<string> | undefined;
     /** Also copies the rows that the tables have, for a mirror. @default false */
     existing_rows?: boolean | undefined;
@@ -1536,7 +1536,7 @@ export type PipelineConnector = {
     } | string } | string | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
@@ -1568,7 +1568,7 @@ export type PipelineConnector = {
     unsigned_bigint?: "bigint" | undefined;
     /** The zone of MySQL's `datetime`, which becomes `timestamptz`. */
     time_zone?: string | undefined;
-    /** Writes bytes as their text in UTF-8 if your column is one for texts. @default false */
+    /** Writes bytes as their text in UTF-8 if your column has a text type. @default false */
     bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
@@ -1623,7 +1623,7 @@ export type PipelineConnector = {
     url: string;
     /** Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down. */
     nodes?: ReadonlyArray<string> | undefined;
-    /** `url` and `nodes` name Sentinels. Its login is theirs. */
+    /** `url` and `nodes` name Sentinels. The login in this mapping is for the Sentinels. */
     sentinel?: {
       /** The name under which the Sentinels know the primary. */
       master: string;
@@ -1692,14 +1692,14 @@ export type PipelineConnector = {
       /** A source gives `Any` and `FieldMask` as Protobuf's JSON mapping does. Default: false. */
       unpack?: boolean | undefined;
     } | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** `redis://user:password@host:port/database`, or `rediss://` for TLS. */
     url: string;
     /** Further nodes of a Redis Cluster, or further Sentinels, as `host:port`, for a start while `url` is down. */
     nodes?: ReadonlyArray<string> | undefined;
-    /** `url` and `nodes` name Sentinels. Its login is theirs. */
+    /** `url` and `nodes` name Sentinels. The login in this mapping is for the Sentinels. */
     sentinel?: {
       /** The name under which the Sentinels know the primary. */
       master: string;
@@ -1783,7 +1783,7 @@ export type PipelineConnector = {
     bucket: string;
     /** The URL of another server. The bucket is added as a path. Default: Amazon's, by `region`. */
     endpoint?: string | undefined;
-    /** Adds the bucket to the host of `endpoint`, as Alibaba and Tencent want it. @default false */
+    /** Adds the bucket to the host of `endpoint`, as Alibaba and Tencent require. @default false */
     virtual_host?: boolean | undefined;
     /** The region of the bucket. @default "us-east-1" */
     region?: string | undefined;
@@ -1830,7 +1830,7 @@ export type PipelineConnector = {
     } | undefined;
     /** An object, a folder or a pattern, as the `path` of a file source. */
     path?: string | undefined;
-    /** In its place: only keys that begin with this text are read. */
+    /** In place of `path`: only keys that begin with this text are read. */
     prefix?: string | undefined;
     /** Only keys that end with this text are read. */
     suffix?: string | undefined;
@@ -1840,7 +1840,7 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
-    /** Also reads the markers and leftovers of Spark and its kin, and ignores the logs of tables. @default false */
+    /** Also reads the markers and leftovers of Spark and similar tools, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
     /** Under `once`, the run fails if nothing matches. Default: only for a name without `*`. */
     require_files?: boolean | undefined;
@@ -1866,7 +1866,7 @@ export type PipelineConnector = {
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -1895,14 +1895,14 @@ export type PipelineConnector = {
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The name of the bucket. */
     bucket: string;
     /** The URL of another server. The bucket is added as a path. Default: Amazon's, by `region`. */
     endpoint?: string | undefined;
-    /** Adds the bucket to the host of `endpoint`, as Alibaba and Tencent want it. @default false */
+    /** Adds the bucket to the host of `endpoint`, as Alibaba and Tencent require. @default false */
     virtual_host?: boolean | undefined;
     /** The region of the bucket. @default "us-east-1" */
     region?: string | undefined;
@@ -1949,11 +1949,11 @@ export type PipelineConnector = {
     } | undefined;
     /** The start of each key. It can have placeholders: `logs/{{date}}/`. */
     prefix?: string | undefined;
-    /** In its place: one object, whose name gives the format. It needs `replace` or `require_empty`. */
+    /** In place of `prefix`: one object, whose name gives the format. It needs `replace` or `require_empty`. */
     key?: string | undefined;
     /** The format of the objects. @default "jsonl" */
     format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
-    /** Compresses each new file, or the pages of `parquet`. Only these can have `snappy`. Default: none; `zstd` for `parquet`. */
+    /** Compresses each new file, or the pages of `parquet`. `snappy` is only for `parquet`. Default: none; `zstd` for `parquet`. */
     compression?: "gzip" | "zstd" | "snappy" | undefined;
     /** The same as `compression: gzip`. @default false */
     gzip?: boolean | undefined;
@@ -2067,9 +2067,9 @@ export type PipelineConnector = {
     } | string } | string | undefined;
     /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
     keep_values?: boolean | undefined;
-    /** Tables that `snapshot` does not stand for. */
+    /** Tables to leave out of `snapshot`. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`. Default: `continue`. */
+    /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {
     /** The file of the database. */

@@ -81,7 +81,7 @@ const multiline = group(
     ),
     next_line: optional(
       text(),
-      "In its place: an expression for the lines that continue an event, such as `^\\s`.",
+      "In place of `first_line`: an expression for the lines that continue an event, such as `^\\s`.",
     ),
     timeout: optional(
       duration(100, 600_000),
@@ -100,7 +100,7 @@ const whenDone = group(
     delete: optional(flag, "`true` deletes the file.", { default: false }),
     move_to: optional(
       text(),
-      "In its place: a folder on the same file system that gets the file.",
+      "In place of `delete`: a folder on the same file system that gets the file.",
     ),
     after: optional(
       duration(0, 86_400_000),

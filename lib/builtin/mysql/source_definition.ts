@@ -31,7 +31,7 @@ const sourceOptions = group({
   ),
   exclude: optional(
     patterns,
-    "Tables that `tables` or `snapshot` does not stand for.",
+    "Tables to leave out of `tables` or `snapshot`.",
   ),
   cascades: optional(
     choice("copy", "ignore"),

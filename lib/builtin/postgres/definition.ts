@@ -175,7 +175,7 @@ const sourceOptions = group(
           (name) => hasParts(name, 1, 2),
         ),
       ),
-      "Tables that the patterns in `tables` or `snapshot` do not stand for.",
+      "Tables to leave out of the patterns in `tables` or `snapshot`.",
       { since: 3 },
     ),
     existing_rows: optional(

@@ -56,7 +56,7 @@ const fields = {
       ),
       ...loginFields,
     }),
-    "`url` and `nodes` name [Sentinels](#sentinel). Its login is theirs.",
+    "`url` and `nodes` name [Sentinels](#sentinel). The login in this mapping is for the Sentinels.",
     { since: 4 },
   ),
   username: { ...loginFields.username, unset: "from `url`" },

@@ -97,7 +97,7 @@ const bucketFields = {
   ),
   virtual_host: optional(
     flag,
-    "Adds the bucket to the host of `endpoint`, as Alibaba and Tencent want it.",
+    "Adds the bucket to the host of `endpoint`, as Alibaba and Tencent require.",
     { default: false, since: 6 },
   ),
   region: optional(awsRegion, "The region of the bucket.", {
@@ -199,7 +199,7 @@ const sinkFields = {
       'must name an object, without the folders "." and ".."',
       (key) => fitsUrl(key) && /[^/]$/.test(key),
     )),
-    "In its place: one object, whose name gives the format. It needs `replace` or `require_empty`.",
+    "In place of `prefix`: one object, whose name gives the format. It needs `replace` or `require_empty`.",
     { since: 5 },
   ),
   format: optional(
@@ -325,7 +325,7 @@ const sourceOptions = group(
     ),
     prefix: optional(
       text("must be a text", () => true),
-      "In its place: only keys that begin with this text are read.",
+      "In place of `path`: only keys that begin with this text are read.",
       { readAs: "" },
     ),
     suffix: optional(

@@ -105,7 +105,7 @@ export const readFields = {
   ),
   types: optional(
     typesOption,
-    "Gives records real values: `auto`, `infer`, or a type for each column, such as `{ id: integer }`.",
+    "Gives cells [real types](types.md#types-on-a-source): `auto`, `infer`, or a type for each column, such as `{ id: integer }`.",
     { unset: "cells are text", since: 4 },
   ),
   sheet: optional(
@@ -138,7 +138,7 @@ export const lakeFields = {
   ),
   all_files: optional(
     flag,
-    "Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and its kin, and ignores the logs of tables.",
+    "Also reads the [markers and leftovers](lakes.md#markers-and-leftovers) of Spark and similar tools, and ignores the logs of tables.",
     { default: false, since: 4 },
   ),
   require_files: optional(
@@ -206,7 +206,7 @@ export const writeFields = {
 export const compressionFields = {
   compression: optional(
     choice(...compressions, "snappy"),
-    "Compresses each new file, or the pages of `parquet`. Only these can have `snappy`.",
+    "Compresses each new file, or the pages of `parquet`. `snappy` is only for `parquet`.",
     { unset: "none; `zstd` for `parquet`", since: 3 },
   ),
   gzip: optional(flag, "The same as `compression: gzip`.", { default: false }),

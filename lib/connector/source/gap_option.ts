@@ -6,7 +6,7 @@ import { choice, type Field, type Group, optional } from "../option.ts";
 export function gapField(byDefault: OnGap): Field<OnGap | undefined> {
   return optional(
     choice("stop", "continue"),
-    "What happens if the server no longer has unread data. With `stop`, the read waits for `conveyor gaps accept`.",
+    "What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. [Some gaps](../connectors.md#gaps), such as those of a mirror, stop it by default.",
     { unset: `\`${byDefault}\``, since: 3 },
   );
 }

@@ -67,7 +67,7 @@ const patterns = list(
 
 export const excludeField: Field<SnapshotOptions["exclude"]> = optional(
   patterns,
-  "Tables that `snapshot` does not stand for.",
+  "Tables to leave out of `snapshot`.",
   { since: 5 },
 );
 

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
 import { pageExample } from "../recipes/page_example.ts";
 
 function linesIn(folder: string): string[] {
@@ -48,7 +49,7 @@ stages:
   - { id: read, connector: { file: { path: a.jsonl } } }
   - { id: write, connector: { file: { path: out/a.txt } } }
   - { id: quarantine, connector: { file: { path: bad/a.txt } } }
-${pageExample("formats")}`);
+${blocksOf("docs/reference/connectors/formats.md", "yaml").at(-1)}`);
   await until(() => linesIn(`${router.folder}/out`).join() === "1,2");
   await until(() => linesIn(`${router.folder}/bad`).join() === "{");
   await router.process.line("line 2 is not JSON");
