@@ -41,6 +41,6 @@ Deno.test("the pipeline of the page on concepts drops the small orders", () =>
     Deno.writeTextFileSync(`${folder}/orders.csv`, "id,price\n1,8\n2,25\n");
     assertEquals(
       await new Shell(folder, withCommand).output("conveyor once large.yaml"),
-      '{"id":2,"price":25}',
+      '{"id":2,"price":25}\n',
     );
   }));
