@@ -7,14 +7,14 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { scriptOf } from "./moving.ts";
 
 function blocksOf(page: string, language: string): string[] {
-  return scriptOf(`../../../docs/tasks/${page}`).split(`\`\`\`${language}\n`)
+  return scriptOf(`../../../docs/${page}`).split(`\`\`\`${language}\n`)
     .slice(1)
     .map((rest) => rest.split("```")[0]!.trim());
 }
 
 testOrSkip(postgresMissing, "the manual's cutover", async () => {
   await using server = await PostgresServer.start();
-  const setup = blocksOf("mirror.md", "sql").slice(0, 2).join("");
+  const setup = blocksOf("tasks/mirror.md", "sql").slice(0, 2).join("");
   await server.restore(
     `create role app login password 'secret'; create database shop owner app; ${setup}
     create role admin login createdb createrole password 'secret'`,
@@ -44,9 +44,11 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
       "--allow-sys",
     ],
   });
-  await router.apply(blocksOf("mirror.md", "yaml")[0]!);
-  const [grants, setSequences] = blocksOf("cutover.md", "sql");
-  const [prepare, check, cutover, remove] = blocksOf("cutover.md", "sh");
+  await router.apply(blocksOf("tasks/mirror.md", "yaml")[0]!);
+  const [grants] = blocksOf("tasks/cutover.md", "sql");
+  const [setSequences] = blocksOf("reference/cutover.md", "sql");
+  const [commands] = blocksOf("tasks/cutover.md", "sh");
+  const [prepare, check, cutover, remove] = commands!.match(/^conveyor .*/gm)!;
   const run = async (command: string | undefined, code = 0) => {
     const ended = await router.ctl(...command!.split(" ").slice(1));
     assertEquals(ended.code, code, ended.stderr + ended.stdout);

@@ -104,7 +104,7 @@ const options: Record<string, string> = {
 };
 
 export async function samplesOf(flavor: Flavor): Promise<Sample[]> {
-  const page = await Deno.readTextFile(`${root}docs/tasks/cutover.md`);
+  const page = await Deno.readTextFile(`${root}docs/reference/cutover.md`);
   const section = page.split("### Types of MySQL")[1]!.split("\n## ")[0]!;
   const codes = (cell: string) => cell.split("`").filter((_, n) => n % 2);
   const all = section.match(/^\| `.*/gm)!.flatMap((line) => {
