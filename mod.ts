@@ -2,6 +2,7 @@
  * Conveyor as a library. Most programs need only these names:
  *
  * **Run pipelines**
+ * - {@link copy} copies between files, databases and buckets.
  * - {@link runOnce} runs a pipeline to the end of its input.
  * - {@link RouterServer} keeps pipelines running.
  * - {@link Pipeline} is the type of a pipeline. {@link OnceStage} adds your own data and code.
@@ -44,6 +45,13 @@
  */
 export * from "./clients/mod.ts";
 export * from "./lib/router/mod.ts";
+export { copy } from "./lib/command/copy/copy.ts";
+export type { CopyOptions } from "./lib/command/copy/copy.ts";
+export { CopyError } from "./lib/command/copy/copy_result.ts";
+export type {
+  CopyResult,
+  TargetColumn,
+} from "./lib/command/copy/copy_result.ts";
 export { runOnce } from "./lib/command/once/run_once.ts";
 export type {
   OncePipeline,

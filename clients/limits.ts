@@ -120,3 +120,6 @@ export const serveStartTries = 30;
 export const watchLookMs = 1_000;
 /** Looks after which `serve --watch` tries refused files again, although they have not changed. */
 export const watchRetryLooks = 30;
+
+/** Connections that `copy` may use for one table, at each end. */
+export const copyConnectionsMax = 16;

@@ -286,7 +286,7 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   const door = "lib/base/platform.ts";
   const portable = new Set(
     sources.map(({ path }) => path).filter((path) =>
-      /^(clients\/\w+|clients\/ctl\/\w+|lib\/apply\/(admin_client|files)|lib\/command\/(render|once\/run_once)|lib\/cli\/deno_launcher|lib\/connector\/connector)\.ts$/
+      /^(clients\/\w+|clients\/ctl\/\w+|lib\/apply\/(admin_client|files)|lib\/command\/(render|once\/run_once|copy\/copy(_result)?)|lib\/cli\/deno_launcher|lib\/connector\/connector)\.ts$/
         .test(
           path,
         )

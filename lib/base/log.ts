@@ -6,6 +6,7 @@ import { BaseHandler, Logger, type LogRecord } from "@std/log";
 import { invalidArgument } from "./errors.ts";
 import { inspect, print } from "./platform.ts";
 import { advised, type Problem } from "./problem.ts";
+import { currentScope } from "./scope.ts";
 
 /** The level of a log line. */
 export type LogLevel = "DEBUG" | "INFO" | "WARN" | "ERROR" | "CRITICAL";
@@ -85,8 +86,9 @@ export function configureLog(options: LogOptions = {}): void {
 /** Writes log lines. Variable data goes into fields, so the message stays searchable. The advice follows the message. */
 export const log: Log = logTo((line) => {
   const message = advised(line.message, line.problem?.advice);
-  logger[line.level](message, line.fields);
-  for (const listener of listeners) listener({ ...line, message });
+  const own = currentScope()?.listeners;
+  if (!own) logger[line.level](message, line.fields);
+  for (const listener of own ?? listeners) listener({ ...line, message });
 });
 
 export type Warn = (text: string, problem?: Problem) => void;
@@ -128,10 +130,11 @@ export function withFields(
 
 const listeners = new Set<(line: LogLine) => void>();
 
-/** Calls `listener` with each later line of any level. Returns the function that stops that. */
+/** Calls `listener` with each later line of its scope, of any level. Returns the function that stops that. */
 export function onLine(listener: (line: LogLine) => void): () => void {
-  listeners.add(listener);
-  return () => void listeners.delete(listener);
+  const all = currentScope()?.listeners ?? listeners;
+  all.add(listener);
+  return () => void all.delete(listener);
 }
 
 /** As `onLine`, for the texts of warnings and errors. */

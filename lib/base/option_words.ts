@@ -6,15 +6,32 @@
  *   "source", "members"             "members"       --read 'members: …'      "members" in a pipeline file
  *   "sink", "create", true          create: true    --write 'create: true'
  *
- * Like a locale, the choice holds for a whole thread. So it reaches the reason of a dead letter, which is only text.
+ * Like a locale, the choice holds for a whole thread or scope. So it reaches the reason of a dead letter, which is
+ * only text. For the function `copy`, the first line gives `read: { skip_lines: 2 }`.
  */
+import { currentScope } from "./scope.ts";
 
-/** The flags of the running command, if they stand for options. */
-export let optionFlags: readonly string[] | undefined;
+/** The flags of a command that stand for options, or "call" for the function `copy`. Undefined for a pipeline file. */
+export type OptionStyle = readonly string[] | "call" | undefined;
 
-export function setOptionFlags(names: typeof optionFlags): Disposable {
-  optionFlags = names;
-  return { [Symbol.dispose]: () => optionFlags = undefined };
+let ofThread: OptionStyle;
+
+export function optionStyle(): OptionStyle {
+  return currentScope()?.optionStyle ?? ofThread;
+}
+
+export function setOptionStyle(style: OptionStyle): Disposable {
+  ofThread = style;
+  return { [Symbol.dispose]: () => ofThread = undefined };
+}
+
+/** For a fixed text that names arguments of `copy`. In a call, `TO needs --table NAME` becomes `"to" needs "table"`. */
+export function worded(text: string): string {
+  if (optionStyle() !== "call") return text;
+  return text.replace(
+    /--([a-z]+)(?: [A-Z]+\b| '\*')?|\b(FROM|TO)\b/g,
+    (_all, flag, side) => `"${flag ?? side.toLowerCase()}"`,
+  );
 }
 
 /** Without `value`, the user must choose one. */
@@ -25,8 +42,16 @@ export function optionText(
 ): string {
   const yaml = value === undefined ? "…" : yamlOf(value);
   const inFile = value === undefined ? `"${option}"` : `${option}: ${yaml}`;
-  if (!optionFlags) return inFile;
-  const has = (name: string) => optionFlags!.includes(name);
+  const style = optionStyle();
+  if (!style) return inFile;
+  if (style === "call") {
+    if (of === "pipeline") return `${inFile} in a pipeline for runOnce`;
+    const field = `${option}: ${JSON.stringify(value) ?? yaml}`;
+    return option === "types" && of === "source"
+      ? field
+      : `${sides[of]}: { ${field} }`;
+  }
+  const has = (name: string) => style.includes(name);
   const flag = option.replace("_", "-"), side = sides[of];
   // With a target, `--format` can be for that.
   if (of === "source" && has(flag) && !(flag === "format" && has("write"))) {

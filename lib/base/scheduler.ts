@@ -5,6 +5,7 @@
 import { Beat } from "./beat.ts";
 import { systemClock } from "./clock.ts";
 import { LazyTimers } from "./lazy_timers.ts";
+import { inThisScope, outsideScope } from "./scope.ts";
 
 /** Runs work later. */
 export interface Scheduler {
@@ -31,7 +32,7 @@ let ending: (() => void)[] = [];
  * a turn at once.
  */
 export function atTurnEnd(work: () => void): void {
-  ending.push(work);
+  ending.push(inThisScope(work));
   if (ending.length === 1) setImmediate(endTurn);
 }
 
@@ -40,7 +41,7 @@ function endTurn(): void {
   ending = [];
   for (const work of works) {
     try {
-      work();
+      outsideScope(work);
     } catch (error) {
       // The other sockets must write in any case.
       setImmediate(() => {
@@ -59,11 +60,16 @@ export const systemScheduler: Scheduler = {
     setImmediate(work);
     setImmediate(endTurn);
   },
-  after: new LazyTimers(after, systemClock).after,
-  beat: new Beat(after, systemClock),
+  ...shared(new LazyTimers(after, systemClock)),
+  beat: shared(new Beat(after, systemClock)),
 };
 
+/** One timer of the runtime serves the work of all scopes. */
+function shared(timers: Timers): Timers {
+  return { after: (ms, work) => timers.after(ms, inThisScope(work)) };
+}
+
 function after(ms: number, work: () => void): () => void {
-  const timer = setTimeout(work, ms);
+  const timer = setTimeout(outsideScope, ms, work);
   return () => clearTimeout(timer);
 }

@@ -4,7 +4,7 @@ import { ConveyorError, messageOf } from "../base/errors.ts";
 import { exitCodeFor, OutputClosed } from "../base/exit_codes.ts";
 import { denoVersion, type StandardStream } from "../base/platform.ts";
 import { answers } from "../base/released_texts.ts";
-import { setOptionFlags } from "../base/option_words.ts";
+import { setOptionStyle } from "../base/option_words.ts";
 import { subcommandHelp } from "../cli/help_text.ts";
 import { readCommandLine } from "../cli/subcommands.ts";
 import { passwordHider } from "../cli/typed_passwords.ts";
@@ -82,7 +82,7 @@ export async function runCtl(
         };
         const names = command.flags?.map(({ name }) => name);
         using _words = names?.includes("encoding")
-          ? setOptionFlags(names)
+          ? setOptionStyle(names)
           : null;
         await command.run(call);
         break;

@@ -17,6 +17,7 @@ import { Loopback } from "../net/rpc/loopback.ts";
 import type { Transport } from "../net/transport.ts";
 import type { ServiceInstance } from "../records/flow/ports.ts";
 import type { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
+import { Grants, type Variables } from "../hosting/stages/grants.ts";
 import { becomeMember, membershipOf } from "../router/membership.ts";
 import {
   type ResolvedRouterOptions,
@@ -47,6 +48,8 @@ export interface LocalRouterOptions {
   readonly workers?: ConnectorWorkers;
   /** The services that run in this process, by name. @default none */
   readonly instances?: ReadonlyMap<string, ServiceInstance> | undefined;
+  /** @default only those of the environment */
+  readonly variables?: Variables | undefined;
 }
 
 /** What `addServices` builds on. */
@@ -100,6 +103,7 @@ export class LocalRouter implements AsyncDisposable {
     try {
       const resolved = {
         ...resolveRouterOptions({ ...addresses, dataDir, settings }),
+        grants: new Grants(true, {}, options.variables),
         local: {
           reads,
           run,

@@ -1,4 +1,5 @@
 /** Finds the tables that a run of `once` replaces, and the reasons why it could replace one by a part. */
+import { worded } from "../base/option_words.ts";
 import { StageType, UnavailablePolicy } from "../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../base/errors.ts";
 import { hasPlaceholder, isByTable } from "../connector/names/template.ts";
@@ -66,7 +67,9 @@ export function replayFaults(plan: Plan): readonly FieldViolation[] {
   return replacingSinks(plan).map((sink) =>
     faultAt(
       sink,
-      "so a replay would leave only the replayed rows. Correct the input or the pipeline, and run it without --replay",
+      worded(
+        "so a replay would leave only the replayed rows. Correct the input or the pipeline, and run it without --replay",
+      ),
     )
   );
 }

@@ -212,6 +212,7 @@ Deno.test("a wrong address fails at once, shows no password, and replaces nothin
     [`a.csv b.csv postgres://${login}/shop`]: 64,
     [`out.csv postgres://${login}/shop --print`]: 0,
     "absent.csv out.csv --replace": 78,
+    "out.csv a.db --data-dir state": 64,
   };
   for (const [words, code] of Object.entries(codes)) {
     const { stdout, stderr } = await folder.sh(`conveyor copy ${words}`, code);

@@ -1,9 +1,10 @@
 /** The errors of `copy`, whose user knows FROM and TO, and no stages. */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { optionStyle, worded } from "../../base/option_words.ts";
 import { advised, advises } from "../../base/problem.ts";
-import type { Flags } from "../../cli/flags.ts";
 import { flagWords } from "../once/next_steps.ts";
 import type { OnceResult } from "../once/run_once.ts";
+import type { CopyOptions } from "./copy.ts";
 
 export function copyError(error: unknown): unknown {
   if (!(error instanceof ConveyorError)) return error;
@@ -13,7 +14,7 @@ export function copyError(error: unknown): unknown {
     const [, at, option = ""] =
       /^stages\[(\d)\](?:\.connector(?:\.\w+\.?)?)?(.*)/.exec(field) ?? [];
     const fault = `${option} ${description}`.trimStart();
-    return at ? [`\n  ${at === "0" ? "FROM" : "TO"}: ${fault}`] : [];
+    return at ? [`\n  ${worded(at === "0" ? "FROM" : "TO")}: ${fault}`] : [];
   });
   if (faults[0]) {
     return new ConveyorError(code, `Cannot copy:${faults.join("")}`);
@@ -28,25 +29,33 @@ export function copyError(error: unknown): unknown {
     ? "FROM: "
     : "TO: ";
   const words = kind === "has_rows"
-    ? `${text}. Add --replace${flags}`
+    ? `${text}. Add ${worded(`--replace${flags}`)}`
     : advised(text, advice);
-  return new ConveyorError(code, side + words);
+  return new ConveyorError(code, worded(side) + words);
 }
 
 /** What to do about refused rows. A replay is only for a target that has the other rows: it cannot skip a title. */
 export function letterStep(
   { read, refused, refused_file, replace }: OnceResult,
-  flags: Flags,
+  given: CopyOptions,
 ): string {
-  const again = "Correct the input or the flags, and copy again";
-  if (refused >= read && !flags.text("replay")) return again;
+  const isCall = optionStyle() === "call";
+  const again = `Correct the input or the ${
+    isCall ? "options" : "flags"
+  }, and copy again`;
+  if (refused >= read && !given.replay) return again;
+  if (!replace && isCall) {
+    return `To load them, correct their "payload_text" or the options, and repeat the call with replay: ${
+      JSON.stringify(refused_file)
+    }`;
+  }
   if (!replace) {
     return `To load them, correct their "payload_text" or the flags, and repeat the command with ${
       flagWords("replay", refused_file).join(" ")
     }`;
   }
   // In place of `--replace`, it would add the rows to the old ones.
-  return flags.isSet("replace")
+  return given.replace
     ? again
-    : `${again}. With --append, the other rows are added anyway`;
+    : `${again}. With ${worded("--append")}, the other rows are added anyway`;
 }

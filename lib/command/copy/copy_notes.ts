@@ -12,13 +12,16 @@ const repeated: readonly Problem["kind"][] = [
   "needs_repair",
 ];
 
+/** The command prints the label before the text. */
+export type Note = readonly [text: string, label?: "Warning" | "Note"];
+
 export class CopyNotes {
   /** What the run has left out or changed. It is said last, where the reader looks. */
-  readonly last: string[] = [];
+  readonly last: Note[] = [];
   readonly #said = new Set<string>();
 
   /** Undefined if the line says nothing new, or must wait for the end. */
-  noteOf({ level, message, fields, problem }: LogLine): string | undefined {
+  noteOf({ level, message, fields, problem }: LogLine): Note | undefined {
     if (level === "debug" || repeated.includes(problem?.kind)) return;
     const { pipeline: _pipeline, stage: _stage, ...rest } = fields;
     // The log has put the advice at the end of the message.
@@ -27,7 +30,7 @@ export class CopyNotes {
       (Object.keys(rest).length > 0 ? ` (${fieldsText(rest).trim()})` : "");
     if (!this.#isNew(fact)) return;
     const text = this.#isNew(advice) ? fact + advice : fact;
-    const note = level === "info" ? text : `Warning: ${text}`;
+    const note: Note = level === "info" ? [text] : [text, "Warning"];
     if (problem?.kind !== "left_out" || this.last.length >= runWarningsMax) {
       return note;
     }

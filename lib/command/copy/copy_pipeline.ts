@@ -1,21 +1,15 @@
-/** The pipeline that the addresses and the flags of `copy` stand for. */
-import { notAccepted } from "../../base/errors.ts";
-import type { Flags } from "../../cli/flags.ts";
+/** The pipeline that the addresses and the options of `copy` stand for. */
+import { type ConveyorError, notAccepted } from "../../base/errors.ts";
+import { worded } from "../../base/option_words.ts";
 import type { Address } from "../../connector/address.ts";
-import { integerFlag } from "../integer_flag.ts";
+import type { CopyOptions } from "./copy.ts";
 import {
-  givenOptions,
+  listOf,
   type Options,
   readingOptions,
   setOptions,
-} from "./given_options.ts";
-import {
-  listIn,
-  mayBeSet,
-  partsOf,
-  sqlName,
-  tableAfter,
-} from "./table_names.ts";
+} from "./source_options.ts";
+import { mayBeSet, partsOf, sqlName, tableAfter } from "./table_names.ts";
 
 export interface Copy {
   readonly source: Stage;
@@ -53,38 +47,38 @@ const isObject = (value) =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 `;
 
-export function copyOf(from: Address, to: Address, flags: Flags): Copy {
-  if (typeof to.sink === "string") throw notAccepted("TO", to.sink);
-  checkFlags(from, to, flags);
-  const table = to.database && targetTable(from, to, flags);
-  if (overlap(from, to) && !isOtherTable(from, table, flags)) {
-    throw notAccepted(
+export function copyOf(from: Address, to: Address, given: CopyOptions): Copy {
+  if (typeof to.sink === "string") throw refusal("TO", to.sink);
+  checkOptions(from, to, given);
+  const table = to.database && targetTable(from, to, given);
+  if (overlap(from, to) && !isOtherTable(from, table, given)) {
+    throw refusal(
       "TO",
       from.database && to.database
         ? "it is the same as FROM. Name another table with --into"
         : "it is the same as FROM, or one of them contains the other",
     );
   }
-  const sink = table ? tableSink(to, table, flags) : fileSink(to, flags);
+  const sink = table ? tableSink(to, table, given) : fileSink(to, given);
   return {
     source: {
       name: from.connector,
       options: {
-        ...connectionsAt(from, flags),
-        ...sourceOptions(from, to, flags),
-        ...setOptions(from, flags, !to.database),
+        ...connectionsAt(from, given),
+        ...sourceOptions(from, to, given),
+        ...setOptions(from, given, !to.database),
       },
     },
     sink: {
       name: to.sinkConnector ?? to.connector,
       options: {
         ...sink,
-        ...connectionsAt(to, flags),
-        ...to.place !== "-" && earlierData(flags),
-        ...givenOptions(flags, "write"),
+        ...connectionsAt(to, given),
+        ...to.place !== "-" && earlierData(given),
+        ...given.write,
       },
     },
-    flattens: flags.isSet("flatten"),
+    flattens: !!given.flatten,
     ...table && { table },
   };
 }
@@ -100,80 +94,85 @@ export function pipelineOf({ source, sink, flattens }: Copy): object {
   return { id: "copy", stages, edges };
 }
 
-function connectionsAt({ database }: Address, flags: Flags): Options {
-  const connections = integerFlag(flags, "connections", 1, 16);
+function refusal(argument: string, reason: string): ConveyorError {
+  return notAccepted(worded(argument).replaceAll('"', ""), worded(reason));
+}
+
+function connectionsAt(
+  { database }: Address,
+  { connections }: CopyOptions,
+): Options {
   return connections && database?.hasConnections ? { connections } : {};
 }
 
 /** What happens to the data that the target has. */
-function earlierData(flags: Flags): Options {
-  if (flags.isSet("replace")) return { replace: true };
-  const adds = flags.isSet("append") || ["key", "replay"].some(flags.text);
+function earlierData(given: CopyOptions): Options {
+  if (given.replace) return { replace: true };
+  const adds = !!(given.append || given.key || given.replay);
   return { require_empty: !adds, ...adds && { keep_types: true } };
 }
 
 export type TargetKind = "database" | "typed file" | "text";
 
-export function kindOf(to: Address, flags: Flags): TargetKind {
+export function kindOf(to: Address, given: CopyOptions): TargetKind {
   if (to.database) return "database";
-  const format = to.lacksFormat ? flags.text("format") : to.place;
+  const format = to.lacksFormat ? given.format : to.place;
   return /\b(parquet|avro)$/i.test(format ?? "") ? "typed file" : "text";
 }
 
 /** A target without types holds the values of JSON and SQLite as they are. */
-function keepsValues(from: Address, to: Address, flags: Flags): boolean {
+function keepsValues(from: Address, to: Address, given: CopyOptions): boolean {
   const hasValues = from.hasLooseTypes ||
     from.hasFiles && !/\.([ct]sv|xlsx|parquet|avro)$/i.test(from.place);
-  return !!hasValues && kindOf(to, flags) === "text" &&
-    flags.texts("types").length === 0;
+  return !!hasValues && kindOf(to, given) === "text" &&
+    given.types === undefined;
 }
 
-function checkFlags(from: Address, to: Address, flags: Flags): void {
-  const has = (name: string) =>
-    flags.isSet(name) || flags.texts(name).length > 0;
+function checkOptions(from: Address, to: Address, given: CopyOptions): void {
+  const has = (name: keyof CopyOptions) => (given[name] ?? false) !== false;
   const hasTables = from.database || mayBeSet(from);
-  const rules: [flag: string, isBroken: unknown, reason: string][] = [
-    ["data-dir", true, "copy keeps no state. Give the file of --print to once"],
-    ["replace", has("append"), "it does not go with --append"],
+  const rules: [name: keyof CopyOptions, isBroken: unknown, reason: string][] =
     [
-      "tables",
-      has("table") || has("query"),
-      "it does not go with --table or --query",
-    ],
-    [
-      "tables",
-      !hasTables,
-      "FROM is no database, folder, workbook or JSON document",
-    ],
-    [
-      "tables",
-      !to.database && !to.sinkOfTables,
-      "TO must be a database, or a folder that ends with /",
-    ],
-    ["query", !from.database, "FROM is no database"],
-    [
-      "table",
-      !to.database && (!hasTables || has("query")),
-      "TO is no database",
-    ],
-    [
-      "append",
-      !to.database && "key" in Object(to.sink),
-      "an object cannot grow, but a folder can",
-    ],
-    ["key", !to.database, "TO is no database"],
-    ["into", !to.database, "TO is no database"],
-    [
-      "connections",
-      !from.database?.hasConnections && !to.database?.hasConnections,
-      "neither FROM nor TO can use several connections",
-    ],
-  ];
-  for (const [flag, isBroken, reason] of rules) {
-    if (has(flag) && isBroken) throw notAccepted(`--${flag}`, reason);
+      ["replace", has("append"), "it does not go with --append"],
+      [
+        "tables",
+        has("table") || has("query"),
+        "it does not go with --table or --query",
+      ],
+      [
+        "tables",
+        !hasTables,
+        "FROM is no database, folder, workbook or JSON document",
+      ],
+      [
+        "tables",
+        !to.database && !to.sinkOfTables,
+        "TO must be a database, or a folder that ends with /",
+      ],
+      ["query", !from.database, "FROM is no database"],
+      [
+        "table",
+        !to.database && (!hasTables || has("query")),
+        "TO is no database",
+      ],
+      [
+        "append",
+        !to.database && "key" in Object(to.sink),
+        "an object cannot grow, but a folder can",
+      ],
+      ["key", !to.database, "TO is no database"],
+      ["into", !to.database, "TO is no database"],
+      [
+        "connections",
+        !from.database?.hasConnections && !to.database?.hasConnections,
+        "neither FROM nor TO can use several connections",
+      ],
+    ];
+  for (const [name, isBroken, reason] of rules) {
+    if (has(name) && isBroken) throw refusal(`--${name}`, reason);
   }
-  if (from.database && !["table", "tables", "query"].some(has)) {
-    throw notAccepted(
+  if (from.database && !(has("table") || has("tables") || has("query"))) {
+    throw refusal(
       "FROM",
       "a database needs --table NAME, --tables '*' or --query SQL. \"conveyor peek\" lists its tables",
     );
@@ -193,60 +192,63 @@ function overlap(
 function isOtherTable(
   from: Address,
   table: readonly string[] | undefined,
-  flags: Flags,
+  given: CopyOptions,
 ): boolean {
   if (!from.database || !table) return false;
-  const into = flags.text("into");
-  return flags.text("query") !== undefined ||
-    into !== undefined && into !== flags.text("table");
+  const into = given.into;
+  return given.query !== undefined ||
+    into !== undefined && into !== given.table;
 }
 
-function sourceOptions(from: Address, to: Address, flags: Flags): Options {
-  const query = flags.text("query"), table = flags.text("table");
+function sourceOptions(
+  from: Address,
+  to: Address,
+  given: CopyOptions,
+): Options {
+  const { query, table } = given;
   const rows = from.database && (query ? { query } : {
     snapshot: table
       ? [sqlName(partsOf(table, from.database))]
-      : flags.texts("tables").flatMap(listIn),
-    ...to.database && !flags.isSet("flatten") && { definitions: true },
+      : listOf(given.tables),
+    ...to.database && !given.flatten && { definitions: true },
   });
   // If the target has no format by its name, `--format` is for the target.
-  const text = (name: string) =>
-    name === "format" && to.lacksFormat ? undefined : flags.text(name);
+  const format = to.lacksFormat ? undefined : given.format;
   return {
     ...from.source,
     ...rows,
-    ...keepsValues(from, to, flags) && { keep_values: true },
+    ...keepsValues(from, to, given) && { keep_values: true },
     // The function comes too late for `types`. It gets the other formats, and refuses two fields with one name.
-    ...from.hasFiles && flags.isSet("flatten") && { flatten: true },
-    ...readingOptions({ ...flags, text }, from),
+    ...from.hasFiles && given.flatten && { flatten: true },
+    ...readingOptions({ ...given, format }, from),
   };
 }
 
-function targetTable(from: Address, to: Address, flags: Flags): string[] {
-  const database = to.database!, into = flags.text("into");
-  const patterns = flags.texts("tables"), given = flags.text("table");
+function targetTable(from: Address, to: Address, given: CopyOptions): string[] {
+  const database = to.database!, into = given.into;
+  const patterns = listOf(given.tables), { table } = given;
   const keepsSchema = database.schemas === "kept" &&
     !!from.database && from.database.schemas !== "none";
-  if (patterns.length > 0) {
+  if (given.tables) {
     const hasSchema = keepsSchema &&
       patterns.some((each) => each.includes("."));
     return [into ?? (hasSchema ? eachSchema : []), eachTable].flat();
   }
-  if (!into && given && from.database && !flags.text("query")) {
-    return partsOf(given, from.database).slice(keepsSchema ? 0 : -1);
+  if (!into && table && from.database && !given.query) {
+    return partsOf(table, from.database).slice(keepsSchema ? 0 : -1);
   }
-  const name = into ?? given ?? tableAfter(from.name ?? "");
+  const name = into ?? table ?? tableAfter(from.name ?? "");
   if (name) return partsOf(name, database);
-  throw notAccepted("TO", "a database needs --table NAME");
+  throw refusal("TO", "a database needs --table NAME");
 }
 
 function tableSink(
   to: Address,
   parts: readonly string[],
-  flags: Flags,
+  given: CopyOptions,
 ): Options {
   const { schemas, quoted } = to.database!;
-  const key = flags.texts("key").flatMap((each) => each.split(/, */));
+  const key = listOf(given.key);
   return {
     ...to.sink as object,
     table: schemas === "none" ? parts.join(".") : sqlName(parts, quoted),
@@ -255,21 +257,19 @@ function tableSink(
   };
 }
 
-function fileSink(to: Address, flags: Flags): Options {
+function fileSink(to: Address, given: CopyOptions): Options {
   const sink = to.sink as object;
   if (!to.lacksFormat) return { ...sink };
   const isOneFile = to.place !== "-" && !to.sinkOfTables;
-  const format = flags.text("format") ?? (isOneFile ? undefined : "jsonl");
+  const format = given.format ?? (isOneFile ? undefined : "jsonl");
   if (format === undefined) {
-    throw notAccepted(
+    throw refusal(
       "TO",
       "its name has no known ending. Use .db, .csv, .tsv, .jsonl or .parquet, add --format, or end a folder with /",
     );
   }
   return {
-    ...flags.texts("tables").length > 0
-      ? to.sinkOfTables!(eachTable, format)
-      : sink,
+    ...given.tables ? to.sinkOfTables!(eachTable, format) : sink,
     format,
   };
 }

@@ -1,49 +1,44 @@
-/** The options that the flags of `copy` and `peek` give to a connector. */
+/** Reads the flags of `copy` and `peek` as the options of the function `copy`. */
 import { parse } from "yaml";
 import { notAccepted } from "../../base/errors.ts";
 import type { Flags } from "../../cli/flags.ts";
-import type { Address } from "../../connector/address.ts";
 import { isMapping } from "../../../clients/forms/short_forms.ts";
-import { formatFlags } from "../commands/shared_flags.ts";
+import { copyConnectionsMax } from "../../../clients/limits.ts";
 import { integerFlag } from "../integer_flag.ts";
-import { listIn, mayBeSet } from "./table_names.ts";
+import type { CopyOptions } from "./copy.ts";
+import type { Options } from "./source_options.ts";
+import { listIn } from "./table_names.ts";
 
-export type Options = Readonly<Record<string, unknown>>;
-
-/** The files of an address get `auto` as their format and their types. The source of a pipeline, which has no address, keeps its own. */
-export function readingOptions(flags: Flags, from?: Address): Options {
-  const named = formatFlags.flatMap(({ name }) => {
-    const text = flags.text(name);
-    const value = name === "skip-lines"
-      ? integerFlag(flags, name, 0)
-      : name === "columns"
-      ? text?.split(",")
-      : text;
-    return value === undefined ? [] : [[name.replace("-", "_"), value]];
-  });
-  const types = typesOf(flags), headers = flags.texts("header").map(headerIn);
+export function optionsOf(flags: Flags): CopyOptions {
+  const { text, texts, isSet } = flags, headers = texts("header").map(headerIn);
+  const listOf = (name: string, split: (text: string) => string[]) =>
+    texts(name).length > 0 ? texts(name).flatMap(split) : undefined;
   return {
-    ...from?.hasFiles && { format: "auto", types: "auto" },
-    ...from?.hasLooseTypes && { types: "auto" },
-    ...Object.fromEntries(named),
-    ...types !== undefined && { types },
-    ...headers.length > 0 && { headers: Object.fromEntries(headers) },
-    ...givenOptions(flags, "read"),
+    table: text("table"),
+    tables: listOf("tables", listIn),
+    query: text("query"),
+    into: text("into"),
+    key: listOf("key", (each) => each.split(/, */)),
+    replace: isSet("replace"),
+    append: isSet("append"),
+    flatten: isSet("flatten"),
+    connections: integerFlag(flags, "connections", 1, copyConnectionsMax),
+    format: text("format"),
+    encoding: text("encoding"),
+    delimiter: text("delimiter"),
+    skipLines: integerFlag(flags, "skip-lines", 0),
+    columns: text("columns")?.split(","),
+    recordsAt: text("records-at"),
+    sheet: text("sheet"),
+    types: typesOf(flags),
+    headers: headers.length > 0 ? Object.fromEntries(headers) : undefined,
+    read: givenOptions(flags, "read"),
+    write: givenOptions(flags, "write"),
+    replay: text("replay"),
   };
 }
 
-/** The tables of a set of files. `--table` names one only with `choosesTable`, because for a database as TO it names the target. */
-export function setOptions(
-  from: Address,
-  flags: Flags,
-  choosesTable: boolean,
-): Options {
-  const table = choosesTable && flags.text("table");
-  const tables = table ? [table] : flags.texts("tables").flatMap(listIn);
-  return mayBeSet(from) && tables.length > 0 ? { tables } : {};
-}
-
-export function givenOptions(flags: Flags, flag: string): Options {
+function givenOptions(flags: Flags, flag: string): Options {
   return Object.assign(
     {},
     ...flags.texts(flag).map((text) => mappingIn(text, flag)),
@@ -58,13 +53,13 @@ function headerIn(line: string): string[] {
 }
 
 /** The flag also takes the whole line that a warning advises. */
-function typesOf(flags: Flags): unknown {
+function typesOf(flags: Flags): CopyOptions["types"] {
   const texts = flags.texts("types").map((text) =>
     text.replace(/^types:\s*(?=\{)/, "")
   );
   if (texts.length <= 1 && /^\w*$/.test(texts[0] ?? "")) return texts[0];
   return Object.assign(
-    { "*": "auto" },
+    {},
     ...texts.map((text) =>
       /^\w+$/.test(text) ? { "*": text } : mappingIn(text, "types")
     ),

@@ -1,7 +1,7 @@
 /** Moves the passwords of options into variables. A file then shows none, and a run hides them in its messages. */
 import { hasReference } from "../../connector/references/secret_references.ts";
 import { isMapping } from "../../../clients/forms/short_forms.ts";
-import type { Options } from "./given_options.ts";
+import type { Options } from "./source_options.ts";
 
 const secretName =
   /password|passphrase|secret|token$|^authorization$|^cookie$|(customer|api)[_-]key$/i;

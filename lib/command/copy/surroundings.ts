@@ -13,7 +13,6 @@ import { thisSystem } from "../../base/platform.ts";
 import { needsAwsProfiles } from "../../builtin/addresses.ts";
 import type { Surroundings } from "../../connector/address.ts";
 import { awsUserLogins } from "../../connector/login/aws_run_keys.ts";
-import type { HiddenSecrets } from "./hidden_secrets.ts";
 
 export async function surroundings(
   addresses: readonly (string | undefined)[],
@@ -26,15 +25,6 @@ export async function surroundings(
     ? await (await awsUserLogins()).awsProfiles()
     : {};
   return { variables, awsProfiles, system: thisSystem, fileAt };
-}
-
-/** Gives this process the new variables, until the result is disposed. */
-export function withVariables({ added }: HiddenSecrets): Disposable {
-  for (const [name, value] of added) Deno.env.set(name, value);
-  return {
-    [Symbol.dispose]: () =>
-      added.keys().forEach((name) => Deno.env.delete(name)),
-  };
 }
 
 /** The connector reports a path that cannot be read. A pipe is not opened, because that would take its bytes. */

@@ -1,25 +1,21 @@
 /** Looks at the target before an append, and after a copy. Only Deno can import this file. */
+import { worded } from "../../base/option_words.ts";
 import type { Address, CatalogColumn } from "../../connector/address.ts";
 import type { TableName } from "../../connector/contract.ts";
 import { type DataType, typeAt } from "../../table/data_type.ts";
 import { typeNamed } from "../../table/postgres_types.ts";
 import { catalogRowsMax } from "../../../clients/limits.ts";
 import { peekRecordsMax } from "../../connector/limits.ts";
-import { Sample } from "../peek/sample.ts";
+import { type Look, Sample } from "../peek/sample.ts";
 import { firstTables } from "../peek/set_tables.ts";
+import type { TargetColumn } from "./copy_result.ts";
 import { type Copy, eachSchema, eachTable } from "./copy_pipeline.ts";
 import { targetTypes } from "./target_types.ts";
-
-export type TargetColumn = {
-  readonly table?: string;
-  readonly column: string;
-  readonly type: string;
-};
 
 export interface Target {
   readonly to: Address;
   readonly copy: Copy;
-  readonly timeoutMs: number;
+  readonly look: Look;
 }
 
 /** A database has its own names for types. A file gets those of `peek`. `copied` are the tables of a snapshot. */
@@ -69,7 +65,7 @@ export async function targetColumns(
 
 /** JSON announces no types, so its first records are read again. A stream comes only once. */
 export async function sourceType(
-  { to, copy: { source, flattens }, timeoutMs }: Target,
+  { to, copy: { source, flattens }, look }: Target,
   from: Address,
   announced: DataType,
   columns: readonly TargetColumn[],
@@ -85,7 +81,7 @@ export async function sourceType(
   ) return announced;
   const options = JSON.stringify(source.options);
   const connector = { name: source.name, role: "source", options } as const;
-  const sample = await Sample.of(connector, timeoutMs, () => {}).catch(
+  const sample = await Sample.of(connector, look, () => {}).catch(
     () => {},
   );
   const fields = sample?.fields.map(({ field, type }) =>
@@ -111,7 +107,9 @@ export async function mergeWarning(
   });
   const { n } = sample.rows<{ n: number }>()[0]!;
   if (n >= written) return;
-  return `Rows of the input have the same key, so ${written} rows became ${n}. If they are different rows, give --key more columns, and use a new table`;
+  return `Rows of the input have the same key, so ${written} rows became ${n}. If they are different rows, give ${
+    worded("--key")
+  } more columns, and use a new table`;
 }
 
 /**
@@ -129,7 +127,7 @@ export async function withTargetTypes(
     !from.isStream;
   if (!isSet && JSON.stringify(sink.options).includes("{{")) return copy;
   const tables = isSet
-    ? await firstTables(source, target.timeoutMs, catalogRowsMax)
+    ? await firstTables(source, target.look, catalogRowsMax)
     : [{ table: "" }];
   for (const { table: own } of tables) {
     const name = table?.map((part) =>
@@ -164,7 +162,7 @@ export async function withTargetTypes(
 }
 
 function read(
-  { to, copy: { sink }, timeoutMs }: Target,
+  { to, copy: { sink }, look }: Target,
   more: object,
   recordsMax?: number,
 ): Promise<Sample> {
@@ -178,5 +176,5 @@ function read(
   }
   const options = JSON.stringify({ ...source, ...more });
   const connector = { name: to.connector, role: "source", options } as const;
-  return Sample.of(connector, timeoutMs, () => {}, recordsMax);
+  return Sample.of(connector, look, () => {}, recordsMax);
 }

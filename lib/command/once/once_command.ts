@@ -5,17 +5,9 @@ import { trimWhenGrown } from "../../cli/heap_trim.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { endSignal, waitOf } from "./local_job.ts";
-import { type Job, runJob } from "./once_job.ts";
-import { type Extras, reportRun } from "./once_report.ts";
-import type { Outcome } from "./outcome.ts";
+import { type Manner, runJob } from "./once_job.ts";
+import { reportRun } from "./once_report.ts";
 import { clearLine, ProgressLine } from "./progress_line.ts";
-
-/** What `copy` does differently. */
-export interface Manner
-  extends Pick<Job, "needsServers">, Pick<Extras, "letterStep"> {
-  /** Reads the columns of the target, after a run that has written it. */
-  readonly columns?: (outcome: Outcome) => Promise<Extras["columns"]>;
-}
 
 export async function onceCommand(
   call: Call,
@@ -40,6 +32,7 @@ export async function onceCommand(
     workers,
     borrowed,
     needsServers: manner.needsServers,
+    variables: manner.variables,
     storing: session.patient,
     signal,
     progress: (now) => line.show(now),
@@ -49,11 +42,6 @@ export async function onceCommand(
     },
   }, job);
   clearLine();
-  const { finished, written, replace = [] } = outcome.result;
-  const isWritten = finished && written + replace.length > 0 &&
-    replace.every((each) => each.outcome === "replaced");
-  // The look at the target loads a driver, for which the run's threads make room.
-  if (isWritten && manner.columns) await job.disposeAsync();
-  const columns = isWritten ? await manner.columns?.(outcome) : undefined;
+  const columns = await manner.columns?.(outcome, job);
   reportRun(call, outcome, { ...manner, columns });
 }

@@ -8,6 +8,7 @@ import { removalFaults } from "../../plan/once_checks.ts";
 import { cursorFaults, replayFaults } from "../../plan/replace_checks.ts";
 import { creatingSinks } from "../../plan/snapshot_checks.ts";
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import type { Variables } from "../../hosting/stages/grants.ts";
 import { storedTypes } from "../../hosting/stages/replicated_memory.ts";
 import { announcedType } from "../../hosting/worker/stage_types.ts";
 import { BorrowedPlaces } from "../../once/borrowed_places.ts";
@@ -17,7 +18,8 @@ import { type OnceOptions, OnceRun } from "../../once/once_run.ts";
 import { ReplacedTables } from "../../once/replaced_tables.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import { AdminClient } from "../../apply/admin_client.ts";
-import type { RunOnceOptions } from "./run_once.ts";
+import type { TargetColumn } from "../copy/copy_result.ts";
+import type { OnceResult, RunOnceOptions } from "./run_once.ts";
 import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
@@ -37,11 +39,23 @@ export interface Job
     Pick<RunOnceOptions, "dataDir" | "replay" | "fromSource"> {
   readonly workers: ConnectorWorkers;
   readonly own?: OwnStages;
+  readonly variables?: Variables | undefined;
   /** For the call that stores the pipeline. */
   readonly storing: CallOptions;
   readonly onWarning: (warning: string) => void;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
+}
+
+/** What `copy` does differently. */
+export interface Manner extends Pick<Job, "needsServers" | "variables"> {
+  /** Replaces the advice for dead letters, which needs the file of a pipeline. */
+  readonly letterStep?: (result: OnceResult) => string;
+  /** Reads the columns of the target, if the run has written it. It can end the job first. */
+  readonly columns?: (
+    outcome: Outcome,
+    job: AsyncDisposableStack,
+  ) => Promise<readonly TargetColumn[] | undefined>;
 }
 
 /** `stack` cleans up, so that the caller can report first. */
@@ -93,6 +107,7 @@ export async function runJob(
           1,
       workers,
       instances,
+      variables: options.variables,
     }),
   );
   if (isBorrowing) {

@@ -4,11 +4,12 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { labelOf } from "../../connector/snapshot.ts";
 import type { OnceCounts } from "../../once/once_run.ts";
 import type { Call } from "../command.ts";
-import type { TargetColumn } from "../copy/target_columns.ts";
+import type { TargetColumn } from "../copy/copy_result.ts";
 import { letterFileName } from "../letters/letter_file.ts";
 import { lettersText } from "../letters/letter_reasons.ts";
 import { rowsOf, tableOf } from "../output.ts";
 import { gapSteps, letterSteps, surroundings } from "./next_steps.ts";
+import type { Manner } from "./once_job.ts";
 import { type Outcome, tableText } from "./outcome.ts";
 
 const rerunNote =
@@ -16,9 +17,7 @@ const rerunNote =
 const unreadableNote =
   "A replay does not read the input file again. If you correct that file, start a new run, which can repeat its other rows";
 
-export interface Extras {
-  /** Replaces the advice for dead letters, which needs the file of a pipeline. */
-  readonly letterStep?: (result: Outcome["result"]) => string;
+interface Extras extends Pick<Manner, "letterStep"> {
   readonly columns?: readonly TargetColumn[] | undefined;
 }
 

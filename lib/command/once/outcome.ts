@@ -1,6 +1,6 @@
 /** Sums up a run, and saves the dead letters that no data directory keeps. */
 import { asConveyorError, messageOf, quote } from "../../base/errors.ts";
-import { optionFlags } from "../../base/option_words.ts";
+import { optionStyle } from "../../base/option_words.ts";
 import type { TableRows } from "../../connector/snapshot.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { hasOneWay } from "../../plan/replay_start.ts";
@@ -58,7 +58,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
   for (const text of found.warnings) warnings.add(text);
   let { written } = counts;
   // This error says itself that nothing was changed.
-  const isRefused = !!optionFlags && failure !== undefined &&
+  const isRefused = !!optionStyle() && failure !== undefined &&
     asConveyorError(failure).problem?.kind === "has_rows";
   for (const each of tables) {
     if (each.outcome === "replaced") continue;
@@ -120,7 +120,7 @@ export function tableText(
   const stays = is_new ? "was not written" : "keeps its old rows";
   const plain = kind ? table : table.replace(/["`]/g, "");
   // The user of `copy` has written no stage and no placeholder.
-  const [start, name] = optionFlags
+  const [start, name] = optionStyle()
     ? ["The", plain.replace(/\{\{metadata\.(schema|table)\}\}/g, "*")]
     : [`Stage ${quote(stage)}:`, plain];
   return `${start} ${kind ?? "table"} ${quote(name)} ${

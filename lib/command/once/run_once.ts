@@ -1,10 +1,5 @@
 /** `conveyor once` as a function. It loads its code at the first call. */
-import {
-  Code,
-  ConveyorError,
-  invalidArgument,
-  notAccepted,
-} from "../../base/errors.ts";
+import { invalidArgument, notAccepted } from "../../base/errors.ts";
 import {
   requiredFunction,
   requiredObject,
@@ -17,12 +12,10 @@ import type {
   FunctionRecord,
   RecordFunction,
 } from "../../kit/serve_transform.ts";
-import { callTimeoutMs } from "../../net/limits.ts";
 import type {
   Pipeline,
   PipelineStage,
 } from "../../../clients/forms/pipeline.ts";
-import { onceWaitMs } from "../../../clients/limits.ts";
 
 /** A `Pipeline` whose stages can also be data and code of the calling program. `Json` is the type of `json` in all of them. */
 // deno-lint-ignore no-explicit-any
@@ -153,60 +146,22 @@ export async function runOnce<Json = any>(
 ): Promise<OnceResult> {
   requireDeno("run a pipeline", "conveyor once");
   checkOptions(options);
-  const {
-    waitMs = onceWaitMs,
-    signal = new AbortController().signal,
-    onProgress,
-    onWarning = printWarning,
-  } = options;
-  const [
-    { loadGiven },
-    { runJob },
-    { withOwnStages },
-    { localWorkers },
-    { prepareWorkers },
-  ] = await Promise.all([
+  const { onWarning = printWarning } = options;
+  const [{ loadGiven }, { runCall }, { withOwnStages }] = await Promise.all([
     import("../../apply/pipeline_file.ts"),
-    import("./once_job.ts"),
+    import("./once_call.ts"),
     import("./own_stages.ts"),
-    import("../../once/local_workers.ts"),
-    import("../../once/prepare_workers.ts"),
   ]);
   const { pipeline, own } = withOwnStages(given);
   const loaded = await loadGiven(pipeline);
-  if (signal.aborted) {
-    throw new ConveyorError(
-      Code.Canceled,
-      "Cannot run the pipeline: the signal has aborted",
-      { cause: signal.reason },
-    );
-  }
   await using stack = new AsyncDisposableStack();
-  const workers = stack.adopt(localWorkers(), (workers) => workers.close());
-  prepareWorkers(workers, loaded.plan);
-  const { result } = await runJob(loaded, {
-    ...options,
-    waitMs,
-    signal,
-    onWarning,
-    workers,
-    own,
-    storing: { timeoutMs: callTimeoutMs },
-    progress: ({ counts, trouble }) =>
-      onProgress?.({
-        ...counts,
-        ...trouble &&
-          { waiting: { stage: trouble.stageId, reason: trouble.message } },
-      }),
-  }, stack);
-  const { read, written, filtered, refused } = result;
-  onProgress?.({ read, written, filtered, refused });
+  const { result } = await runCall(loaded, options, { own, onWarning }, stack);
   for (const loss of lossesOf(result)) onWarning(loss);
   return result;
 }
 
 /** A function has no exit code, and its caller may not look at the result. */
-function lossesOf(
+export function lossesOf(
   { refused, dead_letters, refused_file, gaps, error }: OnceResult,
 ): readonly string[] {
   const letters = Math.max(refused, dead_letters);
@@ -222,7 +177,7 @@ function printWarning(warning: string): void {
   print("stderr", `Warning: ${warning.replace(/\p{Cc}+/gu, " ")}\n`);
 }
 
-function checkOptions(options: RunOnceOptions): void {
+export function checkOptions(options: RunOnceOptions): void {
   requiredObject("options", options);
   const {
     dataDir,

@@ -6,7 +6,7 @@ import { decodeUtf8 } from "../../../proto/utf8.ts";
 import { catalogRowsMax, peekLineCharsMax } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
 import { HiddenSecrets } from "../copy/hidden_secrets.ts";
-import { surroundings, withVariables } from "../copy/surroundings.ts";
+import { surroundings } from "../copy/surroundings.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { rowsOf } from "../output.ts";
 import { peekedSource } from "./peeked_source.ts";
@@ -23,10 +23,11 @@ export async function peek(call: Call): Promise<void> {
     around,
     secrets,
   );
-  using _variables = withVariables(secrets);
+  const { timeoutMs } = session.patient;
+  const look = { timeoutMs: timeoutMs!, variables: secrets.added };
   const sample = await Sample.of(
     connector,
-    session.patient.timeoutMs!,
+    look,
     note,
     lists ? catalogRowsMax : peekRecordsMax,
     lists,
@@ -71,7 +72,7 @@ export async function peek(call: Call): Promise<void> {
     ? await firstTables({
       name: connector.name,
       options: { ...JSON.parse(connector.options), tables: ["*"] },
-    }, session.patient.timeoutMs!)
+    }, look)
     : [];
   if (new Set(tables.map(({ columns }) => `${columns}`)).size > 1) {
     const names = tables.map(({ table }) => quote(table)).join(", ");

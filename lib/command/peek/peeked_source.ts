@@ -10,11 +10,8 @@ import { peekRecordsMax } from "../../connector/limits.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";
-import {
-  givenOptions,
-  readingOptions,
-  setOptions,
-} from "../copy/given_options.ts";
+import { optionsOf } from "../copy/given_options.ts";
+import { readingOptions, setOptions } from "../copy/source_options.ts";
 import type { HiddenSecrets } from "../copy/hidden_secrets.ts";
 import { mayBeSet, partsOf } from "../copy/table_names.ts";
 
@@ -42,14 +39,13 @@ export async function peekedSource(
       `it is ${isPipeline ? "not" : "only"} for the file of a pipeline`,
     );
   }
-  const address = isPipeline
-    ? undefined
-    : addressOf(place, around, givenOptions(flags, "read"));
+  const given = optionsOf(flags);
+  const address = isPipeline ? undefined : addressOf(place, around, given.read);
   if (address?.warning) call.note(`Warning: ${address.warning}`);
   const source = address ? sourceAt(address, flags) : await stageIn(call);
   const options = JSON.stringify(secrets.hide({
     ...source.options,
-    ...readingOptions(flags, address),
+    ...readingOptions(given, address),
   }, "FROM"));
   const lists = !["table", "query"].some(flags.text) &&
     (!!address?.database || flags.texts("tables").length > 0);
@@ -89,7 +85,7 @@ function sourceAt(
     }
     return {
       name,
-      options: { ...source, ...setOptions(address, flags, true) },
+      options: { ...source, ...setOptions(address, optionsOf(flags), true) },
     };
   }
   if (flags.texts("tables").some((pattern) => pattern !== "*")) {

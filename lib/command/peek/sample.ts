@@ -1,6 +1,7 @@
 /** Reads the first records of a source with its driver. No cursor is stored, so the server forgets nothing. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { fieldsText, type Log, logTo } from "../../base/log.ts";
+import { optionStyle } from "../../base/option_words.ts";
 import { inTime } from "../../base/pause.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
@@ -17,13 +18,19 @@ import { fieldTypes } from "../../sql/field_types.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { asRecords } from "../../data/block_records.ts";
 import { BatchView } from "../../data/batch_view.ts";
-import { Grants } from "../../hosting/stages/grants.ts";
+import { Grants, type Variables } from "../../hosting/stages/grants.ts";
 import { resolveConnector } from "../../hosting/stages/secrets.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 
 const stageName = { pipelineId: "peek", stageId: "peek" };
+
+/** What each look at a source or a target needs. */
+export interface Look {
+  readonly timeoutMs: number;
+  readonly variables?: Variables;
+}
 
 export class Sample implements PipelineTypes {
   readonly records: Record[] = [];
@@ -40,12 +47,15 @@ export class Sample implements PipelineTypes {
   /** Messages have no secrets. With a `recordsMax` of 0, the sample ends when the source announces its columns. */
   static async of(
     source: NamedConnector,
-    timeoutMs: number,
+    { timeoutMs, variables }: Look,
     note: (text: string) => void,
     recordsMax: number = peekRecordsMax,
     listsTables = false,
   ): Promise<Sample> {
-    const { stage, secrets } = await resolveConnector(source, new Grants(true));
+    const { stage, secrets } = await resolveConnector(
+      source,
+      new Grants(true, {}, variables),
+    );
     const options = resolvedOptions(stage, secrets),
       hide = secretHider(secrets);
     const sample = new Sample(recordsMax), ending = sample.#ending;
@@ -91,7 +101,9 @@ export class Sample implements PipelineTypes {
       if (await inTime(timeoutMs, read())) return sample;
       throw new ConveyorError(
         Code.Unavailable,
-        `the source took longer than ${timeoutMs} ms (--timeout-ms)`,
+        `the source took longer than ${timeoutMs} ms${
+          optionStyle() === "call" ? "" : " (--timeout-ms)"
+        }`,
       );
     } catch (error) {
       ending.abort();

@@ -1,10 +1,10 @@
 /** Asks a source of files for its tables. Only Deno can import this file. */
 import { quote } from "../../base/errors.ts";
-import { shellWord } from "../../base/option_words.ts";
+import { optionStyle, shellWord, worded } from "../../base/option_words.ts";
 import type { Address } from "../../connector/address.ts";
 import { namedTablesMax } from "../../connector/files/limits.ts";
 import type { Stage } from "../copy/copy_pipeline.ts";
-import { Sample } from "./sample.ts";
+import { type Look, Sample } from "./sample.ts";
 
 interface ListedTable {
   readonly table: string;
@@ -14,7 +14,7 @@ interface ListedTable {
 /** The first tables of a source with `tables`. Empty if it is no set, or fails: its own read says why. */
 export function firstTables(
   { name, options }: Stage,
-  timeoutMs: number,
+  look: Look,
   max = namedTablesMax,
 ): Promise<readonly ListedTable[]> {
   const set = {
@@ -22,7 +22,7 @@ export function firstTables(
     role: "source",
     options: JSON.stringify(options),
   } as const;
-  return Sample.of(set, timeoutMs, () => {}, max, true)
+  return Sample.of(set, look, () => {}, max, true)
     .then((sample) => sample.rows<ListedTable>(), () => []);
 }
 
@@ -31,7 +31,7 @@ export async function unreadPart(
   from: Address,
   { name, options }: Stage,
   table: string,
-  timeoutMs: number,
+  look: Look,
 ): Promise<string | undefined> {
   const isDocument = /\.(xls[xm]|json(\.\w+)?)$/i.test(from.name ?? "");
   // A stream comes only once.
@@ -41,12 +41,15 @@ export async function unreadPart(
   const first = async (pattern: string) =>
     (await firstTables(
       { name, options: { ...options, tables: [pattern] } },
-      timeoutMs,
+      look,
       1,
     ))[0]?.table;
   const part = await first(table), isBook = /\.xls.$/i.test(from.name!);
   if (!part || isBook && part === await first("*")) return;
-  return `--table names only the table in TO. To read ${
+  const tables = optionStyle() === "call"
+    ? `tables: ${JSON.stringify(part)}`
+    : `--tables ${shellWord(part)}`;
+  return `${worded("--table names only the table in TO")}. To read ${
     quote(part)
-  } of FROM, use --tables ${shellWord(part)} in its place`;
+  } of ${worded("FROM")}, use ${tables} in its place`;
 }

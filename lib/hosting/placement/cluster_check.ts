@@ -9,7 +9,7 @@ import {
   type FieldViolation,
   quote,
 } from "../../base/errors.ts";
-import { optionFlags } from "../../base/option_words.ts";
+import { optionStyle } from "../../base/option_words.ts";
 import { addressStages } from "../../plan/address_checks.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import {
@@ -100,7 +100,7 @@ export async function checkOnAllRouters(
       await splitWarning(stage as ConnectorStage, plan, checks, host);
     for (const text of [...result.warnings, ...sharing ? [sharing] : []]) {
       // The user of `copy` has written no stage.
-      warnings.push(optionFlags ? text : `Stage ${quote(stageId)}: ${text}`);
+      warnings.push(optionStyle() ? text : `Stage ${quote(stageId)}: ${text}`);
     }
   }
   return { faults, warnings, homes: homes[0] && { stages: homes } };

@@ -41,6 +41,9 @@ export interface ConnectorGrants {
   readonly hosts?: readonly string[];
 }
 
+/** Values for `${env:NAME}` that only one run has. Other code of the process, and its children, do not see them. */
+export type Variables = ReadonlyMap<string, string>;
+
 type Kind = keyof ConnectorGrants;
 
 export const grantForms: Readonly<Record<Kind, TextForm>> = {
@@ -59,9 +62,15 @@ export const grantForms: Readonly<Record<Kind, TextForm>> = {
 /** Each `require` method throws PermissionDenied with the flag to add. */
 export class Grants {
   readonly #granted: Required<ConnectorGrants>;
+  readonly variables: Variables;
 
   /** `isLocal` is true if only this machine can reach the router. */
-  constructor(isLocal: boolean, options: ConnectorGrants = {}) {
+  constructor(
+    isLocal: boolean,
+    options: ConnectorGrants = {},
+    variables: Variables = new Map(),
+  ) {
+    this.variables = variables;
     requiredObject("settings.connectors", options);
     const listOf = (kind: Kind): readonly string[] => {
       const name = `settings.connectors.${kind}`;

@@ -7,7 +7,7 @@ import { PassingMap } from "../../base/passing_map.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { withoutSecrets } from "../../base/problem.ts";
-import { optionFlags } from "../../base/option_words.ts";
+import { optionStyle } from "../../base/option_words.ts";
 import type { Backlog } from "../../connector/backlog.ts";
 import {
   connectorNamed,
@@ -235,7 +235,8 @@ export class RemoteDriver implements Tenant {
       },
     });
     const { dirs } = grants, folder = definitionOf(stage.name)!.name;
-    const run = host.local && { runId: host.local.run.id, optionFlags };
+    const run = host.local &&
+      { runId: host.local.run.id, optionStyle: optionStyle() };
     const { counts: backlog } = this.#backlog = workers.openBacklog();
     const setup = { ...stage, folder, nodeId, secrets, dirs, ...run, backlog };
     this.#loaded = this.#link.call("load", setup)

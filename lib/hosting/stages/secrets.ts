@@ -55,7 +55,7 @@ async function readSecrets(
     const { text } = reference;
     grants.requireReference(reference);
     try {
-      secrets.set(text, await valueOf(reference));
+      secrets.set(text, await valueOf(reference, grants));
     } catch (error) {
       throw new ConveyorError(
         Code.FailedPrecondition,
@@ -67,9 +67,12 @@ async function readSecrets(
   return secrets;
 }
 
-async function valueOf({ kind, name, fallback }: Reference): Promise<string> {
+async function valueOf(
+  { kind, name, fallback }: Reference,
+  { variables }: Grants,
+): Promise<string> {
   if (kind === "env") {
-    const value = Deno.env.get(name);
+    const value = variables.get(name) ?? Deno.env.get(name);
     if (!value && fallback !== undefined) return fallback;
     if (value === undefined) throw new Error("the variable is not set");
     return value;

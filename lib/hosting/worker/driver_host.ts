@@ -8,7 +8,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
-import { setOptionFlags } from "../../base/option_words.ts";
+import { setOptionStyle } from "../../base/option_words.ts";
 import { BatchView } from "../../data/batch_view.ts";
 import { BlockBatch } from "../../data/block_batch.ts";
 import { hasBlocks } from "../../data/block_wire.ts";
@@ -94,7 +94,7 @@ export class DriverHost implements DriverCalls {
 
   async load(setup: DriverSetup): Promise<void> {
     const { secrets, pipelineId, stageId, nodeId, dirs, runId } = setup;
-    setOptionFlags(setup.optionFlags);
+    setOptionStyle(setup.optionStyle);
     this.#definition = await loadDefinition(setup.folder);
     const spec = this.#definition[setup.role]!;
     const options = resolveDefined(this.#definition, setup, secrets);

@@ -2,6 +2,7 @@
  * The calls between a router and the Workers of its connectors. A Worker has one link for itself, and
  * one for each of its stages. Records cross as serialized batches.
  */
+import type { OptionStyle } from "../../base/option_words.ts";
 import type {
   DatedKeys,
   UserLogin,
@@ -72,7 +73,7 @@ export interface DriverSetup extends StageName, DriverName {
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
   readonly runId?: string | undefined;
-  readonly optionFlags?: readonly string[] | undefined;
+  readonly optionStyle?: OptionStyle;
   readonly backlog?: BacklogCounts;
 }
 

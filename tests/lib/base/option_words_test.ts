@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { optionText, setOptionFlags } from "../../../lib/base/option_words.ts";
+import { optionText, setOptionStyle } from "../../../lib/base/option_words.ts";
 
 function textsWith(flags: string[] | undefined): string[] {
-  using _flags = setOptionFlags(flags);
+  using _flags = setOptionStyle(flags);
   return [
     optionText("source", "skip_lines", 2),
     optionText("source", "format", "tsv"),

@@ -239,7 +239,12 @@ Deno.test("a look at the columns of a Parquet file reads only its ends, and a su
     };
     const options = JSON.stringify({ path, follow: false });
     const source = { name: "file", role: "source", options } as const;
-    const { fields } = await Sample.of(source, 60_000, () => {}, 0);
+    const { fields } = await Sample.of(
+      source,
+      { timeoutMs: 60_000 },
+      () => {},
+      0,
+    );
     assertEquals(fields, [{ field: "v", type: "text" }]);
     assert(bytes < size / 2, `${bytes} of ${size} bytes`);
 

@@ -12,8 +12,8 @@ Deno.test("CopyNotes says each fact once, and each piece of advice once", () => 
       problem: changed(ofSink("Set", "escape", false)),
     });
   assertEquals(["a", "b", "a"].map(noteOf), [
-    "Warning: Cells have changed (column=a). Set escape: false",
-    "Warning: Cells have changed (column=b)",
+    ["Cells have changed (column=a). Set escape: false", "Warning"],
+    ["Cells have changed (column=b)", "Warning"],
     undefined,
   ]);
 });

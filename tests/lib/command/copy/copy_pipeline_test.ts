@@ -5,6 +5,7 @@ import {
   type Copy,
   copyOf,
 } from "../../../../lib/command/copy/copy_pipeline.ts";
+import { optionsOf } from "../../../../lib/command/copy/given_options.ts";
 import { globalFlags } from "../../../../lib/command/global_flags.ts";
 import { readFlags } from "../../../../lib/cli/flags.ts";
 import { addressOf } from "../../../../lib/builtin/addresses.ts";
@@ -28,7 +29,7 @@ function copy(line: string, around = unix): Copy {
     line.split(" "),
   );
   const [from, to] = words.map((word) => addressOf(word, around));
-  return copyOf(from!, to!, flags);
+  return copyOf(from!, to!, optionsOf(flags));
 }
 
 Deno.test("copy chooses the name of the target table", () => {
@@ -88,7 +89,6 @@ Deno.test("copy refuses to read its own output, and flags that it would ignore",
     [`${pg} a.csv --tables *`]: "or a folder",
     "a.csv b.csv --key id": "no database",
     "a.csv a.db --replace --append": "does not go with",
-    "a.csv a.db --data-dir state": "keeps no state",
     "a.csv a.db --connections 2": "several connections",
     [`a.csv ${pg} --connections 0`]: "from 1 to 16",
     "a.csv b.xlsx": "not written",

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { addressFlags } from "../../../../lib/command/commands/shared_flags.ts";
-import { readingOptions } from "../../../../lib/command/copy/given_options.ts";
+import { optionsOf as givenBy } from "../../../../lib/command/copy/given_options.ts";
+import { readingOptions } from "../../../../lib/command/copy/source_options.ts";
 import { readFlags } from "../../../../lib/cli/flags.ts";
 
 const optionsOf = (...args: string[]) =>
-  readingOptions(readFlags(addressFlags, args).flags);
+  readingOptions(givenBy(readFlags(addressFlags, args).flags));
 
 Deno.test("--types takes a word, columns, or the line of a warning", () => {
   assertEquals(optionsOf("--types", "text"), { types: "text" });

@@ -1,0 +1,65 @@
+/** The function `copy`: collects what the command would print. Only Deno can import this file. */
+import { asConveyorError, Code } from "../../base/errors.ts";
+import { inScope, outsideScope } from "../../base/scope.ts";
+import { callTimeoutMs } from "../../net/limits.ts";
+import { loadGiven } from "../../apply/pipeline_file.ts";
+import { runWarningsMax } from "../../../clients/limits.ts";
+import { runCall } from "../once/once_call.ts";
+import { lossesOf } from "../once/run_once.ts";
+import { checkCall } from "./call_checks.ts";
+import type { CopyOptions } from "./copy.ts";
+import { copyError, letterStep } from "./copy_error.ts";
+import { runCopy } from "./copy_job.ts";
+import type { Note } from "./copy_notes.ts";
+import { formOf, planCopy } from "./copy_plan.ts";
+import { CopyError, type CopyResult } from "./copy_result.ts";
+
+export function copyCall(
+  from: string,
+  to: string,
+  given: CopyOptions,
+): Promise<CopyResult> {
+  checkCall(from, to, given);
+  const { replay, waitMs, signal, onProgress, onWarning } = given;
+  const warnings: string[] = [], notes: string[] = [];
+  const tell = ([text, label]: Note): void => {
+    const list = label === "Warning" ? warnings : notes;
+    if (list.length < runWarningsMax) list.push(text);
+    if (list === warnings) outsideScope(() => onWarning?.(text));
+  };
+  return inScope("call", async () => {
+    const plan = await planCopy([from, to], given, tell);
+    const { result, failure } = await loadGiven(formOf(plan.copy)).then((
+      loaded,
+    ) =>
+      runCopy(plan, loaded, callTimeoutMs, async (pipeline, manner) => {
+        await using job = new AsyncDisposableStack();
+        const outcome = await runCall(pipeline, {
+          replay,
+          waitMs,
+          signal,
+          onProgress: (now) => outsideScope(() => onProgress?.(now)),
+        }, {
+          variables: manner.variables,
+          needsServers: waitMs === undefined,
+          onWarning: (text) => tell([text, "Warning"]),
+        }, job);
+        const columns = await manner.columns(outcome, job);
+        const told = { warnings, notes, ...columns && { columns } };
+        return { ...outcome, result: { ...outcome.result, ...told } };
+      })
+    ).catch((error) => Promise.reject(copyError(error)));
+    if (failure !== undefined) {
+      const { code, message } = asConveyorError(copyError(failure));
+      throw new CopyError(code, message, result);
+    }
+    const losses = lossesOf(result);
+    if (losses.length === 0) return result;
+    const lines = [
+      ...losses,
+      ...result.reasons.map((it) => `  ${it.count} of this kind: ${it.reason}`),
+      ...result.dead_letters > 0 ? [letterStep(result, given)] : [],
+    ];
+    throw new CopyError(Code.Aborted, lines.join("\n"), result);
+  });
+}

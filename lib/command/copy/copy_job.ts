@@ -1,0 +1,88 @@
+/** The run of `copy`, with its looks at the source and the target. Only Deno can import this file. */
+import { messageOf } from "../../base/errors.ts";
+import { onLine } from "../../base/log.ts";
+import { type FilePipeline, loadGiven } from "../../apply/pipeline_file.ts";
+import type { Manner } from "../once/once_job.ts";
+import type { Outcome } from "../once/outcome.ts";
+import { unreadPart } from "../peek/set_tables.ts";
+import type { TargetColumn } from "./copy_result.ts";
+import { letterStep } from "./copy_error.ts";
+import { CopyNotes } from "./copy_notes.ts";
+import { kindOf } from "./copy_pipeline.ts";
+import { type CopyPlan, formOf } from "./copy_plan.ts";
+import { typeNotes } from "./lost_types.ts";
+import {
+  mergeWarning,
+  sourceType,
+  type Target,
+  targetColumns,
+  withTargetTypes,
+} from "./target_columns.ts";
+
+/** Call it in a scope, whose log lines become notes. `run` runs the job, and reports its outcome. */
+export async function runCopy<Result>(
+  plan: CopyPlan,
+  pipeline: FilePipeline,
+  timeoutMs: number,
+  run: (
+    pipeline: FilePipeline,
+    manner: Required<Omit<Manner, "needsServers">>,
+  ) => Promise<Result>,
+): Promise<Result> {
+  const { from, to, given, copy, variables, tell } = plan;
+  const look = { timeoutMs, variables }, target = { to, copy, look };
+  if (to.database && !from.database && given.table) {
+    const warning = await unreadPart(from, copy.source, given.table, look);
+    if (warning) tell([warning, "Warning"]);
+  }
+  if (copy.sink.options.keep_types) {
+    pipeline = await loadGiven(formOf(await withTargetTypes(target, from)));
+  }
+  const notes = new CopyNotes();
+  const stop = onLine((line) => {
+    const note = notes.noteOf(line);
+    if (note) tell(note);
+  });
+  try {
+    return await run(pipeline, {
+      variables,
+      letterStep: (result) => letterStep(result, given),
+      columns: async (outcome, job) => {
+        if (!isWritten(outcome)) return;
+        // The look at the target loads a driver, for which the run's threads make room.
+        await job.disposeAsync();
+        return columnsOf(plan, target, outcome, notes).catch((error) =>
+          void tell([`The columns are not shown. ${messageOf(error)}`])
+        );
+      },
+    });
+  } finally {
+    stop();
+    for (const note of notes.last) tell(note);
+  }
+}
+
+function isWritten(
+  { result: { finished, written, replace = [] } }: Outcome,
+): boolean {
+  return finished && written + replace.length > 0 &&
+    replace.every(({ outcome }) => outcome === "replaced");
+}
+
+async function columnsOf(
+  { from, to, given, copy, tell }: CopyPlan,
+  target: Target,
+  { result, copied, atSource }: Outcome,
+  notes: CopyNotes,
+): Promise<TargetColumn[]> {
+  const warning = await mergeWarning(target, result.written);
+  if (warning) tell([warning, "Warning"]);
+  const columns = await targetColumns(target, copied);
+  // With definitions, the sink names the types of all tables.
+  if (copy.source.options.definitions) return columns;
+  const declared = await sourceType(target, from, atSource, columns);
+  for (const text of typeNotes(declared, columns, kindOf(to, given))) {
+    notes.last.push([text, "Note"]);
+  }
+  return columns;
+}
