@@ -63,6 +63,7 @@ testOrSkip(
         await open("view=pipeline&pipeline=shop");
         await shows(page, "tr", /public.ordersfollowing.*1,200/);
         await shows(page, "tr", /notesleft out.*it has no key/);
+        await shows(page, "main", /it has no key.*Whole pipeline/s);
         await shows(
           page,
           ".headline.bad b",

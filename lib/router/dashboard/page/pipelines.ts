@@ -85,11 +85,14 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
   const { graph: shown, trend, sources, mirrors } = view;
   const { id: pipeline, stages } = shown;
   const selected = stages.find(({ id }) => id === live.route.stage);
+  const tables = mirrors.map((each) => mirror(each, nowMs));
+  const isPartial = shown.tablesLeftOut > 0;
   return [
     heading(pipeline, summary(shown), pauseButton(shown)),
     pauseWarnings(shown),
     // The lag of a disabled pipeline is not measured.
     shown.enabled && headline([shown], [shown], shown.lags, shown),
+    isPartial && tables,
     h(
       "section.card",
       {},
@@ -128,7 +131,7 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
         "number",
       ],
     ]),
-    mirrors.map((each) => mirror(each, nowMs)),
+    !isPartial && tables,
     sources.length > 0 &&
     h(
       "div.bar",
@@ -159,7 +162,7 @@ function mirror(
       h(
         "span.dim",
         {},
-        `The slot holds ${size(heldBytes)} of WAL. `,
+        heldBytes > 0 && `The slot holds ${size(heldBytes)} of WAL. `,
         `Reported ${ago(atMs, nowMs)}.`,
       ),
     ),
