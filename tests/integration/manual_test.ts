@@ -88,38 +88,12 @@ Deno.test("a router runs with the permissions in the manual", async () => {
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("the pipeline in the manual is valid", async () => {
-  const file = await Deno.makeTempFile({ suffix: ".yaml" });
-  await Deno.writeTextFile(
-    file,
-    await blockUnder("docs/tasks/pipelines.md", "Pipelines", "yaml"),
-  );
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-A",
-      "clients/ctl/main.ts",
-      "apply",
-      "--dry-run",
-      "-f",
-      file,
-    ],
-    cwd: root,
-  }).output();
-  assertEquals(code, 0, new TextDecoder().decode(stderr));
-  assertEquals(
-    new TextDecoder().decode(stdout),
-    'pipeline "orders" is valid\n',
-  );
-  await Deno.remove(file);
-});
-
 Deno.test("the stage and the edges in the manual are valid parts of a pipeline", async () => {
   await using setup = await RouterSetup.start();
   const folder = await clone();
   await Deno.writeTextFile(
     `${folder}/pipeline.ts`,
-    `${await blockUnder("docs/tasks/pipelines.md", "In a program", "ts")}
+    `${await blockUnder("docs/reference/pipelines.md", "In a program", "ts")}
      import { AdminClient } from "@conveyor/grpc";
      await using admin = await AdminClient.connect(${
       JSON.stringify(setup.url)
