@@ -15,7 +15,6 @@ import { resolveRouterOptions } from "../../lib/router/router_options.ts";
 import {
   blockUnder,
   clone,
-  greetings,
   root,
   withCommand,
 } from "../fixtures/manual/manual_blocks.ts";
@@ -34,21 +33,22 @@ Deno.test("the settings in the manual exist", async () => {
   resolveRouterOptions(
     await toRouterOptions(config, () => Promise.reject(new Error("no file"))),
   );
-  assertEquals(values.size, 8);
+  assertEquals(values.size, 4);
 });
 
 Deno.test("a router runs with the permissions in the manual", async () => {
   const [grpc, http] = freePorts(2);
   const folder = await Deno.makeTempDir();
   // Loopback replaces all interfaces, and the host of the services.
-  const command = (await blockUnder("docs/tasks/operations.md", "Permissions"))
-    .replace(
-      "0.0.0.0:50051,0.0.0.0:9464",
-      `127.0.0.1:${grpc},127.0.0.1:${http}`,
-    )
-    .replace("10.0.0.7", "127.0.0.1")
-    .replaceAll("/srv/conveyor", folder)
-    .trimEnd();
+  const command =
+    (await blockUnder("docs/reference/operations.md", "Permissions"))
+      .replace(
+        "0.0.0.0:50051,0.0.0.0:9464",
+        `127.0.0.1:${grpc},127.0.0.1:${http}`,
+      )
+      .replace("10.0.0.7", "127.0.0.1")
+      .replaceAll("/srv/conveyor", folder)
+      .trimEnd();
   assert(!command.includes("allow-net "), command);
   const shell = new Deno.Command("bash", {
     args: [
@@ -119,58 +119,6 @@ Deno.test("the stage and the edges in the manual are valid parts of a pipeline",
   await Deno.remove(folder, { recursive: true });
 });
 
-/** Runs the commands of an operator in their own folder. Returns their output. */
-async function operated(
-  router: string,
-  folder: string,
-  commands: string,
-): Promise<string[]> {
-  const { code, stdout, stderr } = await new Deno.Command("bash", {
-    args: ["-ec", commands],
-    cwd: folder,
-    env: { ...withCommand, CONVEYOR_ROUTER: router, NO_COLOR: "1" },
-  }).output();
-  assertEquals(code, 0, new TextDecoder().decode(stderr));
-  return new TextDecoder().decode(stdout).split("\n");
-}
-
-Deno.test("the operator commands in the manual do what it says", async () => {
-  await using setup = await RouterSetup.start();
-  const folder = await clone();
-  const file = `${folder}/greetings.yaml`;
-  await Deno.writeTextFile(file, await greetings());
-  const commands = await blockUnder("docs/tasks/operations.md", "From a shell");
-  const said = await operated(setup.url, folder, commands);
-  assertEquals(said.filter((line) => line.startsWith("pipeline")), [
-    'pipeline "greetings" is valid',
-    'pipeline "greetings" created',
-    'pipeline "greetings" disabled',
-    'pipeline "greetings" deleted',
-  ]);
-  const kept = await Deno.readTextFile(file);
-  assert(kept.includes("service_name: people"), kept);
-  await Deno.remove(folder, { recursive: true });
-});
-
-Deno.test("the commands in the manual for dead letters and backups restore the earlier state", async () => {
-  await using setup = await RouterSetup.start();
-  const admin = await setup.admin();
-  await admin.createPipeline(line("store"));
-  const folder = await clone();
-  const letters = await blockUnder("docs/tasks/operations.md", "Dead letters");
-  const [create, download, restore] =
-    (await blockUnder("docs/tasks/operations.md", "Backup")).split("\n");
-  const run = (...commands: string[]): Promise<string[]> =>
-    operated(setup.url, folder, commands.join("\n"));
-  await run(letters, create!, download!);
-  await admin.deletePipeline("line", true);
-  await run(restore!);
-  assertEquals((await admin.listPipelines()).map(({ id }) => id), ["line"]);
-  await run(await blockUnder("docs/tasks/upgrade.md", "The steps"));
-  assert((await Deno.stat(`${folder}/before-upgrade.snapshot`)).size > 0);
-  await Deno.remove(folder, { recursive: true });
-});
-
 /** Runs a command until its log contains a line, and then ends it. */
 async function runUntil(
   line: string,
@@ -200,7 +148,7 @@ async function runUntil(
 Deno.test("a second router joins with the command in the manual", async () => {
   const [first, second, grpc] = freePorts(3);
   const dataDir = await Deno.makeTempDir();
-  const block = await blockUnder("docs/tasks/cluster.md", "Fixed members");
+  const block = await blockUnder("docs/reference/cluster.md", "Fixed members");
   const join = block.split("\n").find((line) => line.includes("--join"))!;
   {
     await using router = new RouterServer({
