@@ -165,7 +165,7 @@ edges: [clock -> wall]`,
     const manual = Deno.readTextFileSync(
       new URL("docs/reference/metrics.md", root),
     );
-    const listed = all(/`(\w+)`/g, manual.match(/^(- | {2}).*/gm)!.join(""));
+    const listed = all(/^\| `conveyor_(\w+)`/gm, manual);
     const ofRouter = all(/^# HELP conveyor_(\w+)/gm, await get("/metrics"));
     assertEquals(
       [...new Set(listed).symmetricDifference(new Set(ofRouter))].sort(),
