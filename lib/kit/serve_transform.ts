@@ -20,6 +20,7 @@ import {
   requiredObject,
   requiredString,
 } from "../base/options.ts";
+import { blame } from "../base/retry.ts";
 import { markAfter } from "../data/cell_marks.ts";
 import {
   type Output,
@@ -137,7 +138,8 @@ export interface TransformOptions extends ConnectorOptions {
  * Serves `transform` as a transform service with health checks and reflection, until it is closed
  * or the process gets a signal. If the function throws, its record failed. A `ConveyorError` with
  * `Code.Unavailable` means that the service cannot work now: it fails the call, and the router
- * waits and tries again.
+ * waits and tries again. With `InvalidArgument`, `OutOfRange` or `DataLoss`, the record becomes a
+ * dead letter at once.
  *
  * Rejects with `InvalidArgument` for an invalid option and `Unavailable` if the address is in use.
  *
@@ -330,6 +332,8 @@ function errorOf(record: ConveyorRecord, error: unknown): Result {
     originalId: record.id,
     status: TransformStatus.Error,
     errorMessage: messageOf(error),
+    recordAtFault: error instanceof ConveyorError &&
+      blame(error.code) === "record",
   };
 }
 

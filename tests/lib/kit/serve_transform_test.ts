@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../../clients/transform_client.ts";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import {
   serveTransform,
   type TransformFunction,
@@ -120,6 +121,31 @@ Deno.test("serveTransform() fails a record if the function returns nothing", asy
         ),
       );
     });
+  }
+});
+
+Deno.test("serveTransform() blames the record only for an error whose code does", async () => {
+  const errors = [
+    new ConveyorError(Code.InvalidArgument, "no price"),
+    new ConveyorError(Code.Internal, "a bug"),
+    new Error("a bug"),
+  ];
+  const errorOf = ({ id }: Record) => errors[Number(id!.sequenceNumber) - 1]!;
+  for (
+    const transform of [
+      (record: Record) => Promise.reject(errorOf(record)),
+      {
+        transformBatch: (all: readonly Record[]) =>
+          Promise.resolve(all.map(errorOf)),
+      },
+    ]
+  ) {
+    await using server = await serveTransform(transform, { address });
+    await using client = await TransformClient.connect(server.url, "t");
+    const { results } = await client.processBatch({
+      records: typed("a", "b", "c"),
+    });
+    assertEquals(results.map((it) => it.recordAtFault), [true, false, false]);
   }
 });
 
