@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "5c7667911cdca4bdb4b4ea3a642eecd29d6016123214f5f6529aedd9f7c5b320";
+  "829113dbd63236424c9282771bd8d312fbdf2c6543f143bec8d6b9c25291741b";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

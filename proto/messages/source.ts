@@ -12,13 +12,15 @@ import type { Timestamp } from "./google.ts";
 /** Accepts records from producers. Served by the router. */
 export interface SourceRouterMethods {
   /**
-   * Takes batches and heartbeats, and answers with acks, credit and pressure. A
-   * producer must not send more records than it has credit for. If the stream
-   * breaks, open another one and send the records without an ack again, in
-   * order. If the producer ends its requests, the stream ends after the last
-   * ack. A proxy can limit the bytes of a whole stream, as nginx does at 1 MiB,
-   * and its reset loses the pending acks. So end each stream below that limit.
-   * An empty batch is acked at once.
+   * Takes batches and heartbeats, and answers with acks, credit and pressure.
+   * The router grants credit without a request, and rejects records beyond it.
+   * After its own restart, a producer reads its position with
+   * CheckpointService.GetSourceOffset. If the stream breaks, open another one
+   * and send the records without an ack again, in order. If the producer ends
+   * its requests, the stream ends after the last ack. A proxy can limit the
+   * bytes of a whole stream, as nginx does at 1 MiB, and its reset loses the
+   * pending acks. So end each stream below that limit. An empty batch is acked
+   * at once.
    */
   pushRecords: {
     request: PushRequest;

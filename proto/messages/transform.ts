@@ -70,8 +70,9 @@ export interface TransformResult {
   /**
    * Records that replace the original, in order: one on success, any number on
    * a split. With another status they are ignored. Each needs an id, usually
-   * that of the original. A new id must be unique and the same in each attempt,
-   * or sinks lose track of repeats. The original's ack is not affected.
+   * the whole id of the original: without a source_id, the original becomes a
+   * dead letter. A new id must be unique and the same in each attempt, or sinks
+   * lose track of repeats. The original's ack is not affected.
    */
   outputRecords: Record[];
   /** Reason of an error, else empty. */
