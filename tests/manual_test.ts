@@ -107,3 +107,18 @@ Deno.test("the page of recipes shows the pipeline of each recipe", () => {
     [],
   );
 });
+
+Deno.test("the page of each language shows the method of its tested lookup", () => {
+  const flat = (path: string) => readSource(path).replace(/^\s+/gm, "");
+  for (
+    const [language, file] of Object.entries({
+      python: "lookup.py",
+      go: "lookup/main.go",
+      java: "src/main/java/Lookup.java",
+    })
+  ) {
+    const [, shown] = /method of the lookup.*?```\w+\n(.*?)```/s
+      .exec(flat(`docs/tasks/${language}.md`))!;
+    assert(flat(`docs/languages/${language}/${file}`).includes(shown!), file);
+  }
+});

@@ -19,6 +19,7 @@ import {
   withCommand,
 } from "../fixtures/manual/manual_blocks.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
+import { Shell } from "../fixtures/process/shell.ts";
 import { signalled } from "../fixtures/process/signalled.ts";
 import {
   line,
@@ -176,7 +177,7 @@ Deno.test("a second router joins with the command in the manual", async () => {
 Deno.test("a sidecar registers with the command in the manual", async () => {
   await using setup = await RouterSetup.start();
   const [grpc, service] = freePorts(2);
-  const start = await blockUnder("docs/tasks/sidecar.md", "Start one");
+  const start = await blockUnder("docs/reference/sidecar.md", "Settings");
   await runUntil(
     "The sidecar is ready",
     start.replace(/CLUSTER_ENDPOINT=\S+/, `CLUSTER_ENDPOINT=${setup.url}`)
@@ -187,4 +188,24 @@ Deno.test("a sidecar registers with the command in the manual", async () => {
       GRPC_PORT: `${grpc}`,
     },
   );
+});
+
+Deno.test("the pipeline in a pod works as written, and its source continues when it runs again", async () => {
+  const usual = ["50051", "9464", "9091", "50061"];
+  const ports = freePorts(usual.length);
+  const commands =
+    (await blockUnder("docs/tasks/sidecar.md", "Run a pipeline in a pod"))
+      .replace(
+        new RegExp(usual.join("|"), "g"),
+        (port) => `${ports[usual.indexOf(port)]}`,
+      );
+  const folder = await clone();
+  const printed = await new Shell(folder, {
+    ...withCommand,
+    CONVEYOR_ROUTER: `http://127.0.0.1:${ports[0]}`,
+  }).output(
+    `trap 'kill -9 $(jobs -p)' EXIT\n${commands}\ndeno run -A pod.ts`,
+  );
+  await Deno.remove(folder, { recursive: true });
+  assertEquals(printed.match(/on the wall: hello/g)?.length, 2);
 });

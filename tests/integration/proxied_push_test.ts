@@ -9,6 +9,7 @@ import { ConveyorError } from "../../lib/base/errors.ts";
 import { onWarning } from "../../lib/base/log.ts";
 import { serveSink } from "../../lib/connector/connector.ts";
 import { AckStatus } from "../../proto/messages/source.ts";
+import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { cuts, cuttingProxy } from "../fixtures/net/cutting_proxy.ts";
 import { Nginx, nginxMissing } from "../fixtures/net/nginx.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -92,8 +93,15 @@ test("a record above nginx's limit is rejected with the reason, and passes after
     assertEquals(outcomes[2]!.status, AckStatus.Rejected);
     assertMatch(outcomes[2]!.error, /15000\d\d bytes.*client_max_body_size 0/);
   }
-  const { url } = await state.nginx("client_max_body_size 0;");
-  await using source = await SourceClient.connect(url, "shop");
+  const advised = await blockUnder(
+    "docs/reference/services.md",
+    "Behind a proxy",
+    "nginx",
+  );
+  await using nginx = await Nginx.start(
+    advised.replace("127.0.0.1:50051", new URL(state.router.url).host),
+  );
+  await using source = await SourceClient.connect(nginx.url, "shop");
   await source.push([record(6, 1_500_000)]);
   assertEquals(state.stored.at(-1), 6);
 });

@@ -1,16 +1,12 @@
 /** Goal: services in Go need only the generated stubs. Method: the manual's services and commands. */
 import { go } from "../../connectors/servers/grpc_go.ts";
-import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
-import { weatherSteps } from "./weather_steps.ts";
+import { runPage, weatherSteps } from "./weather_steps.ts";
 
 testOrSkip(go.missing, "the four services in Go", async (t) => {
   using project = new LanguageProject(go);
-  const commands = await blockUnder("docs/tasks/languages.md", "Go");
-  await project.shell.output(
-    commands.replace(`${go.command("transform")} `, "# "),
-  );
+  await runPage(project);
   await weatherSteps(t, project);
 });
 

@@ -4,10 +4,9 @@
  */
 import { assertStringIncludes } from "@std/assert";
 import { java } from "../../connectors/servers/grpc_java.ts";
-import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
-import { weatherSteps } from "./weather_steps.ts";
+import { runPage, weatherSteps } from "./weather_steps.ts";
 
 testOrSkip(java.missing, "the four services in Java", async (t) => {
   using project = new LanguageProject(java);
@@ -17,8 +16,7 @@ testOrSkip(java.missing, "the four services in Java", async (t) => {
       project.read("pom.xml").replace(/<includes>.*<\/includes>/s, ""),
     );
   }
-  const commands = await blockUnder("docs/tasks/languages.md", "Java");
-  await project.shell.output(commands.replace(java.command("transform"), "#"));
+  await runPage(project);
   await weatherSteps(t, project);
 });
 

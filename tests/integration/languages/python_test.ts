@@ -11,17 +11,20 @@ import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
 import { checkService } from "../../fixtures/services/checked.ts";
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { registered } from "../../fixtures/services/registered.ts";
-import { weatherSteps } from "./weather_steps.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { runPage, weatherSteps } from "./weather_steps.ts";
 
 const test = testOrSkip.bind(null, python.missing);
+const reference = "docs/reference/services.md";
 
 /** A block of the manual, with another port for its service. */
 async function block(
   heading: string,
   language: string,
   port: number,
+  page = "docs/tasks/python.md",
 ): Promise<string> {
-  const text = await blockUnder("docs/tasks/languages.md", heading, language);
+  const text = await blockUnder(page, heading, language);
   return text.replaceAll("50061", `${port}`);
 }
 
@@ -38,7 +41,7 @@ test("the manual's transform has 15 lines, runs on the README's file, and passes
   );
   const [counts] = /\d+ read.*refused/.exec(printed)!;
   assertStringIncludes(
-    Deno.readTextFileSync(`${root}docs/tasks/languages.md`),
+    Deno.readTextFileSync(`${root}docs/tasks/python.md`),
     counts,
   );
   assertStringIncludes(printed, "0 wrong, 0 unchecked");
@@ -54,8 +57,9 @@ test("the manual's transform registers with a router", async () => {
   await project.generateStubs(".");
   await using setup = await RouterSetup.start();
   const port = freePort();
-  const registers = (await block("Register a service", "python", port))
-    .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
+  const registers =
+    (await block("Register a service", "python", port, reference))
+      .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
   const script = await block("A transform in Python", "python", port);
   project.write("wet.py", script.replace(/.*\n$/, registers));
   await using _wet = await project.start("python wet.py", port);
@@ -80,7 +84,7 @@ test("the manual's transform registers with a router", async () => {
 
 testOrSkip(
   python.missing ?? nginxMissing(),
-  "the manual's push passes nginx with more than its 1 MiB",
+  "the manual's push passes nginx with more than its 1 MiB, and resumes at its offset",
   async () => {
     using project = new LanguageProject(python);
     await project.generateStubs(".");
@@ -94,23 +98,29 @@ testOrSkip(
       registered(setup.url, "wall"),
     );
     await (await setup.admin()).createPipeline(line("wall"));
-    const script = await block("Push records", "python", 0);
+    const script = await block("The push protocol", "python", 0, reference);
     project.write(
       "push.py",
       `${script.replace("127.0.0.1:50051", new URL(nginx.url).host)}
 from conveyor.common_pb2 import Record
-for first in range(1, 901, 300):
+start = next_number("numbers")
+for first in range(start, start + 900, 300):
     push([Record(id=dict(source_id="numbers", sequence_number=n), payload=b"%2000d" % n)
         for n in range(first, first + 300)])`,
     );
     await project.shell.output("python push.py");
-    assertEquals(written, Array.from({ length: 900 }, (_, at) => at + 1));
+    const source = await setup.source();
+    await until(async () => (await source.resumePositions()).get(0) === 901n);
+    await project.shell.output("python push.py");
+    assertEquals(written, Array.from({ length: 1_800 }, (_, at) => at + 1));
   },
 );
 
 test("the four services in Python", async (t) => {
   using project = new LanguageProject(python);
   await project.generateStubs(".");
+  await project.shell.output("conveyor copy seattle-weather.csv days.jsonl");
+  await runPage(project);
   await weatherSteps(t, project);
 });
 

@@ -1,10 +1,10 @@
 /** What the four services of each language must pass: `check-service`, a run of `once`, and kills behind nginx. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { SourceClient } from "../../../clients/source_client.ts";
-import { root } from "../../fixtures/manual/manual_blocks.ts";
+import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
 import { weatherCsv } from "../../fixtures/manual/weather.ts";
 import { Nginx, nginxMissing } from "../../fixtures/net/nginx.ts";
-import { freePort } from "../../fixtures/process/free_ports.ts";
+import { freePort, freePorts } from "../../fixtures/process/free_ports.ts";
 import { runServer } from "../../fixtures/process/server_process.ts";
 import type { Job } from "../../fixtures/process/shell.ts";
 import {
@@ -72,6 +72,23 @@ class Services implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const job of this.#jobs.values()) await job.end("SIGKILL");
   }
+}
+
+/** Runs the commands on the page of the project's language, with other ports. They also build the project. */
+export async function runPage(project: LanguageProject): Promise<void> {
+  const ports = freePorts(roles.length);
+  const moved = (text: string) =>
+    text.replace(/:5006(\d)/g, (_, at) => `:${ports[at]}`);
+  const commands = await blockUnder(
+    `docs/tasks/${project.language.name.toLowerCase()}.md`,
+    "Run all four roles",
+  );
+  project.write("weather.yaml", moved(pipeline));
+  await project.shell.output(
+    `trap 'kill $(jobs -p)' EXIT\n${moved(commands)}`,
+  );
+  assertEquals(written(project).length, 623);
+  project.write("wet.jsonl", "");
 }
 
 export async function weatherSteps(
