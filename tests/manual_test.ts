@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../deno.json" with { type: "json" };
 import { checkout, filesAt, readSource } from "../lib/pack/package_files.ts";
+import { blocksOf } from "./fixtures/manual/page_blocks.ts";
 import { referencePages } from "./fixtures/manual/reference_pages.ts";
 
 const allPages = filesAt("docs").filter((path) => path.endsWith(".md"))
@@ -86,6 +87,31 @@ Deno.test("the workflows install the Deno of the gate", () => {
 function wordsIn(...paths: string[]): number {
   return paths.map(readSource).join("\n").match(/\S+/g)!.length;
 }
+
+Deno.test("the pages for reading have at most 25,000 words", () => {
+  const words = wordsIn(
+    ...pages.filter((page) => !page.startsWith("docs/reference/")),
+  );
+  assert(words <= 25_000, `${words} words: move rare rules to the reference`);
+});
+
+Deno.test("the index of the manual names each page", () => {
+  const index = "docs/README.md";
+  const named = linksIn(readSource(index)).map((link) =>
+    targetOf(index, link)[0]
+  );
+  assertEquals(
+    allPages.filter((page) =>
+      !named.includes(page) && !/README|\/connectors\//.test(page)
+    ),
+    [],
+  );
+});
+
+Deno.test("the README's commands use nothing that PowerShell lacks", () => {
+  const commands = blocksOf("README.md", "sh").join("");
+  assertEquals(commands.match(/.*(?:[<&$%\\]|^\w+=|^export ).*/gm), null);
+});
 
 Deno.test("the page of limits has at most 2,500 words", () => {
   assert(wordsIn("docs/reference/limits.md") <= 2_500);

@@ -130,7 +130,7 @@ const columnPatterns = list(
 const migrationFields = {
   include_columns: optional(
     columnPatterns,
-    "New columns that are sent although they [look like excluded ones](../../tasks/mirror.md#excluded-columns).",
+    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns).",
     { since: 4 },
   ),
   renames: optional(

@@ -151,7 +151,7 @@ export const lakeFields = {
 
 export const tablesField = optional(
   list(text()),
-  'Under `once`: reads these [tables of a folder, a workbook or a JSON document](../../tasks/copy.md#sets-of-tables), such as `["*"]`.',
+  'Under `once`: reads these [tables of a folder, a workbook or a JSON document](../copy.md#sets-of-tables), such as `["*"]`.',
   { unset: "all rows are one table", since: 6 },
 );
 

@@ -107,7 +107,7 @@ export const queryFields: {
   ),
   definitions: optional(
     flag,
-    "With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../../tasks/copy.md#tables) of their source.",
+    "With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source.",
     { unset: "`false`", since: 6 },
   ),
   cursor: optional(

@@ -9,7 +9,7 @@ import {
 export const draftFields = {
   replace: optional(
     flag,
-    "[Replaces the files](../../tasks/once.md#replace-files) at the end of a run of `once`.",
+    "[Replaces the files](../once.md#replace-files) at the end of a run of `once`.",
     { default: false, since: 5 },
   ),
   require_empty: requireEmptyField,

@@ -29,7 +29,7 @@ export const fittingFields = {
   ),
   time_zone: optional(
     text('must be "UTC" or a zone such as "Europe/Berlin"', isZone),
-    "The [zone](../../tasks/mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`.",
+    "The [zone](../mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`.",
     { since: 5 },
   ),
 };

@@ -6,7 +6,7 @@ export const targetFields = {
   ...fittingFields,
   bytes_as_text: optional(
     flag,
-    "Writes bytes as their text in UTF-8 if [your column](../../tasks/mirror.md#your-own-tables) has a text type.",
+    "Writes bytes as their text in UTF-8 if [your column](../mirror.md#your-own-tables) has a text type.",
     { default: false, since: 6 },
   ),
   on_misfit: optional(
