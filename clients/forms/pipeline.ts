@@ -399,7 +399,7 @@ export type PipelineConnector = {
   } | undefined;
   /** Follows files or reads them once, and writes files. */
   file?: {
-    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. Or a pipe or URL. */
+    /** A file, or a folder with all files below it. `*` stands for any text in a name, and `**\/` for any folders. Neither matches a hidden name. Under `once`, it can be a pipe or URL. */
     path: string;
     /** Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path. */
     exclude?: ReadonlyArray<string> | undefined;
@@ -445,7 +445,7 @@ export type PipelineConnector = {
     keep_values?: boolean | undefined;
     /** `{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name. Default: `false`. */
     flatten?: boolean | undefined;
-    /** `container` reads the logs of container runtimes. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
+    /** The format of the files. With `auto`, their content decides. `container` reads the logs of containers. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
     encoding?: string | undefined;
@@ -499,7 +499,7 @@ export type PipelineConnector = {
     path?: string | undefined;
     /** The format of the files. Default: `jsonl`, or by the name in `path`. */
     format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
-    /** Compresses each new file, or the pages of `parquet`. `snappy` is only for `parquet`. Default: none; `zstd` for `parquet`. */
+    /** Compresses each new file in a folder or prefix, or the pages of `parquet`. `snappy` is only for `parquet`. Default: none; `zstd` for `parquet`. */
     compression?: "gzip" | "zstd" | "snappy" | undefined;
     /** The same as `compression: gzip`. @default false */
     gzip?: boolean | undefined;
@@ -553,9 +553,9 @@ export type PipelineConnector = {
       /** They are also merged when the first has this age. @default "15m" */
       after?: string | undefined;
     } | undefined;
-    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Only for `parquet`. Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** Only for `parquet`. Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
@@ -563,7 +563,7 @@ export type PipelineConnector = {
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | undefined;
   /** Makes records from a template. */
@@ -656,15 +656,15 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    /** Has no effect on `http`. Default: none. */
     sheet?: string | undefined;
-    /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
+    /** Has no effect on `http`. Default: none. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`. */
+    /** Has no effect on `http`. Default: none. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
-    /** Values have Confluent's framing, with the id of their schema. */
+    /** Values have Confluent's framing, with the id of their schema. It needs `format: raw`. */
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
@@ -686,7 +686,7 @@ export type PipelineConnector = {
       /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
-    /** The schema of the values. */
+    /** The schema of the values. It needs `format: raw`. */
     value_schema?: {
       /** A file with the schema, which each router reads when the stage starts. */
       file?: string | undefined;
@@ -696,7 +696,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -780,7 +780,7 @@ export type PipelineConnector = {
     columns?: ReadonlyArray<string> | undefined;
     /** Puts `'` before a CSV field that a spreadsheet would run as a formula. @default true */
     escape_formulas?: boolean | undefined;
-    /** Values have Confluent's framing, with the id of their schema. */
+    /** Values have Confluent's framing, with the id of their schema. It needs `format: raw`. */
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
@@ -802,7 +802,7 @@ export type PipelineConnector = {
       /** The names of rules that cause no refusal and no warning. */
       ignore_rules?: ReadonlyArray<string> | undefined;
     } | undefined;
-    /** The schema of the values. */
+    /** The schema of the values. It needs `format: raw`. */
     value_schema?: {
       /** A file with the schema, which each router reads when the stage starts. */
       file?: string | undefined;
@@ -812,7 +812,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -951,7 +951,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -972,7 +972,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1119,7 +1119,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1140,7 +1140,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1178,13 +1178,13 @@ export type PipelineConnector = {
     tables?: ReadonlyArray<string> | undefined;
     /** Tables to leave out of `tables` or `snapshot`. */
     exclude?: ReadonlyArray<string> | undefined;
-    /** What to do with tables that a foreign key changes. Default: by the target. */
+    /** What to do with tables that a foreign key changes. `copy` needs `existing_rows`. Default: by the target. */
     cascades?: "copy" | "ignore" | undefined;
     /** Also copies the rows that the tables have, for a mirror. @default false */
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `database.table.column`. It needs `existing_rows`. */
     exclude_columns?: ReadonlyArray<string> | undefined;
-    /** New columns that are sent although they look like excluded ones. */
+    /** New columns that are sent although they look like excluded ones. It needs `existing_rows`. */
     include_columns?: ReadonlyArray<string> | undefined;
     /** A `select`. Each row of its result becomes a record. */
     query?: string | undefined;
@@ -1192,13 +1192,13 @@ export type PipelineConnector = {
     snapshot?: ReadonlyArray<string> | undefined;
     /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
-    /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
+    /** A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
-    /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
+    /** The columns that identify a row of `query`. They become the key of its record. `cursor` needs them. */
     key?: ReadonlyArray<string> | undefined;
-    /** How often a router runs the query. Default: `10s` with `cursor`, else only once. */
+    /** How often a router runs `query`. Default: `10s` with `cursor`, else only once. */
     every?: string | undefined;
-    /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
+    /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
@@ -1261,7 +1261,7 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
@@ -1339,7 +1339,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1408,7 +1408,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1487,11 +1487,11 @@ export type PipelineConnector = {
     existing_rows?: boolean | undefined;
     /** Columns that no record has, as `table.column` or `schema.table.column`. It needs `existing_rows`. */
     exclude_columns?: ReadonlyArray<string> | undefined;
-    /** New columns that are sent although they look like excluded ones. */
+    /** New columns that are sent although they look like excluded ones. It needs `existing_rows`. */
     include_columns?: ReadonlyArray<string> | undefined;
-    /** With `copy`, a renamed table or column is a new one, and the table is copied again. Default: `follow`. */
+    /** With `copy`, a mirror treats a renamed table or column as a new one, and copies the table again. Default: `follow`. */
     renames?: "follow" | "copy" | undefined;
-    /** With `copy`, each new column makes the source send all rows of its table again. Default: `fill`. */
+    /** With `copy`, each new column makes a mirror copy its table again. Default: `fill`. */
     new_columns?: "fill" | "copy" | undefined;
     /** What a mirror does with the rows of a partition that is dropped or detached. Default: `remove`. */
     old_partitions?: "remove" | "keep" | undefined;
@@ -1505,13 +1505,13 @@ export type PipelineConnector = {
     snapshot?: ReadonlyArray<string> | undefined;
     /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
-    /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
+    /** A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
-    /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
+    /** The columns that identify a row of `query`. They become the key of its record. `cursor` needs them. */
     key?: ReadonlyArray<string> | undefined;
-    /** How often a router runs the query. Default: `10s` with `cursor`, else only once. */
+    /** How often a router runs `query`. Default: `10s` with `cursor`, else only once. */
     every?: string | undefined;
-    /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
+    /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
@@ -1560,15 +1560,15 @@ export type PipelineConnector = {
     mirror?: boolean | undefined;
     /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
     replace_rows?: boolean | undefined;
-    /** Writes A to Z in names from MySQL in lower case. @default false */
+    /** For a mirror of MySQL: writes A to Z in names in lower case. @default false */
     lower_case?: boolean | undefined;
-    /** The type of new columns for MySQL's `tinyint(1)`. Default: `smallint`. */
+    /** For a mirror of MySQL: the type of new columns for `tinyint(1)`. Default: `smallint`. */
     tinyint1?: "boolean" | undefined;
-    /** The type for MySQL's `bigint unsigned`, `bit(64)` and `decimal(20,0)`. Default: `numeric(20,0)`. */
+    /** For a mirror of MySQL: the type for `bigint unsigned`, `bit(64)` and `decimal(20,0)`. Default: `numeric(20,0)`. */
     unsigned_bigint?: "bigint" | undefined;
-    /** The zone of MySQL's `datetime`, which becomes `timestamptz`. */
+    /** For a mirror of MySQL: the zone of `datetime`, which becomes `timestamptz`. */
     time_zone?: string | undefined;
-    /** Writes bytes as their text in UTF-8 if your column has a text type. @default false */
+    /** A mirror writes bytes as their text in UTF-8 if your column has a text type. @default false */
     bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
@@ -1598,7 +1598,7 @@ export type PipelineConnector = {
     remove_zero_bytes?: boolean | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
@@ -1681,7 +1681,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1765,7 +1765,7 @@ export type PipelineConnector = {
       type?: "avro" | "protobuf" | "json" | undefined;
       /** The type of a Protobuf schema to use. Default: for a sink with a registry the type of the record, else the first. */
       message?: string | undefined;
-      /** The subject in the registry. Default: for a sink, `TOPIC-value`. */
+      /** The subject in the registry. Default: for a sink, `TOPIC-value` or `TOPIC-key`. */
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
@@ -1836,7 +1836,7 @@ export type PipelineConnector = {
     suffix?: string | undefined;
     /** The pause between listings. @default "10s" */
     poll?: string | undefined;
-    /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. Default: all rows are one table. */
+    /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. It needs `path`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
     /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
     folder_columns?: boolean | undefined;
@@ -1953,7 +1953,7 @@ export type PipelineConnector = {
     key?: string | undefined;
     /** The format of the objects. @default "jsonl" */
     format?: "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | undefined;
-    /** Compresses each new file, or the pages of `parquet`. `snappy` is only for `parquet`. Default: none; `zstd` for `parquet`. */
+    /** Compresses each new file in a folder or prefix, or the pages of `parquet`. `snappy` is only for `parquet`. Default: none; `zstd` for `parquet`. */
     compression?: "gzip" | "zstd" | "snappy" | undefined;
     /** The same as `compression: gzip`. @default false */
     gzip?: boolean | undefined;
@@ -2007,9 +2007,9 @@ export type PipelineConnector = {
       /** They are also merged when the first has this age. @default "15m" */
       after?: string | undefined;
     } | undefined;
-    /** Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
+    /** Only for `parquet`. Gives new columns the most useful type. With `false`, CSV cells and the dates of JSON stay text, also empty cells. @default true */
     infer_types?: boolean | undefined;
-    /** Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
+    /** Only for `parquet`. Refuses a record that would turn a column of the target into text. `copy` sets it if it adds rows. Default: `false`. */
     keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
@@ -2017,7 +2017,7 @@ export type PipelineConnector = {
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
     /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
     part_bytes?: number | `\${${string}}` | undefined;
@@ -2036,13 +2036,13 @@ export type PipelineConnector = {
     snapshot?: ReadonlyArray<string> | undefined;
     /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
-    /** A column of the result whose value grows with each change. The source then takes only new and changed rows. */
+    /** A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows. */
     cursor?: string | undefined;
-    /** The columns that identify a row. They become the key of its record. `cursor` needs them. */
+    /** The columns that identify a row of `query`. They become the key of its record. `cursor` needs them. */
     key?: ReadonlyArray<string> | undefined;
-    /** How often a router runs the query. Default: `10s` with `cursor`, else only once. */
+    /** How often a router runs `query`. Default: `10s` with `cursor`, else only once. */
     every?: string | undefined;
-    /** How far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
+    /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
@@ -2102,7 +2102,7 @@ export type PipelineConnector = {
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
   } | {
     /** The file of the database. */

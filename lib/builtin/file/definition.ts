@@ -131,7 +131,7 @@ const sourceOptions = group({
       since(4, sourcePath, /\/$|\.(zip|xls[xm])$/i),
       /\*.*\/|\.(avro|parquet|zstd?)$/i,
     ),
-    "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name. Or a [pipe or URL](#pipes-and-downloads).",
+    "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name. Under `once`, it can be a [pipe or URL](#pipes-and-downloads).",
   ),
   exclude: optional(
     list(text()),
@@ -185,7 +185,7 @@ const sourceOptions = group({
         "json",
       ],
     ),
-    "`container` reads the logs of container runtimes.",
+    `${readFields.format.help} \`container\` reads the [logs of containers](#logs).`,
     { unset: readFields.format.unset! },
   ),
 }, (options) => {

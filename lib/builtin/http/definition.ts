@@ -26,6 +26,7 @@ import {
 import { oauthField, oauthHosts } from "../../connector/login/oauth_option.ts";
 import {
   choice,
+  type Field,
   flag,
   group,
   hostOf,
@@ -44,6 +45,20 @@ import {
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
 import { sinkSignature, sourceSignature } from "./signature_options.ts";
+
+/** A body is never a workbook, a zip or an Avro file. Stored pipelines can still have the options for these. */
+function unused<Value>(field: Field<Value>): Field<Value> {
+  return { ...field, help: "Has no effect on `http`.", unset: "none" };
+}
+
+function forRaw<Value>(field: Field<Value>): Field<Value> {
+  return { ...field, help: `${field.help} It needs \`format: raw\`.` };
+}
+
+const rawSchemaFields = {
+  registry: forRaw(schemaFields.registry),
+  value_schema: forRaw(schemaFields.value_schema),
+};
 
 const sourceOptions = group({
   ...listenFields,
@@ -80,12 +95,15 @@ const sourceOptions = group({
     { unset: "all that do not look secret", since: 3 },
   ),
   ...readFields,
+  sheet: unused(readFields.sheet),
+  members: unused(readFields.members),
+  avro_base64: unused(readFields.avro_base64),
   format: optional(
     formatChoice("raw", "json", "form", ...formats),
     "With `raw`, the body is one record. With `json`, each value or element of an array is one.",
     { unset: "by `Content-Type`" },
   ),
-  ...schemaFields,
+  ...rawSchemaFields,
 }, rawConflict);
 
 function rawConflict(
@@ -150,7 +168,7 @@ const sinkOptions = group(
       { default: 1 },
     ),
     ...writeFields,
-    ...schemaFields,
+    ...rawSchemaFields,
   },
   (options) =>
     clientConflict(options) ?? oauthConflict(options) ??

@@ -35,7 +35,7 @@ const sourceOptions = group({
   ),
   cascades: optional(
     choice("copy", "ignore"),
-    "What to do with tables that a [foreign key changes](#cascades).",
+    "What to do with tables that a [foreign key changes](#cascades). `copy` needs `existing_rows`.",
     { unset: "by the target" },
   ),
   ...copyFields,

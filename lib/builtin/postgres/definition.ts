@@ -130,17 +130,17 @@ const columnPatterns = list(
 const migrationFields = {
   include_columns: optional(
     columnPatterns,
-    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns).",
+    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). It needs `existing_rows`.",
     { since: 4 },
   ),
   renames: optional(
     choice("follow", "copy"),
-    "With `copy`, a renamed table or column is a new one, and the table is copied again.",
+    "With `copy`, a mirror treats a renamed table or column as a new one, and copies the table again.",
     { unset: "`follow`", since: 4 },
   ),
   new_columns: optional(
     choice("fill", "copy"),
-    "With `copy`, each new column makes the source send all rows of its table again.",
+    "With `copy`, each new column makes a mirror copy its table again.",
     { unset: "`fill`", since: 4 },
   ),
   old_partitions: optional(

@@ -320,7 +320,7 @@ const sourceOptions = group(
     ...bucketFields,
     path: optional(
       text(),
-      "An object, a folder or a pattern, as the `path` of a [file source](file.md#source).",
+      "An object, a folder or a pattern, as the `path` of a [file source](file.md#source-options).",
       { since: 6 },
     ),
     prefix: optional(
@@ -336,7 +336,7 @@ const sourceOptions = group(
     poll: optional(duration(10, 86_400_000), "The pause between listings.", {
       default: "10s",
     }),
-    tables: tablesField,
+    tables: { ...tablesField, help: `${tablesField.help} It needs \`path\`.` },
     ...lakeFields,
     ...readFields,
   },

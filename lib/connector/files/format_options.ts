@@ -206,7 +206,7 @@ export const writeFields = {
 export const compressionFields = {
   compression: optional(
     choice(...compressions, "snappy"),
-    "Compresses each new file, or the pages of `parquet`. `snappy` is only for `parquet`.",
+    "Compresses each new file in a folder or prefix, or the pages of `parquet`. `snappy` is only for `parquet`.",
     { unset: "none; `zstd` for `parquet`", since: 3 },
   ),
   gzip: optional(flag, "The same as `compression: gzip`.", { default: false }),

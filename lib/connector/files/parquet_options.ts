@@ -2,6 +2,7 @@
 import { inferenceFields } from "../inference_option.ts";
 import {
   duration,
+  type Field,
   flag,
   group,
   integer,
@@ -26,13 +27,18 @@ const merge = group({
 
 export type MergeOptions = ValueOf<typeof merge>;
 
+function forParquet<Value>(field: Field<Value>): Field<Value> {
+  return { ...field, help: `Only for \`parquet\`. ${field.help}` };
+}
+
 export const parquetFields = {
   merge: optional(
     merge,
     "For `parquet`: [replaces small files by large ones](parquet.md#large-files).",
     { since: 3 },
   ),
-  ...inferenceFields,
+  infer_types: forParquet(inferenceFields.infer_types),
+  keep_types: forParquet(inferenceFields.keep_types),
   rewrite: optional(
     flag,
     "For `parquet`: gives the sink's earlier files [the new columns](parquet.md#one-schema-for-a-folder).",

@@ -60,7 +60,8 @@ const schema = group({
     unset: "for a sink with a registry the type of the record, else the first",
   }),
   subject: optional(text(), "The subject in the registry.", {
-    unset: "for a sink, `TOPIC-value`",
+    unset:
+      "for a sink, [`TOPIC-value` or `TOPIC-key`](schemas.md#subjects-and-versions)",
   }),
   version: optional(integer(1, 2 ** 31 - 1), "The version of the subject.", {
     unset: "the latest",

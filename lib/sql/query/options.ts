@@ -107,22 +107,22 @@ export const queryFields: {
   ),
   definitions: optional(
     flag,
-    "With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#tables) of their source.",
+    "With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#definitions) of their source.",
     { unset: "`false`", since: 6 },
   ),
   cursor: optional(
     text(),
-    "A column of the result whose value grows with each change. The source then takes only new and changed rows.",
+    "A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows.",
     { since: 4 },
   ),
   key: optional(
     list(text()),
-    "The columns that identify a row. They become the key of its record. `cursor` needs them.",
+    "The columns that identify a row of `query`. They become the key of its record. `cursor` needs them.",
     { since: 4 },
   ),
   every: optional(
     duration(10, 7 * dayMs),
-    "How often a router runs the query.",
+    "How often a router runs `query`.",
     {
       unset: `\`${queryEveryMs / 1_000}s\` with \`cursor\`, else only once`,
       since: 4,
@@ -130,7 +130,7 @@ export const queryFields: {
   ),
   overlap: optional(
     overlap,
-    "How far the source reads back for rows that commit late: a time, or a number of rows.",
+    "With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows.",
     {
       unset: `\`${
         queryOverlapMs / 60_000

@@ -17,7 +17,7 @@ export const replaceField: Field<boolean> = optional(
 
 export const requireEmptyField: Field<boolean | undefined> = optional(
   flag,
-  "Refuses a [target with data](../../tasks/once.md#the-second-run), and writes all records or none. `false` adds without a warning.",
+  "Under `once`: refuses a [target with data](../once.md#targets-that-have-data), and writes all records or none. `false` adds without a warning.",
   { since: 5 },
 );
 

@@ -32,7 +32,7 @@ export const copyFields: {
   ),
   include_columns: optional(
     columnPatterns,
-    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns).",
+    "New columns that are sent although they [look like excluded ones](../mirror.md#excluded-columns). It needs `existing_rows`.",
   ),
 };
 

@@ -14,22 +14,22 @@ import {
 export const fittingFields = {
   lower_case: optional(
     flag,
-    "Writes A to Z in names from MySQL in lower case.",
+    "For a mirror of MySQL: writes A to Z in names in lower case.",
     { default: false, since: 5 },
   ),
   tinyint1: optional(
     choice("boolean"),
-    "The type of new columns for MySQL's `tinyint(1)`.",
+    "For a mirror of MySQL: the type of new columns for `tinyint(1)`.",
     { unset: "`smallint`", since: 5 },
   ),
   unsigned_bigint: optional(
     choice("bigint"),
-    "The type for MySQL's `bigint unsigned`, `bit(64)` and `decimal(20,0)`.",
+    "For a mirror of MySQL: the type for `bigint unsigned`, `bit(64)` and `decimal(20,0)`.",
     { unset: `\`${nameOfType({ kind: "ulong" })}\``, since: 5 },
   ),
   time_zone: optional(
     text('must be "UTC" or a zone such as "Europe/Berlin"', isZone),
-    "The [zone](../mirror.md#your-own-tables) of MySQL's `datetime`, which becomes `timestamptz`.",
+    "For a mirror of MySQL: the [zone](../mirror.md#times-without-a-zone) of `datetime`, which becomes `timestamptz`.",
     { since: 5 },
   ),
 };

@@ -6,7 +6,7 @@ export const targetFields = {
   ...fittingFields,
   bytes_as_text: optional(
     flag,
-    "Writes bytes as their text in UTF-8 if [your column](../mirror.md#your-own-tables) has a text type.",
+    "A mirror writes bytes as their text in UTF-8 if [your column](../mirror.md#options-for-mysql) has a text type.",
     { default: false, since: 6 },
   ),
   on_misfit: optional(
@@ -21,7 +21,7 @@ export const targetFields = {
   ),
   foreign_keys: optional(
     choice("keep", "at_switch"),
-    "With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../../tasks/cutover.md#from-mysql-and-mariadb).",
+    "With `at_switch`, keys that would act on the mirror's writes are dropped until the [cutover](../cutover.md#tables-that-the-application-has-created).",
     { unset: "`keep`", since: 5 },
   ),
 };
